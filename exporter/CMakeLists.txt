@@ -119,13 +119,13 @@ warden_module(collector
 warden_module(snapshot
   SOURCES attest.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
           take.cc verify.cc
-  DEPENDS warden_etcd warden_metrics warden_mvcc)
+  DEPENDS warden_etcd warden_mvcc)
 
 warden_module(backup
-  SOURCES catalogue.cc changes.cc engine.cc jobs.cc lineage.cc manifest.cc manifest_proof.cc
+  SOURCES catalogue.cc changes.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc manifest_proof.cc
           origins.cc prune.cc queue.cc render.cc retention.cc revision_marks.cc schedule.cc
           schedule_store.cc timeline.cc worker.cc
-  DEPENDS warden_snapshot)
+  DEPENDS warden_metrics warden_snapshot)
 
 warden_module(offsite
   SOURCES age.cc copier.cc copy.cc digests.cc fetch.cc gunzip.cc mounted.cc pack.cc preflight.cc
@@ -133,7 +133,7 @@ warden_module(offsite
   DEPENDS warden_backup PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(webhook
-  SOURCES decide.cc notification.cc
+  SOURCES decide.cc events.cc notification.cc
   DEPENDS warden_backup)
 
 warden_module(restore_data

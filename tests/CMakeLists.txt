@@ -114,7 +114,7 @@ warden_test(http_test
   DEPENDS warden_http)
 
 warden_test(metrics_test
-  SOURCES metrics/instruments_test.cc metrics/page_test.cc metrics/process_test.cc
+  SOURCES metrics/page_test.cc metrics/process_test.cc
   DEPENDS warden_metrics)
 
 warden_test(collector_test
@@ -220,7 +220,7 @@ warden_test(doctor_test
 
 warden_test(app_test
   SOURCES app/actions_test.cc app/alerts_test.cc app/backups_test.cc app/describe_test.cc
-          app/discovery_test.cc app/drills_test.cc app/endpoint_log_test.cc app/golden_test.cc
+          app/discovery_test.cc app/drills_test.cc app/endpoint_log_test.cc app/golden_test.cc app/instruments_test.cc
           app/manual_test.cc app/page_test.cc app/probe_test.cc app/public_address_test.cc app/reload_test.cc
           app/reload_turns_test.cc app/routes_test.cc app/scrape_test.cc app/supervision_test.cc
           app/targets_test.cc support/fake_etcd.cc support/fake_etcd_kv.cc

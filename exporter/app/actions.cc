@@ -46,8 +46,9 @@ std::string NameOf(const http::Request& request) {
 }
 
 http::Response Take(Runtime& runtime, const ClusterRuntime& cluster, const std::string& who) {
-  const Result<backup::Job> job = AskForBackup(
-      runtime, cluster, {.trigger = {.kind = metrics::Trigger::kManual, .by = who}, .order = {}});
+  const Result<backup::Job> job =
+      AskForBackup(runtime, cluster,
+                   {.trigger = {.kind = backup::TriggerKind::kManual, .by = who}, .order = {}});
   if (!job.ok()) return Refused(CodeOfAsking(job.error()), job.error().message());
   return BackToPage(cluster, page::kTake, "job=" + job->id);
 }

@@ -9,13 +9,14 @@
 #include "exporter/base/json.h"
 #include "exporter/base/text.h"
 #include "exporter/webhook/decide.h"
+#include "exporter/webhook/events.h"
 #include "exporter/webhook/notification.h"
 
 namespace warden::app {
 namespace {
 
-using metrics::Decision;
 using webhook::AlertDecision;
+using webhook::Decision;
 
 std::vector<webhook::ClusterState> ClusterStates(Runtime& runtime) {
   std::vector<webhook::ClusterState> states;
@@ -80,7 +81,7 @@ void KeepForPage(Runtime& runtime, const webhook::Alert& alert, const AlertDecis
                                .alertname = ToSingleLine(alert.Label("alertname"), kBytesMax),
                                .cluster = decision.cluster,
                                .firing = alert.firing,
-                               .decision = std::string(metrics::DecisionName(decision.decision)),
+                               .decision = std::string(webhook::DecisionName(decision.decision)),
                                .reason = ToSingleLine(decision.reason, kBytesMax),
                                .job = decision.job});
 }
@@ -89,9 +90,8 @@ void Record(Runtime& runtime, const webhook::Notification& notification,
             const std::vector<AlertDecision>& decisions) {
   for (const AlertDecision& decision : decisions) {
     const webhook::Alert& alert = notification.alerts[decision.alert];
-    runtime.instruments().AlertReceived(alert.firing ? metrics::AlertStatus::kFiring
-                                                     : metrics::AlertStatus::kResolved);
-    runtime.instruments().AlertDecided(decision.cluster, decision.decision);
+    webhook::CountAlert(runtime.instruments(), alert.firing);
+    webhook::CountDecision(runtime.instruments(), decision.cluster, decision.decision);
     if (decision.decision == Decision::kHeartbeat) {
       NoteHeartbeat(runtime);
     }
@@ -100,12 +100,12 @@ void Record(Runtime& runtime, const webhook::Notification& notification,
                           {{"alertname", alert.Label("alertname")},
                            {"etcd_cluster", decision.cluster},
                            {"fingerprint", alert.fingerprint},
-                           {"decision", metrics::DecisionName(decision.decision)},
+                           {"decision", webhook::DecisionName(decision.decision)},
                            {"reason", decision.reason},
                            {"job", decision.job}});
   }
   if (notification.truncated_alerts > 0) {
-    runtime.instruments().AlertDecided("", Decision::kTruncated);
+    webhook::CountDecision(runtime.instruments(), "", Decision::kTruncated);
     runtime.env().log.Log(
         LogLevel::kWarn,
         "Alertmanager left alerts out of its notification; raise max_alerts in its webhook_configs",
@@ -119,7 +119,7 @@ Json Describe(const webhook::Notification& notification, const AlertDecision& de
               {"alertname", alert.Label("alertname")},
               {"status", alert.firing ? "firing" : "resolved"},
               {"cluster", decision.cluster},
-              {"decision", metrics::DecisionName(decision.decision)},
+              {"decision", webhook::DecisionName(decision.decision)},
               {"reason", decision.reason},
               {"job", decision.job.empty() ? Json(nullptr) : Json(decision.job)}};
 }

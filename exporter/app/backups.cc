@@ -228,7 +228,7 @@ http::Response RequestBackup(Runtime& runtime, const http::Request& request,
   if (!order.ok()) return http::ErrorResponse(400, order.error().message());
   const Result<backup::Job> job =
       AskForBackup(runtime, *cluster,
-                   {.trigger = {.kind = metrics::Trigger::kManual, .by = std::string(kApiUser)},
+                   {.trigger = {.kind = backup::TriggerKind::kManual, .by = std::string(kApiUser)},
                     .order = *std::move(order)});
   if (!job.ok()) return http::ErrorResponse(CodeOfAsking(job.error()), job.error().message());
   return http::JsonResponse({{"job", backup::ToJson(*job)}}, 202);

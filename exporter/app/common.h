@@ -3,6 +3,7 @@
 
 #include <stop_token>
 
+#include "exporter/app/instruments.h"
 #include "exporter/app/local_etcds.h"
 #include "exporter/app/recent_alerts.h"
 #include "exporter/app/space_turn.h"
@@ -12,7 +13,6 @@
 #include "exporter/base/mutex.h"
 #include "exporter/base/permits.h"
 #include "exporter/base/resolver.h"
-#include "exporter/metrics/instruments.h"
 
 namespace warden::app {
 
@@ -26,7 +26,7 @@ struct Env {
 // Thread-safe.
 struct Common {
   const Env env;
-  metrics::Instruments instruments;
+  DaemonInstruments instruments;
   // Requested once, at shutdown: cancels scrapes and snapshots in flight.
   std::stop_source stop;
   // Decisions about alerts are taken one notification at a time, whichever configuration it began

@@ -4,6 +4,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/record_store.h"
+#include "exporter/webhook/events.h"
 
 namespace warden::app {
 namespace {
@@ -28,7 +29,7 @@ std::optional<Files::Path> FileOf(const Runtime& runtime) {
 void NoteHeartbeat(Runtime& runtime) {
   const Env& env = runtime.env();
   const WallTime now = env.clock.Now();
-  runtime.instruments().HeartbeatReceived(now);
+  webhook::SetLastHeartbeat(runtime.instruments(), now);
   const auto file = FileOf(runtime);
   if (!file) return;
   const auto stored = LoadRecord<Heartbeat>(env.files, *file);
@@ -42,7 +43,7 @@ void RestoreHeartbeat(Runtime& runtime) {
   const auto file = FileOf(runtime);
   if (!file) return;
   const auto stored = LoadRecord<Heartbeat>(runtime.env().files, *file);
-  if (stored.ok()) runtime.instruments().HeartbeatReceived(stored->last);
+  if (stored.ok()) webhook::SetLastHeartbeat(runtime.instruments(), stored->last);
 }
 
 }  // namespace warden::app

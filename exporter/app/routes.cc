@@ -13,6 +13,7 @@
 #include "exporter/app/scrape.h"
 #include "exporter/base/json.h"
 #include "exporter/http/form_guard.h"
+#include "exporter/webhook/events.h"
 #include "exporter/webhook/notification.h"
 
 namespace warden::app {
@@ -196,7 +197,7 @@ http::Observer MakeObserver(metrics::Instruments& instruments, const RouteOption
     if (handler.empty()) handler = "/";
     instruments.HttpAnswered(handler, code, duration);
     if (handler != kWebhookPath) return;
-    instruments.WebhookAnswered(code);
+    webhook::CountAnswer(instruments, code);
     // The receiver never sees these requests, so it cannot log them.
     if (code == 413) {
       log.Log(LogLevel::kWarn, "refused a notification",

@@ -184,7 +184,7 @@ backup::Settings Runtime::MakeSettings(const ClusterRuntime& cluster) const {
 
 void Runtime::Declare() {
   for (const auto& cluster : clusters_) {
-    instruments().DeclareCluster(cluster->config.name, cluster->worker != nullptr);
+    common_.instruments.AddCluster(cluster->config.name, cluster->worker != nullptr);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/events.h"
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/prune.h"
@@ -13,7 +14,7 @@
 namespace warden::backup {
 namespace {
 
-using Stage = metrics::FailureStage;
+using Stage = snapshot::FailureStage;
 
 constexpr Seconds kObserveTimeout{5};
 // Of a clock that is disciplined, and not set.
@@ -59,7 +60,7 @@ Engine::Engine(std::string cluster_name, Catalogue& catalogue, const WorkerTools
 void Engine::CarryOut(Job& job, const std::function<Settings()>& settings,
                       const std::function<void(const Job&)>& waits, const std::stop_token& stop) {
   if (SkipIdle(job, settings(), stop)) return;
-  tools_.instruments.BackupAttempted(cluster_name_, job.trigger.kind);
+  CountAttempt(tools_.instruments, cluster_name_, job.trigger.kind);
   Failure failure = TakeWithPatience(job, settings, waits, stop);
   // Shut down, not failed: the job on disk still says running, so the next start takes it up.
   if (failure && stop.stop_requested()) return;
@@ -73,7 +74,7 @@ void Engine::Prepare(Job& job) {
   const bool frees_space = job.order.action == config::RuleAction::kFreeSpace;
   // A scheduled job deletes no history, so it needs no pin.
   const bool pins = job.order.action == config::RuleAction::kPinBefore ||
-                    (frees_space && job.trigger.kind != metrics::Trigger::kSchedule);
+                    (frees_space && job.trigger.kind != TriggerKind::kSchedule);
   if (!pins) return;
   // What could not be pinned is no reason to take nothing.
   if (const Failure failure = PinBefore(job)) Note(job, failure->status.message());
@@ -89,7 +90,7 @@ void Engine::End(Job& job, Failure failure) {
   if (failure) {
     job.state = JobState::kFailed;
     Describe(*failure, job);
-    tools_.instruments.BackupFailed(cluster_name_, failure->stage);
+    CountFailure(tools_.instruments, cluster_name_, failure->stage);
     tools_.log.Log(LogLevel::kError, "backup failed",
                    {{"etcd_cluster", cluster_name_},
                     {"job", job.id},
@@ -98,17 +99,17 @@ void Engine::End(Job& job, Failure failure) {
     return;
   }
   job.state = JobState::kSucceeded;
-  tools_.instruments.BackupSucceeded(cluster_name_);
+  CountSuccess(tools_.instruments, cluster_name_);
   tools_.log.Log(LogLevel::kInfo, "backup taken",
                  {{"etcd_cluster", cluster_name_},
                   {"job", job.id},
                   {"backup", Join(job.backup_ids, ",")},
-                  {"trigger", metrics::TriggerName(job.trigger.kind)},
+                  {"trigger", TriggerName(job.trigger.kind)},
                   {"duration", *job.finished - *job.started}});
 }
 
 void Engine::Describe(const snapshot::TakeError& failure, Job& job) const {
-  job.stage = metrics::FailureStageName(failure.stage);
+  job.stage = snapshot::FailureStageName(failure.stage);
   job.error =
       ToSingleLine("back up cluster " + cluster_name_ + ": " + failure.status.message(), 2048);
 }
@@ -149,7 +150,7 @@ Engine::Failure Engine::Take(Job& job, const Settings& settings, const std::stop
                           .attest = settings.config.attest},
                 .deadline = {.at = SteadyTime::max(), .stop = stop}};
   // Users do not wait for a scheduled backup, but perhaps for the next job.
-  if (job.trigger.kind == metrics::Trigger::kSchedule) {
+  if (job.trigger.kind == TriggerKind::kSchedule) {
     taking.tools.rest = [&](Nanoseconds pause) {
       if (!is_awaited_()) Pause(pause, stop);
     };
@@ -234,9 +235,8 @@ Engine::Failure Engine::TakeAll(Taking& taking) {
 }
 
 Engine::Failure Engine::Keep(Taking& taking, const std::string& id, const snapshot::Taken& taken) {
-  tools_.instruments.StageFinished(cluster_name_, metrics::TimedStage::kStream, taken.duration);
-  tools_.instruments.StageFinished(cluster_name_, metrics::TimedStage::kVerify,
-                                   taken.verify_duration);
+  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kStream, taken.duration);
+  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kVerify, taken.verify_duration);
   const Order& order = taking.job.order;
   Manifest manifest = DescribeTaken(taken);
   const std::uint64_t before = taking.tools.cluster_id.value_or(manifest.cluster_id);
@@ -254,7 +254,7 @@ Engine::Failure Engine::Keep(Taking& taking, const std::string& id, const snapsh
   manifest.backup_class = order.backup_class;
   for (const std::string& note : taking.job.notes) manifest.notes.push_back(note);
   if (order.hold > Seconds(0)) {
-    manifest.holds.push_back({.by = std::string(metrics::TriggerName(manifest.trigger.kind)),
+    manifest.holds.push_back({.by = std::string(TriggerName(manifest.trigger.kind)),
                               .since = manifest.created,
                               .until = manifest.created + order.hold,
                               .reason = manifest.trigger.alertname});
@@ -332,11 +332,11 @@ void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
   const SteadyTime start = tools_.clock.Steady();
   const Result<Pruned> pruned =
       Prune(tools_.files, catalogue_.directory(), *config.retention, tools_.clock.Now());
-  tools_.instruments.StageFinished(cluster_name_, metrics::TimedStage::kPrune,
-                                   tools_.clock.Steady() - start);
+  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kPrune,
+               tools_.clock.Steady() - start);
   const Status failure = pruned.ok() ? pruned->failure : pruned.error();
   if (!failure.ok()) {
-    tools_.instruments.BackupFailed(cluster_name_, Stage::kPrune);
+    CountFailure(tools_.instruments, cluster_name_, Stage::kPrune);
     Note(job, "retention: " + failure.message());
   }
   if (!pruned.ok() || pruned->deleted.empty()) return;
@@ -346,7 +346,7 @@ void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
 
 bool Engine::SkipIdle(Job& job, const Settings& settings, const std::stop_token& stop) {
   const bool is_scheduled = job.order.action == config::RuleAction::kFreeSpace &&
-                            job.trigger.kind == metrics::Trigger::kSchedule;
+                            job.trigger.kind == TriggerKind::kSchedule;
   if (!is_scheduled || !settings.space) return false;
   const std::string why = settings.space->WhyIdle(stop);
   if (why.empty()) return false;
@@ -371,12 +371,11 @@ void Engine::FreeSpace(Job& job, const Settings& settings,
   Status freed(Code::kFailedPrecondition, "the configuration of the cluster has no section space");
   if (settings.space) {
     const std::string& backup = job.backup_ids.front();
-    freed =
-        settings.space->Free({.snapshot = catalogue_.directory() / SnapshotName(backup),
-                              .may_delete_history = job.trigger.kind != metrics::Trigger::kSchedule,
-                              .say = say,
-                              .stop = stop},
-                             freed_bytes);
+    freed = settings.space->Free({.snapshot = catalogue_.directory() / SnapshotName(backup),
+                                  .may_delete_history = job.trigger.kind != TriggerKind::kSchedule,
+                                  .say = say,
+                                  .stop = stop},
+                                 freed_bytes);
   }
   // The next start begins the job anew.
   if (!freed.ok() && stop.stop_requested()) return;

@@ -89,7 +89,7 @@ Manifest DescribeTaken(const snapshot::Taken& taken) {
 }
 
 void Trigger::ListFields(RecordFields& fields) {
-  fields("kind", Named{kind, metrics::TriggerName, metrics::Trigger::kManual}, Presence::kAdded);
+  fields("kind", Named{kind, TriggerName, TriggerKind::kManual}, Presence::kAdded);
   fields("alertname", alertname, Presence::kOptional);
   fields("fingerprint", fingerprint, Presence::kOptional);
   fields("starts_at", starts_at, Presence::kOptional);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,15 +12,20 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/record.h"
 #include "exporter/base/result.h"
-#include "exporter/metrics/instruments.h"
 #include "exporter/snapshot/members.h"
 #include "exporter/snapshot/take.h"
 
 namespace warden::backup {
 
+enum class TriggerKind { kWebhook, kSchedule, kManual };
+inline constexpr std::array<std::string_view, 3> kTriggerNames = {"webhook", "schedule", "manual"};
+inline std::string_view TriggerName(TriggerKind kind) {
+  return kTriggerNames.at(static_cast<std::size_t>(kind));
+}
+
 // Why a backup was taken.
 struct Trigger {
-  metrics::Trigger kind = metrics::Trigger::kManual;
+  TriggerKind kind = TriggerKind::kManual;
   std::string alertname;
   std::string fingerprint;
   std::string starts_at;  // as Alertmanager wrote it
@@ -30,7 +36,7 @@ struct Trigger {
   std::string by;
 
   // Whether an alert or another HTTP request asked for the backup.
-  bool came_over_http() const { return kind == metrics::Trigger::kWebhook || !by.empty(); }
+  bool came_over_http() const { return kind == TriggerKind::kWebhook || !by.empty(); }
   void ListFields(RecordFields& fields);
   friend bool operator==(const Trigger&, const Trigger&) = default;
 };

@@ -17,7 +17,7 @@ void SettleBy(Job& job, const Manifest& backup) {
   job.state = JobState::kSucceeded;
   if (const Status trusted = CheckTrusted(backup); !trusted.ok()) {
     job.state = JobState::kFailed;
-    job.stage = metrics::FailureStageName(metrics::FailureStage::kVerify);
+    job.stage = snapshot::FailureStageName(snapshot::FailureStage::kVerify);
     job.error = trusted.message();
   }
   job.started = backup.started;
@@ -133,7 +133,7 @@ void JobQueue::ForgetOldJobs() {
     MutexLock lock(mutex_);
     // For each kind by itself: a busy schedule must not make the alerts' jobs forgotten, by which
     // duplicates are told.
-    std::map<metrics::Trigger, std::size_t> kept;
+    std::map<TriggerKind, std::size_t> kept;
     for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
       const Job& job = entry->job;
       if (++kept[job.trigger.kind] > kJobsKept && job.ended()) forgotten.push_back(job.id);
@@ -182,8 +182,7 @@ std::size_t JobQueue::Depth() const {
 bool JobQueue::HasUrgent() const {
   MutexLock lock(mutex_);
   return std::ranges::any_of(entries_, [](const Entry& entry) {
-    return entry.job.state == JobState::kQueued &&
-           entry.job.trigger.kind != metrics::Trigger::kSchedule;
+    return entry.job.state == JobState::kQueued && entry.job.trigger.kind != TriggerKind::kSchedule;
   });
 }
 

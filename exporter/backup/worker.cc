@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/events.h"
 #include "exporter/base/text.h"
 #include "exporter/config/space_config.h"
 
@@ -32,12 +33,12 @@ std::optional<std::string> WorkName(const std::string& cluster, const Job& job) 
   // A backup alone does not do the work of a job that frees space.
   const bool frees_space = job.order.action == config::RuleAction::kFreeSpace;
   switch (trigger.kind) {
-    case metrics::Trigger::kSchedule:
+    case TriggerKind::kSchedule:
       return cluster + "/schedule/" + trigger.schedule + "/" + trigger.tick;
-    case metrics::Trigger::kWebhook:
+    case TriggerKind::kWebhook:
       return cluster + (frees_space ? "/free-space/" : "/alert/") + trigger.fingerprint + "/" +
              trigger.starts_at;
-    case metrics::Trigger::kManual:
+    case TriggerKind::kManual:
       break;
   }
   return std::nullopt;
@@ -250,7 +251,7 @@ void Worker::QueueDueRuns() {
     if (due && FreesSpace(schedule) && IsTooLate(schedule, *due, now)) {
       state.last_tick = due->tick;
     } else if (due && QueueRun(schedule, *due)) {
-      if (!FreesSpace(schedule)) tools_.instruments.RunsSkipped(cluster_name_, due->missed);
+      if (!FreesSpace(schedule)) CountSkippedRuns(tools_.instruments, cluster_name_, due->missed);
       state.last_tick = due->tick;
     }
     if (state == before) continue;
@@ -274,12 +275,12 @@ bool Worker::QueueRun(const config::ScheduleConfig& schedule, const DueRun& due)
   for (const Job& job : queue_.History()) {
     if (job.ended() || job.trigger.schedule != schedule.name) continue;
     // Never two of a kind in the queue; the one that waits serves for both.
-    if (!FreesSpace(schedule)) tools_.instruments.RunsSkipped(cluster_name_, 1);
+    if (!FreesSpace(schedule)) CountSkippedRuns(tools_.instruments, cluster_name_, 1);
     return true;
   }
   const Status queued =
       queue_.Enqueue(NewId(tools_.clock),
-                     {.trigger = {.kind = metrics::Trigger::kSchedule,
+                     {.trigger = {.kind = TriggerKind::kSchedule,
                                   .schedule = schedule.name,
                                   .tick = FormatTime(due.tick)},
                       .order = {.action = FreesSpace(schedule) ? config::RuleAction::kFreeSpace

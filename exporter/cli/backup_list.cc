@@ -21,7 +21,7 @@ struct BackupListFlags {
 };
 
 std::string DescribeTrigger(const backup::Trigger& trigger) {
-  const std::string kind(metrics::TriggerName(trigger.kind));
+  const std::string kind(backup::TriggerName(trigger.kind));
   return trigger.alertname.empty() ? kind : kind + " " + trigger.alertname;
 }
 

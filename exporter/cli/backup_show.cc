@@ -35,7 +35,7 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
       {"level", std::to_string(backup.verification_level)},
       {"voters", snapshot::Describe(backup.attestation)},
       {"class", backup.backup_class},
-      {"trigger", std::string(metrics::TriggerName(backup.trigger.kind)) +
+      {"trigger", std::string(backup::TriggerName(backup.trigger.kind)) +
                       (backup.trigger.alertname.empty() ? "" : " " + backup.trigger.alertname) +
                       (backup.trigger.schedule.empty() ? "" : " " + backup.trigger.schedule)},
       {"job", backup.job_id}};

@@ -39,7 +39,7 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
   if (order.backup_class.empty() || !HasOnly(order.backup_class, "_.:-")) {
     return Status(Code::kInvalidArgument, "--class: use letters, digits, _ . : and -");
   }
-  return backup::JobRequest{.trigger = {.kind = metrics::Trigger::kManual},
+  return backup::JobRequest{.trigger = {.kind = backup::TriggerKind::kManual},
                             .order = std::move(order)};
 }
 

@@ -40,7 +40,7 @@ Row ToRow(const restore::DrillReceipt& receipt) {
   return {receipt.id,
           receipt.backup_id.empty() ? "-" : receipt.backup_id,
           receipt.Source(),
-          std::string(metrics::TriggerName(receipt.trigger)),
+          std::string(backup::TriggerName(receipt.trigger)),
           receipt.etcd_version.empty() ? "-" : receipt.etcd_version,
           receipt.restore_duration ? restore::FormatTook(*receipt.restore_duration) : "-",
           receipt.keys ? std::to_string(*receipt.keys) : "-",
@@ -65,7 +65,7 @@ Result<restore::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupT
   restore::DrillRequest request{.cluster = target.cluster->name,
                                 .backup = target.backup(),
                                 .drill = target.backup().drill.value_or(config::DrillConfig{}),
-                                .trigger = metrics::Trigger::kManual,
+                                .trigger = backup::TriggerKind::kManual,
                                 .backup_id = flags.id,
                                 .destination = flags.from};
   if (flags.id != "latest" && !backup::IsId(flags.id)) {

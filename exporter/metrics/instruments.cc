@@ -23,24 +23,10 @@ using HistogramFamily = prometheus::Family<prometheus::Histogram>;
 
 // The names of each closed set, in the order of its enum.
 constexpr std::array<std::string_view, 3> kRpcs = {"status", "member_list", "hash_kv"};
-constexpr std::array<std::string_view, 3> kTriggers = {"webhook", "schedule", "manual"};
-constexpr std::array<std::string_view, 7> kFailureStages = {"connect", "auth",   "stream", "write",
-                                                            "verify",  "upload", "prune"};
-constexpr std::array<std::string_view, 6> kTimedStages = {"stream",  "verify", "compress",
-                                                          "encrypt", "upload", "prune"};
-constexpr std::array<std::string_view, 2> kAlertStatuses = {"firing", "resolved"};
-constexpr std::array<std::string_view, 11> kDecisions = {
-    "accepted",  "deduplicated", "cooldown",  "in_progress", "no_match", "resolved",
-    "truncated", "rejected",     "heartbeat", "capped",      "dry_run"};
-
 constexpr std::array<std::string_view, 4> kRejections = {"overload", "unknown_cluster",
                                                          "target_not_allowed", "bad_timeout"};
 
-constexpr std::string_view kTriggerLabel = "trigger";
-constexpr std::string_view kStageLabel = "stage";
 constexpr std::string_view kReasonLabel = "reason";
-constexpr std::string_view kStatusLabel = "status";
-constexpr std::string_view kDecisionLabel = "decision";
 constexpr std::string_view kCodeLabel = "code";
 constexpr std::string_view kHandlerLabel = "handler";
 
@@ -49,8 +35,7 @@ std::string_view NameOf(const std::array<std::string_view, kSize>& names, Enum v
   return names.at(static_cast<std::size_t>(value));
 }
 
-using Pair = std::pair<std::string_view, std::string_view>;
-prometheus::Labels MakeLabels(std::initializer_list<Pair> pairs) {
+prometheus::Labels MakeLabels(EventLabels pairs) {
   prometheus::Labels labels;
   for (const auto& [name, value] : pairs) labels.emplace(name, value);
   return labels;
@@ -71,11 +56,9 @@ HistogramFamily& AddHistogram(prometheus::Registry& registry, const char* name, 
 }  // namespace
 
 struct Instruments::State {
-  // A request takes milliseconds and may take a scrape's whole budget; a stage seconds to an hour.
+  // A request takes milliseconds and may take a scrape's whole budget.
   const prometheus::Histogram::BucketBoundaries request_seconds = {
       0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30};
-  const prometheus::Histogram::BucketBoundaries stage_seconds = {0.1, 0.5, 1,   2.5, 5,    10,  30,
-                                                                 60,  120, 300, 600, 1800, 3600};
 
   prometheus::Registry registry;
   CounterFamily& token_refreshes = AddCounter(
@@ -100,35 +83,6 @@ struct Instruments::State {
       AddGauge(registry, "etcdwarden_exporter_config_last_reload_success_timestamp_seconds",
                "Time at which the running configuration was read.")
           .Add({});
-  CounterFamily& backup_attempts = AddCounter(registry, "etcdwarden_backup_attempts_total",
-                                              "Number of started backups, by trigger.");
-  CounterFamily& backup_failures =
-      AddCounter(registry, "etcdwarden_backup_failures_total",
-                 "Number of failed backups, by the stage that failed.");
-  CounterFamily& backup_successes =
-      AddCounter(registry, "etcdwarden_backup_successes_total",
-                 "Number of backups that were completed and verified.");
-  HistogramFamily& stage_durations =
-      AddHistogram(registry, "etcdwarden_backup_stage_duration_seconds",
-                   "Time that each stage of a backup took.");
-  CounterFamily& webhook_requests =
-      AddCounter(registry, "etcdwarden_webhook_requests_total",
-                 "Number of requests to the webhook receiver, by HTTP status code.");
-  CounterFamily& webhook_alerts =
-      AddCounter(registry, "etcdwarden_webhook_alerts_total",
-                 "Number of alerts that Alertmanager delivered, by status.");
-  CounterFamily& runs_skipped =
-      AddCounter(registry, "etcdwarden_backup_runs_skipped_total",
-                 "Number of scheduled backups that were skipped: the machine was down at that "
-                 "time, or the previous backup was still waiting.");
-  CounterFamily& webhook_decisions =
-      AddCounter(registry, "etcdwarden_webhook_decisions_total",
-                 "Number of received alerts, by decision. etcd_cluster is empty if the alert names "
-                 "no configured cluster.");
-  GaugeFamily& webhook_heartbeat =
-      AddGauge(registry, "etcdwarden_webhook_last_heartbeat_timestamp_seconds",
-               "Time at which the alert Watchdog, which always fires, last arrived from "
-               "Alertmanager. 0 if it has not arrived since the start.");
   CounterFamily& http_requests =
       AddCounter(registry, "etcdwarden_exporter_http_requests_total",
                  "Number of answered HTTP requests, by route and status code.");
@@ -181,34 +135,9 @@ std::string_view RpcName(Rpc rpc) {
   return NameOf(kRpcs, rpc);
 }
 
-std::string_view TriggerName(Trigger trigger) {
-  return NameOf(kTriggers, trigger);
-}
-
-std::optional<Trigger> ParseTrigger(std::string_view name) {
-  const auto found = std::find(kTriggers.begin(), kTriggers.end(), name);
-  if (found == kTriggers.end()) return std::nullopt;
-  return static_cast<Trigger>(found - kTriggers.begin());
-}
-
-std::string_view FailureStageName(FailureStage stage) {
-  return NameOf(kFailureStages, stage);
-}
-
-std::string_view DecisionName(Decision decision) {
-  return NameOf(kDecisions, decision);
-}
-
 Instruments::Instruments() : state_(std::make_unique<State>()) {
-  state_->webhook_heartbeat.Add({});
   for (const std::string_view reason : kRejections) {
     state_->scrapes_rejected.Add(MakeLabels({{kReasonLabel, reason}}));
-  }
-  for (const std::string_view status : kAlertStatuses) {
-    state_->webhook_alerts.Add(MakeLabels({{kStatusLabel, status}}));
-  }
-  for (const std::string_view decision : kDecisions) {
-    state_->webhook_decisions.Add(MakeLabels({{kClusterLabel, ""}, {kDecisionLabel, decision}}));
   }
 }
 
@@ -223,23 +152,13 @@ void Instruments::DeclareCluster(std::string_view cluster, bool has_backup) {
       state_->forgotten.erase(found);
     }
   }
-  const Pair name{kClusterLabel, cluster};
-  state_->scrapes_coalesced.Add(MakeLabels({name}));
-  state_->token_refreshes.Add(MakeLabels({name}));
-  for (const std::string_view decision : kDecisions) {
-    // What was left out of a notification belongs to no cluster.
-    if (decision == NameOf(kDecisions, Decision::kTruncated)) continue;
-    state_->webhook_decisions.Add(MakeLabels({name, {kDecisionLabel, decision}}));
-  }
-  if (!has_backup) return;
-  for (const std::string_view trigger : kTriggers) {
-    state_->backup_attempts.Add(MakeLabels({name, {kTriggerLabel, trigger}}));
-  }
-  for (const std::string_view stage : kFailureStages) {
-    state_->backup_failures.Add(MakeLabels({name, {kStageLabel, stage}}));
-  }
-  state_->backup_successes.Add(MakeLabels({name}));
-  state_->runs_skipped.Add(MakeLabels({name}));
+  state_->scrapes_coalesced.Add(MakeLabels({{kClusterLabel, cluster}}));
+  state_->token_refreshes.Add(MakeLabels({{kClusterLabel, cluster}}));
+}
+
+bool Instruments::IsDeclared(std::string_view cluster) const {
+  MutexLock lock(state_->mutex);
+  return state_->clusters.contains(cluster);
 }
 
 void Instruments::RpcFailed(std::string_view cluster, std::string_view endpoint, Rpc rpc,
@@ -290,55 +209,23 @@ void Instruments::ConfigLoaded(bool successful, WallTime now) {
   if (successful) state_->reload_time.Set(ToUnixSeconds(now));
 }
 
-void Instruments::BackupAttempted(std::string_view cluster, Trigger trigger) {
-  state_->backup_attempts
-      .Add(MakeLabels({{kClusterLabel, cluster}, {kTriggerLabel, NameOf(kTriggers, trigger)}}))
-      .Increment();
+// The registry returns the existing family if a name is registered again.
+void Instruments::Count(const EventFamily& counter, EventLabels labels, std::uint64_t events) {
+  AddCounter(state_->registry, counter.name, counter.help)
+      .Add(MakeLabels(labels))
+      .Increment(static_cast<double>(events));
 }
 
-void Instruments::BackupFailed(std::string_view cluster, FailureStage stage) {
-  state_->backup_failures
-      .Add(MakeLabels({{kClusterLabel, cluster}, {kStageLabel, NameOf(kFailureStages, stage)}}))
-      .Increment();
-}
-
-void Instruments::BackupSucceeded(std::string_view cluster) {
-  state_->backup_successes.Add(MakeLabels({{kClusterLabel, cluster}})).Increment();
-}
-
-void Instruments::RunsSkipped(std::string_view cluster, std::uint64_t runs) {
-  state_->runs_skipped.Add(MakeLabels({{kClusterLabel, cluster}}))
-      .Increment(static_cast<double>(runs));
-}
-
-void Instruments::StageFinished(std::string_view cluster, TimedStage stage, Nanoseconds duration) {
-  state_->stage_durations
-      .Add(MakeLabels({{kClusterLabel, cluster}, {kStageLabel, NameOf(kTimedStages, stage)}}),
-           state_->stage_seconds)
+void Instruments::Observe(const EventFamily& histogram, EventLabels labels, Nanoseconds duration) {
+  const prometheus::Histogram::BucketBoundaries buckets(histogram.buckets.begin(),
+                                                        histogram.buckets.end());
+  AddHistogram(state_->registry, histogram.name, histogram.help)
+      .Add(MakeLabels(labels), buckets)
       .Observe(ToSeconds(duration));
 }
 
-void Instruments::WebhookAnswered(int code) {
-  state_->webhook_requests.Add(MakeLabels({{kCodeLabel, std::to_string(code)}})).Increment();
-}
-
-void Instruments::AlertReceived(AlertStatus status) {
-  state_->webhook_alerts.Add(MakeLabels({{kStatusLabel, NameOf(kAlertStatuses, status)}}))
-      .Increment();
-}
-
-void Instruments::AlertDecided(std::string_view cluster, Decision decision) {
-  {
-    MutexLock lock(state_->mutex);
-    if (!state_->clusters.contains(cluster)) cluster = "";
-  }
-  state_->webhook_decisions
-      .Add(MakeLabels({{kClusterLabel, cluster}, {kDecisionLabel, NameOf(kDecisions, decision)}}))
-      .Increment();
-}
-
-void Instruments::HeartbeatReceived(WallTime now) {
-  state_->webhook_heartbeat.Add({}).Set(ToUnixSeconds(now));
+void Instruments::Set(const EventFamily& gauge, double value) {
+  AddGauge(state_->registry, gauge.name, gauge.help).Add({}).Set(value);
 }
 
 void Instruments::HttpAnswered(std::string_view handler, int code, Nanoseconds duration) {

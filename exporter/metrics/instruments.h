@@ -1,13 +1,16 @@
 // What happened in this process since it started: counters and histograms. What exists somewhere
-// (etcd, the catalogue on disk) is rendered from its source instead. Label values come from the
-// closed sets below or from the configuration, never from outside, so the number of series is
+// (etcd, the catalogue on disk) is rendered from its source instead. Label values come from
+// closed sets or from the configuration, never from outside, so the number of series is
 // bounded.
 #pragma once
 
+#include <cstdint>
+#include <initializer_list>
 #include <memory>
-#include <optional>
 #include <set>
+#include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "exporter/base/clock.h"
@@ -23,40 +26,16 @@ enum class Rpc { kStatus, kMemberList, kHashKv };
 std::string_view RpcName(
     Rpc rpc);  // "status", "member_list", "hash_kv": also what the pages' label `rpc` says
 
-// What asked for a backup.
-enum class Trigger { kWebhook, kSchedule, kManual };
-
-// Where a backup failed.
-enum class FailureStage { kConnect, kAuth, kStream, kWrite, kVerify, kUpload, kPrune };
-
-// The parts of a backup that take time.
-enum class TimedStage { kStream, kVerify, kCompress, kEncrypt, kUpload, kPrune };
-
-enum class AlertStatus { kFiring, kResolved };
-
 // Why a scrape was refused; with kBadTimeout it was answered all the same, with the default budget.
 enum class Rejection { kOverload, kUnknownCluster, kTargetNotAllowed, kBadTimeout };
 
-// What became of one alert.
-enum class Decision {
-  kAccepted,
-  kDeduplicated,
-  kCooldown,
-  kInProgress,
-  kNoMatch,
-  kResolved,
-  kTruncated,
-  kRejected,
-  kHeartbeat,
-  kCapped,
-  kDryRun,
+// A family that a higher module owns, such as those in backup/events.cc.
+struct EventFamily {
+  const char* name;  // with the prefix
+  const char* help;
+  std::span<const double> buckets = {};  // upper bounds in seconds; only for a histogram
 };
-
-// How the labels, the manifests and the API spell them.
-std::string_view TriggerName(Trigger trigger);
-std::optional<Trigger> ParseTrigger(std::string_view name);
-std::string_view FailureStageName(FailureStage stage);
-std::string_view DecisionName(Decision decision);
+using EventLabels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
 // Thread-safe. `cluster` is always the configured name, `endpoint` the URL that was dialled.
 class Instruments {
@@ -64,14 +43,14 @@ class Instruments {
   Instruments();
   ~Instruments();
 
-  // Creates what alerts look at with value 0, so that the first failure is an increase and not a
-  // new series: webhook decisions and coalesced scrapes, and with a backup its attempts, failures
-  // and successes. Declaring a cluster again changes nothing.
+  // Creates the cluster's counters with value 0, so that the first event is an increase and not a
+  // new series. Declaring a cluster again changes nothing.
   void DeclareCluster(std::string_view cluster, bool has_backup);
   // The cluster is configured no more: its series are gone from the next Collect on, until it is
   // declared again, when they go on counting where they were; those of backups only if it has them
   // then.
   void ForgetCluster(std::string_view cluster);
+  bool IsDeclared(std::string_view cluster) const;
 
   void RpcFailed(std::string_view cluster, std::string_view endpoint, Rpc rpc, etcd::Reason reason);
   // These are all the endpoints that the cluster has now: the failures of others are forgotten, so
@@ -87,23 +66,13 @@ class Instruments {
   // the time of the last success.
   void ConfigLoaded(bool successful, WallTime now);
 
-  void BackupAttempted(std::string_view cluster, Trigger trigger);
-  void BackupFailed(std::string_view cluster, FailureStage stage);
-  void BackupSucceeded(std::string_view cluster);
-  // Runs of a schedule that will never be: the machine was down, or another one still waits.
-  void RunsSkipped(std::string_view cluster, std::uint64_t runs);
-  void StageFinished(std::string_view cluster, TimedStage stage, Nanoseconds duration);
-
-  void WebhookAnswered(int code);
-  void AlertReceived(AlertStatus status);
-  // `cluster` is what the alert says; unless it was declared, it is counted as the empty string.
-  void AlertDecided(std::string_view cluster, Decision decision);
-
-  // The alert that always fires came through: the path from Alertmanager works.
-  void HeartbeatReceived(WallTime now);
-
   // `handler` is a route's path or "other"; it fits http::Observer.
   void HttpAnswered(std::string_view handler, int code, Nanoseconds duration);
+
+  // These create a missing series: counting 0 events declares a counter.
+  void Count(const EventFamily& counter, EventLabels labels, std::uint64_t events = 1);
+  void Observe(const EventFamily& histogram, EventLabels labels, Nanoseconds duration);
+  void Set(const EventFamily& gauge, double value);
 
   // For Page::Add.
   std::vector<prometheus::MetricFamily> Collect() const;

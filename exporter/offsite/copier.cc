@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/events.h"
 #include "exporter/backup/prune.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/mounted.h"
@@ -150,7 +151,7 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   state.failures = failure.ok() ? 0 : state.failures + 1;
   state.error = failure.ok() ? std::string() : ToSingleLine(failure.message(), 2048);
   if (!failure.ok()) {
-    tools_.instruments.BackupFailed(source_.cluster, metrics::FailureStage::kUpload);
+    backup::CountFailure(tools_.instruments, source_.cluster, snapshot::FailureStage::kUpload);
   }
   if (const Status saved = store_.SaveState(state); !saved.ok()) {
     tools_.log.Log(LogLevel::kWarn, "cannot store the state of a destination",

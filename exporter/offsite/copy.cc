@@ -7,6 +7,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
+#include "exporter/backup/events.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/pack.h"
@@ -16,7 +17,7 @@
 namespace warden::offsite {
 namespace {
 
-using metrics::TimedStage;
+using backup::TimedStage;
 
 // A packed file, and for the time that it takes a place in the spool.
 class Package {
@@ -72,11 +73,12 @@ Result<Package> MakePackage(const CopySource& source, const backup::Manifest& ba
   WARDEN_ASSIGN_OR_RETURN(Packed packed,
                           Pack(tools.files, snapshot, backup.sha256, path, options, deadline));
   if (options.compress) {
-    tools.instruments.StageFinished(source.cluster, TimedStage::kCompress,
-                                    packed.compress_duration);
+    backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kCompress,
+                         packed.compress_duration);
   }
   if (options.encrypts()) {
-    tools.instruments.StageFinished(source.cluster, TimedStage::kEncrypt, packed.encrypt_duration);
+    backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kEncrypt,
+                         packed.encrypt_duration);
   }
   return Package(tools.files, path, std::move(packed), true);
 }
@@ -206,8 +208,8 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
   WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, tools.files));
   backup::Sign(copy, is_ours ? keys : DigestKeys());
   WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, tools, deadline));
-  tools.instruments.StageFinished(source.cluster, TimedStage::kUpload,
-                                  tools.clock.Steady() - start);
+  backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kUpload,
+                       tools.clock.Steady() - start);
   WARDEN_RETURN_IF_ERROR(store.Record(copy));
   return copy;
 }

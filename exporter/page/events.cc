@@ -26,11 +26,11 @@ Html MarkOf(JobState state) {
 
 std::string AskedBy(const backup::Trigger& trigger) {
   switch (trigger.kind) {
-    case metrics::Trigger::kWebhook:
+    case backup::TriggerKind::kWebhook:
       return "alert " + trigger.alertname;
-    case metrics::Trigger::kSchedule:
+    case backup::TriggerKind::kSchedule:
       return "schedule " + trigger.schedule;
-    case metrics::Trigger::kManual:
+    case backup::TriggerKind::kManual:
       break;
   }
   return trigger.by.empty() ? "by hand" : trigger.by;

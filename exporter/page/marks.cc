@@ -81,11 +81,11 @@ std::string Several(const std::vector<std::string>& names, std::size_t shown) {
 
 std::string AskedBy(const backup::Trigger& trigger) {
   switch (trigger.kind) {
-    case metrics::Trigger::kWebhook:
+    case backup::TriggerKind::kWebhook:
       return "alert " + (trigger.alertname.empty() ? trigger.fingerprint : trigger.alertname);
-    case metrics::Trigger::kSchedule:
+    case backup::TriggerKind::kSchedule:
       return "schedule " + trigger.schedule;
-    case metrics::Trigger::kManual:
+    case backup::TriggerKind::kManual:
       break;
   }
   return trigger.by.empty() ? "by hand" : trigger.by;

@@ -11,7 +11,7 @@
 namespace warden::snapshot {
 namespace {
 
-using Stage = metrics::FailureStage;
+using Stage = FailureStage;
 
 // The limit on one stream.
 constexpr Seconds kStreamTimeMin{15 * 60};

@@ -1,19 +1,20 @@
 // One member's snapshot: streamed into a file, every byte accounted for, and proven up to level 2.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/etcd/cluster.h"
-#include "exporter/metrics/instruments.h"
 #include "exporter/snapshot/attest.h"
 #include "exporter/snapshot/members.h"
 #include "exporter/snapshot/source.h"
@@ -45,8 +46,16 @@ struct Taken {
   }
 };
 
+// Where a snapshot failed, or the backup that is made of it.
+enum class FailureStage { kConnect, kAuth, kStream, kWrite, kVerify, kUpload, kPrune };
+inline constexpr std::array<std::string_view, 7> kFailureStageNames = {
+    "connect", "auth", "stream", "write", "verify", "upload", "prune"};
+inline std::string_view FailureStageName(FailureStage stage) {
+  return kFailureStageNames.at(static_cast<std::size_t>(stage));
+}
+
 struct TakeError {
-  metrics::FailureStage stage = metrics::FailureStage::kConnect;
+  FailureStage stage = FailureStage::kConnect;
   Status status;
 };
 

@@ -10,7 +10,7 @@
 namespace warden::snapshot {
 namespace {
 
-using Stage = metrics::FailureStage;
+using Stage = FailureStage;
 
 constexpr std::size_t kSourcesMax = 3;
 // A member that hangs is not chosen, so it is not waited for long.

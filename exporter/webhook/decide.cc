@@ -8,8 +8,6 @@
 namespace warden::webhook {
 namespace {
 
-using metrics::Decision;
-
 const config::WebhookRule* FindRule(const std::vector<config::WebhookRule>& rules,
                                     const config::Labels& labels) {
   for (const config::WebhookRule& rule : rules) {
@@ -55,7 +53,7 @@ bool Answers(const backup::Job& job, const backup::JobRequest& wanted) {
   const backup::Trigger& b = wanted.trigger;
   const bool lacks_space = wanted.order.action == config::RuleAction::kFreeSpace &&
                            job.order.action != config::RuleAction::kFreeSpace;
-  return a.kind == metrics::Trigger::kWebhook && b.kind == a.kind &&
+  return a.kind == backup::TriggerKind::kWebhook && b.kind == a.kind &&
          a.fingerprint == b.fingerprint && a.starts_at == b.starts_at && !lacks_space;
 }
 
@@ -108,7 +106,7 @@ class Decider {
                      "cluster " + cluster->name + " has no backup section in the configuration");
     }
     decision.request = {
-        .trigger = {.kind = metrics::Trigger::kWebhook,
+        .trigger = {.kind = backup::TriggerKind::kWebhook,
                     .alertname = ToSingleLine(alert.Label("alertname"), 256),
                     .fingerprint = ToSingleLine(alert.fingerprint, 64),
                     .starts_at = alert.starts_at,
@@ -156,7 +154,7 @@ class Decider {
     for (const ClusterState& cluster : clusters_) {
       count +=
           static_cast<std::size_t>(std::ranges::count_if(cluster.jobs, [&](const backup::Job& job) {
-            return job.trigger.kind == metrics::Trigger::kWebhook && IsTest(job) == tests &&
+            return job.trigger.kind == backup::TriggerKind::kWebhook && IsTest(job) == tests &&
                    job.created <= now_ && now_ < job.created + std::chrono::hours(1);
           }));
     }

@@ -2,13 +2,14 @@
 // decisions, and each says why.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/backup/queue.h"
 #include "exporter/config/config.h"
-#include "exporter/metrics/instruments.h"
 #include "exporter/webhook/notification.h"
 
 namespace warden::webhook {
@@ -21,9 +22,30 @@ struct ClusterState {
   std::vector<backup::Job> jobs;
 };
 
+// What became of one alert.
+enum class Decision {
+  kAccepted,
+  kDeduplicated,
+  kCooldown,
+  kInProgress,
+  kNoMatch,
+  kResolved,
+  kTruncated,
+  kRejected,
+  kHeartbeat,
+  kCapped,
+  kDryRun,
+};
+inline constexpr std::array<std::string_view, 11> kDecisionNames = {
+    "accepted",  "deduplicated", "cooldown",  "in_progress", "no_match", "resolved",
+    "truncated", "rejected",     "heartbeat", "capped",      "dry_run"};
+inline std::string_view DecisionName(Decision decision) {
+  return kDecisionNames.at(static_cast<std::size_t>(decision));
+}
+
 struct AlertDecision {
   std::size_t alert = 0;  // index in the notification
-  metrics::Decision decision = metrics::Decision::kNoMatch;
+  Decision decision = Decision::kNoMatch;
   std::string cluster;  // empty if the alert names no configured cluster
   std::string reason;   // for people, one line
   // kAccepted: what to request, as it would be for kDryRun. Otherwise of no meaning.

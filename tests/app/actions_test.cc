@@ -51,7 +51,7 @@ TEST_F(ActionsTest, TakesABackupForAUser) {
   const auto found = runtime_->FindJob(job);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->trigger.by, "user alice");
-  EXPECT_EQ(found->trigger.kind, metrics::Trigger::kManual);
+  EXPECT_EQ(found->trigger.kind, backup::TriggerKind::kManual);
   EXPECT_TRUE(std::filesystem::exists(JobFile(job))) << "it is on disk before the answer";
   EXPECT_TRUE(log_.Contains("by=\"user alice\""));
   const std::string page = GetAs(kAlice, location.substr(2)).body;

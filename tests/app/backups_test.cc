@@ -84,7 +84,7 @@ TEST_F(BackupsTest, ARequestIsStoredAndAnsweredWithItsJob) {
     const auto stored = posix_.ReadAll(JobFile(id), 1 << 16);
     ASSERT_TRUE(stored.ok()) << "not durable: " << c.body;
     EXPECT_EQ(ParseRecord<backup::Job>(*stored)->order, c.order) << c.body;
-    EXPECT_EQ(ParseRecord<backup::Job>(*stored)->trigger.kind, metrics::Trigger::kManual);
+    EXPECT_EQ(ParseRecord<backup::Job>(*stored)->trigger.kind, backup::TriggerKind::kManual);
   }
   EXPECT_EQ(Jobs(), cases.size());
 }

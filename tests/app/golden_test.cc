@@ -7,8 +7,11 @@
 #include <string>
 #include <string_view>
 
+#include "exporter/app/instruments.h"
 #include "exporter/app/scrape.h"
+#include "exporter/backup/events.h"
 #include "exporter/base/text.h"
+#include "exporter/webhook/events.h"
 #include "tests/support/golden.h"
 #include "tests/support/view_builder.h"
 
@@ -18,8 +21,8 @@ namespace {
 using testing::kViewTime;
 
 // One event of every kind.
-void CountOneOfEach(metrics::Instruments& instruments) {
-  instruments.DeclareCluster("prod", true);
+void CountOneOfEach(DaemonInstruments& instruments) {
+  instruments.AddCluster("prod", true);
   instruments.RpcFailed("prod", testing::HostOf(1) + ":2379", metrics::Rpc::kStatus,
                         etcd::Reason::kTimeout);
   instruments.TokenRefreshed("prod");
@@ -27,19 +30,19 @@ void CountOneOfEach(metrics::Instruments& instruments) {
   instruments.FanOutStarted();
   instruments.ScrapeRejected(metrics::Rejection::kOverload);
   instruments.ConfigLoaded(true, kViewTime);
-  instruments.BackupAttempted("prod", metrics::Trigger::kWebhook);
-  instruments.BackupFailed("prod", metrics::FailureStage::kStream);
-  instruments.BackupSucceeded("prod");
-  instruments.StageFinished("prod", metrics::TimedStage::kStream, Seconds(42));
-  instruments.WebhookAnswered(202);
-  instruments.AlertReceived(metrics::AlertStatus::kFiring);
-  instruments.AlertDecided("prod", metrics::Decision::kAccepted);
-  instruments.HeartbeatReceived(kViewTime);
+  backup::CountAttempt(instruments, "prod", backup::TriggerKind::kWebhook);
+  backup::CountFailure(instruments, "prod", snapshot::FailureStage::kStream);
+  backup::CountSuccess(instruments, "prod");
+  backup::ObserveStage(instruments, "prod", backup::TimedStage::kStream, Seconds(42));
+  webhook::CountAnswer(instruments, 202);
+  webhook::CountAlert(instruments, /*firing=*/true);
+  webhook::CountDecision(instruments, "prod", webhook::Decision::kAccepted);
+  webhook::SetLastHeartbeat(instruments, kViewTime);
   instruments.HttpAnswered("/metrics", 200, Milliseconds(30));
 }
 
 TEST(SelfPage, IsAsRecorded) {
-  metrics::Instruments instruments;
+  DaemonInstruments instruments;
   CountOneOfEach(instruments);
   metrics::Page page;
   RenderSelf(page, {.queued = 2,

@@ -43,7 +43,7 @@ inline Manifest MakeManifest(const std::string& id, const std::string& file) {
   manifest.started = kNow + Milliseconds(42);
   manifest.created = kNow + Seconds(3);
   manifest.duration = Milliseconds(1250);
-  manifest.trigger = {.kind = metrics::Trigger::kWebhook,
+  manifest.trigger = {.kind = TriggerKind::kWebhook,
                       .alertname = "EtcdMemberDown",
                       .fingerprint = "c0ffee0123456789",
                       .starts_at = "2026-11-23T10:14:00.5Z",

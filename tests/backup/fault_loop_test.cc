@@ -49,7 +49,7 @@ class Life {
     WARDEN_ASSIGN_OR_RETURN(const Listing listing, catalogue.List());
     WARDEN_RETURN_IF_ERROR(queue_->TakeUp(listing));
     // As the stored backups: retention judges requested backups by themselves.
-    const Trigger alert{.kind = metrics::Trigger::kWebhook};
+    const Trigger alert{.kind = TriggerKind::kWebhook};
     WARDEN_RETURN_IF_ERROR(queue_->Enqueue(job_id, {.trigger = alert}));
     accepted_ = true;
     Engine engine("prod", catalogue, tools_, [] { return false; });

@@ -14,7 +14,7 @@ Job FinishedJob(int n) {
   return {.id = IdOfBackup(n),
           .cluster = "prod",
           .state = JobState::kFailed,
-          .trigger = {.kind = metrics::Trigger::kWebhook,
+          .trigger = {.kind = TriggerKind::kWebhook,
                       .alertname = "EtcdDown",
                       .fingerprint = "f1",
                       .starts_at = "0001-01-01T00:00:00Z",

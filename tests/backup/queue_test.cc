@@ -48,7 +48,7 @@ TEST_F(QueueTest, EnqueuesAJobOfAnIdOnce) {
 
 TEST_F(QueueTest, KnowsWhetherAnUrgentJobWaits) {
   const auto queue = Open();
-  const JobRequest scheduled{.trigger = {.kind = metrics::Trigger::kSchedule}, .order = {}};
+  const JobRequest scheduled{.trigger = {.kind = TriggerKind::kSchedule}, .order = {}};
   ASSERT_TRUE(queue->Enqueue(IdOfBackup(1), scheduled).ok());
   EXPECT_FALSE(queue->HasUrgent());
   ASSERT_TRUE(queue->Enqueue(IdOfBackup(2), Ask("manual")).ok());

@@ -110,7 +110,7 @@ TEST_F(ClaimsTest, ARunIsNamedByItsTick) {
 TEST_F(ClaimsTest, WhatWasAskedOfThisWardenAloneIsItsOwn) {
   lock_->Say({ClaimVerdict::kDone});
   Start();
-  const Job job = Await(Request({.kind = metrics::Trigger::kManual}));
+  const Job job = Await(Request({.kind = TriggerKind::kManual}));
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
   EXPECT_TRUE(lock_->calls().empty());
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/backup/events.h"
 #include "exporter/backup/worker.h"
 #include "exporter/metrics/page.h"
 #include "tests/backup/backups.h"
@@ -26,7 +27,7 @@ using testing::MakeEtcdDatabase;
 using testing::MakeStream;
 
 inline Trigger AlertTrigger(const std::string& fingerprint = "f1") {
-  return {.kind = metrics::Trigger::kWebhook,
+  return {.kind = TriggerKind::kWebhook,
           .alertname = "EtcdDown",
           .fingerprint = fingerprint,
           .starts_at = "2026-11-23T10:14:00Z",
@@ -40,7 +41,7 @@ inline std::shared_ptr<etcd::Cluster> Borrow(FakeCluster& cluster) {
 
 class WorkerTest : public ::testing::Test {
  protected:
-  WorkerTest() { instruments_.DeclareCluster("prod", true); }
+  WorkerTest() { DeclareBackupEvents(instruments_, "prod"); }
 
   void Start() {
     auto worker =

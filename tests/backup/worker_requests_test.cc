@@ -44,7 +44,7 @@ TEST_F(RequestsTest, AreCarriedOutOnce) {
   const std::string id = Drop(1, {.backup_class = "audit", .hold = Seconds(60)});
   const Job job = AwaitRequest(id);
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
-  EXPECT_EQ(job.trigger.kind, metrics::Trigger::kManual);
+  EXPECT_EQ(job.trigger.kind, TriggerKind::kManual);
   const Manifest manifest = worker_->List()->backups.at(0);
   EXPECT_EQ(manifest.backup_class, "audit");
   EXPECT_EQ(manifest.holds.at(0).by, "manual");

@@ -54,7 +54,7 @@ TEST_F(ScheduleTest, EveryRunsAtOnceAndThenOnItsTicks) {
   Start();
   const Job job = AwaitJobs(1).at(0);
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
-  EXPECT_EQ(job.trigger.kind, metrics::Trigger::kSchedule);
+  EXPECT_EQ(job.trigger.kind, TriggerKind::kSchedule);
   EXPECT_EQ(job.trigger.schedule, "hourly");
   EXPECT_EQ(job.trigger.tick, "2026-11-23T10:00:00.000Z");
   EXPECT_EQ(job.order.backup_class, "scheduled");

@@ -48,9 +48,9 @@ TEST_F(SpaceTest, FreesSpaceAfterThePinAndTheBackup) {
   Start();
   const std::string before = Await(Request()).backup_ids.at(0);
   clock_.Advance(Seconds(60));
-  const auto id = worker_->Reserve(
-      {.trigger = {.kind = metrics::Trigger::kWebhook, .alertname = "EtcdAlarmNoSpace"},
-       .order = order_});
+  const auto id =
+      worker_->Reserve({.trigger = {.kind = TriggerKind::kWebhook, .alertname = "EtcdAlarmNoSpace"},
+                        .order = order_});
   ASSERT_TRUE(worker_->Confirm(*id).ok());
   const Job job = Await(*id);
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
@@ -148,9 +148,8 @@ TEST_F(SpaceTest, DoesNotMakeUpForAMissedCronTime) {
 TEST_F(SpaceTest, AScheduledRunWithNothingToFreeTakesNoBackup) {
   work_->idle = "no member has 20 % of its database free";
   Start();
-  const auto id =
-      worker_->Reserve({.trigger = {.kind = metrics::Trigger::kSchedule, .schedule = "free space"},
-                        .order = order_});
+  const auto id = worker_->Reserve(
+      {.trigger = {.kind = TriggerKind::kSchedule, .schedule = "free space"}, .order = order_});
   ASSERT_TRUE(worker_->Confirm(*id).ok());
   const Job job = Await(*id);
   EXPECT_EQ(job.state, JobState::kSkipped);

@@ -54,13 +54,13 @@ class BackupCheck : public ::testing::Test {
   }
   // A run an hour from now that took no backup, since another warden does.
   void Skip() {
-    const backup::Job job{
-        .id = backup::IdOfBackup(2),
-        .cluster = "prod",
-        .state = backup::JobState::kSkipped,
-        .trigger = {.kind = metrics::Trigger::kSchedule, .tick = FormatTime(kNow + Seconds(3600))},
-        .created = kNow,
-        .finished = kNow + Seconds(3600)};
+    const backup::Job job{.id = backup::IdOfBackup(2),
+                          .cluster = "prod",
+                          .state = backup::JobState::kSkipped,
+                          .trigger = {.kind = backup::TriggerKind::kSchedule,
+                                      .tick = FormatTime(kNow + Seconds(3600))},
+                          .created = kNow,
+                          .finished = kNow + Seconds(3600)};
     const auto jobs = backup::JobStore::Open(disk_, cluster_.backup->directory / backup::kJobsName);
     ASSERT_TRUE(jobs->Save(job).ok());
   }

@@ -43,7 +43,7 @@ struct BackupsOf {
       manifest.size_bytes = 20'480'000;
       manifest.revision = 4200 - n;
       manifest.backup_class = "scheduled";
-      manifest.trigger = {.kind = metrics::Trigger::kSchedule, .schedule = "every 1h"};
+      manifest.trigger = {.kind = backup::TriggerKind::kSchedule, .schedule = "every 1h"};
       manifest.attestation = {.verdict = snapshot::Verdict::kAttested, .agreed = 2, .voters = 3};
       listing.backups.push_back(std::move(manifest));
     }

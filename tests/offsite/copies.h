@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/backup/events.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
@@ -39,7 +40,7 @@ class CopiesTest : public ::testing::Test {
     destination_.name = "far";
     destination_.remote = (dir_ / "far").string();
     destination_.compress = true;
-    instruments_.DeclareCluster("prod", true);
+    backup::DeclareBackupEvents(instruments_, "prod");
   }
 
   // The n-th backup, the greater the newer; its database passes every check.

@@ -82,7 +82,7 @@ Cluster DegradedCluster(const std::string& name = "prod") {
                    .error = "no member could be reached"},
                   {.id = backup::IdOfBackup(51),
                    .state = backup::JobState::kRunning,
-                   .trigger = {.kind = metrics::Trigger::kWebhook, .alertname = "EtcdDown"},
+                   .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = "EtcdDown"},
                    .created = kNow - Seconds(10),
                    .started = kNow - Seconds(8)}};
   backups.drills = std::vector<restore::DrillReceipt>{{.id = backup::IdOfBackup(70),
@@ -163,7 +163,7 @@ TEST(Page, NamesFromElsewhereStayText) {
                            .copies = {newest}}};
   backups.jobs = {{.id = kHostile,
                    .state = backup::JobState::kFailed,
-                   .trigger = {.kind = metrics::Trigger::kWebhook, .alertname = kHostile},
+                   .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = kHostile},
                    .created = kNow,
                    .stage = kHostile,
                    .error = kHostile,

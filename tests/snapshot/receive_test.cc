@@ -18,7 +18,6 @@
 namespace warden::snapshot {
 namespace {
 
-using metrics::FailureStageName;
 using testing::BoltBuckets;
 using testing::BoltFile;
 using testing::EtcdBuckets;

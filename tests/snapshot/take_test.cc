@@ -20,7 +20,6 @@
 namespace warden::snapshot {
 namespace {
 
-using metrics::FailureStageName;
 using testing::FailStatus;
 using testing::FakeCluster;
 using testing::FaultyFiles;

@@ -30,7 +30,7 @@ class DecideSpaceTest : public ::testing::Test {
     return webhook::Decide(notification, webhook, {cluster_}, kAlertTime).at(0);
   }
   // The decision while a job with the action `waiting` is in the queue.
-  metrics::Decision DecideWhile(RuleAction waiting, RuleAction wanted) {
+  Decision DecideWhile(RuleAction waiting, RuleAction wanted) {
     cluster_.jobs = {
         {.state = backup::JobState::kQueued,
          .order = {.action = waiting, .backup_class = std::string(config::kAlertClass)},
@@ -47,7 +47,7 @@ TEST_F(DecideSpaceTest, FreesSpaceOnlyWhereTheClusterAllowsIt) {
   EXPECT_TRUE(allowed.reason.starts_with("free-space, ")) << allowed.reason;
   cluster_.has_space = false;
   const AlertDecision refused = Decide(RuleAction::kFreeSpace);
-  EXPECT_EQ(refused.decision, metrics::Decision::kAccepted);
+  EXPECT_EQ(refused.decision, Decision::kAccepted);
   EXPECT_EQ(refused.request.order.action, RuleAction::kPinBefore);
   EXPECT_NE(refused.reason.find("cluster prod has no section space"), std::string::npos)
       << refused.reason;
@@ -60,7 +60,6 @@ TEST_F(DecideSpaceTest, ATestAlertOnlyTakesABackup) {
 }
 
 TEST_F(DecideSpaceTest, AWaitingJobCoversOnlyTheSameWork) {
-  using metrics::Decision;
   EXPECT_EQ(DecideWhile(RuleAction::kFreeSpace, RuleAction::kFreeSpace), Decision::kInProgress);
   EXPECT_EQ(DecideWhile(RuleAction::kPinBefore, RuleAction::kFreeSpace), Decision::kAccepted);
   // A scheduled job that finds nothing to free takes no backup.
@@ -70,21 +69,21 @@ TEST_F(DecideSpaceTest, AWaitingJobCoversOnlyTheSameWork) {
 // The section `space` can be added while the alert fires.
 TEST_F(DecideSpaceTest, ABackupAloneDoesNotAnswerTheAlert) {
   backup::Job job{.state = backup::JobState::kSucceeded,
-                  .trigger = {.kind = metrics::Trigger::kWebhook,
+                  .trigger = {.kind = backup::TriggerKind::kWebhook,
                               .fingerprint = "f1",
                               .starts_at = "2026-11-23T10:14:00Z"},
                   .order = {.action = RuleAction::kPinBefore},
                   .created = kAlertTime - Seconds(60)};
   cluster_.jobs = {job};
-  EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, metrics::Decision::kAccepted);
+  EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, Decision::kAccepted);
   cluster_.jobs[0].order.action = RuleAction::kFreeSpace;
-  EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, metrics::Decision::kDeduplicated);
+  EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, Decision::kDeduplicated);
 }
 
 // The members of a full cluster raise an alert each, and a database can soon be full again.
 TEST_F(DecideSpaceTest, RestsForTenMinutesAfterTheWork) {
   backup::Job job{.state = backup::JobState::kFailed,
-                  .trigger = {.kind = metrics::Trigger::kWebhook,
+                  .trigger = {.kind = backup::TriggerKind::kWebhook,
                               .fingerprint = "another member",
                               .rule = config::Matcher::Parse("alertname=EtcdAlarmNoSpace")->text()},
                   .order = {.action = RuleAction::kFreeSpace},
@@ -95,9 +94,9 @@ TEST_F(DecideSpaceTest, RestsForTenMinutesAfterTheWork) {
     job.state = state;
     job.finished = kAlertTime - Seconds(300);
     cluster_.jobs = {job};
-    EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, metrics::Decision::kCooldown);
+    EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, Decision::kCooldown);
     cluster_.jobs[0].finished = kAlertTime - Seconds(601);
-    EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, metrics::Decision::kAccepted);
+    EXPECT_EQ(Decide(RuleAction::kFreeSpace).decision, Decision::kAccepted);
   }
 }
 

@@ -11,8 +11,6 @@
 namespace warden::webhook {
 namespace {
 
-using metrics::DecisionName;
-
 constexpr WallTime kNow{Seconds(1'795'428'900)};
 
 config::WebhookRule Rule(const std::vector<std::string>& matchers,
@@ -82,11 +80,11 @@ class DecideTest : public ::testing::Test {
 
 TEST_F(DecideTest, AcceptsAFiringAlertThatARuleMatches) {
   const AlertDecision decision = DecideOne(MakeAlert("EtcdDown"));
-  EXPECT_EQ(decision.decision, metrics::Decision::kAccepted);
+  EXPECT_EQ(decision.decision, Decision::kAccepted);
   EXPECT_EQ(decision.alert, 0U);
   EXPECT_EQ(decision.cluster, "prod");
   EXPECT_EQ(decision.job, "");
-  const backup::Trigger expected = {.kind = metrics::Trigger::kWebhook,
+  const backup::Trigger expected = {.kind = backup::TriggerKind::kWebhook,
                                     .alertname = "EtcdDown",
                                     .fingerprint = "f1",
                                     .starts_at = "2026-11-23T10:14:00Z",
@@ -173,7 +171,7 @@ TEST_F(DecideTest, OneBackupCoversAGroupOfAlerts) {
 TEST_F(DecideTest, AQueuedBackupCoversALaterAlert) {
   AddJob(0, MakeAlert("EtcdSlow", "prod", "f2"), backup::JobState::kQueued).id = "waiting";
   const AlertDecision decision = DecideOne(MakeAlert("EtcdDown"));
-  EXPECT_EQ(decision.decision, metrics::Decision::kInProgress);
+  EXPECT_EQ(decision.decision, Decision::kInProgress);
   EXPECT_EQ(decision.job, "waiting");
   EXPECT_EQ(Decisions({MakeAlert("EtcdDown", "test")}), "accepted") << "but not of another cluster";
 }
@@ -245,7 +243,7 @@ TEST_F(DecideTest, AnIncidentAsksOnce) {
     const backup::Job job = AddJob(0, MakeAlert("EtcdDown"), state);
     clusters_[0].jobs[0].trigger = *ReadRecord<backup::Trigger>(WriteRecord(job.trigger));
     const AlertDecision decision = DecideOne(MakeAlert("EtcdDown"), later);
-    EXPECT_EQ(decision.decision, metrics::Decision::kDeduplicated) << JobStateName(state);
+    EXPECT_EQ(decision.decision, Decision::kDeduplicated) << JobStateName(state);
     EXPECT_EQ(decision.job, job.id);
     EXPECT_EQ(decision.reason, "this alert has already requested a backup");
   }
@@ -278,7 +276,7 @@ TEST_F(DecideTest, AJobFromBeforeTheClockWasSetBackHoldsNothingUp) {
 
 TEST_F(DecideTest, AJobThatNoAlertAskedForIsNoDuplicate) {
   backup::Job& job = AddJob(0, MakeAlert("EtcdDown"), backup::JobState::kSucceeded);
-  job.trigger.kind = metrics::Trigger::kManual;
+  job.trigger.kind = backup::TriggerKind::kManual;
   EXPECT_EQ(Decisions({MakeAlert("EtcdDown")}, kNow + std::chrono::hours(1)), "accepted");
 }
 
@@ -302,7 +300,7 @@ TEST_F(DecideTest, AlertsMayAskForSoManyBackupsWithinAnHour) {
   AddJob(0, MakeAlert("EtcdB", "prod", "b"), backup::JobState::kFailed, hour_ago + Seconds(1));
   AddJob(1, MakeAlert("EtcdC", "test", "c"), backup::JobState::kSucceeded, kNow - Seconds(1));
   AddJob(0, MakeAlert("EtcdD", "prod", "d"), backup::JobState::kSucceeded).trigger.kind =
-      metrics::Trigger::kSchedule;
+      backup::TriggerKind::kSchedule;
   AddJob(0, MakeAlert("EtcdE", "prod", "e"), backup::JobState::kSucceeded, kNow + Seconds(9));
   // Two of the hour, on all clusters and whatever became of them: one more.
   const std::vector<Alert> alerts = {MakeAlert("EtcdX", "test", "x"),
@@ -365,7 +363,7 @@ TEST_F(DecideTest, AWaitingBackupCoversOnlyWhatItWouldDo) {
     webhook_.rules = {Rule({"alertname=EtcdDown"})};
     webhook_.rules[0].action = c.wanted;
     backup::Job& job = AddJob(0, MakeAlert("EtcdDown", "prod", "f2"), backup::JobState::kQueued);
-    job.trigger = {.kind = metrics::Trigger::kManual};
+    job.trigger = {.kind = backup::TriggerKind::kManual};
     job.order = {.action = c.waiting,
                  .backup_class = std::string(config::kAlertClass),
                  .skip_if_unchanged = c.skip_if_unchanged};
@@ -390,7 +388,7 @@ TEST_F(DecideTest, HostileTextIsCutToOneLine) {
   alert.fingerprint = std::string(10'000, 'f') + "\r\n";
   webhook_.rules = {Rule({"alertname!=\"\""})};
   const AlertDecision decision = DecideOne(alert);
-  EXPECT_EQ(decision.decision, metrics::Decision::kAccepted);
+  EXPECT_EQ(decision.decision, Decision::kAccepted);
   EXPECT_EQ(decision.request.trigger.alertname.size(), 256U + 3);
   EXPECT_EQ(decision.request.trigger.fingerprint.size(), 64U + 3);
   EXPECT_EQ(Decisions({alert, alert}), "accepted deduplicated");

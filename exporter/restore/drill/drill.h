@@ -28,12 +28,12 @@
 #include <stop_token>
 #include <string>
 
+#include "exporter/backup/manifest.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/result.h"
 #include "exporter/config/backup_config.h"
-#include "exporter/metrics/instruments.h"
 #include "exporter/restore/drill/etcd.h"
 #include "exporter/restore/drill/receipt.h"
 
@@ -43,7 +43,7 @@ struct DrillRequest {
   std::string cluster;          // the configured name
   config::BackupConfig backup;  // whose directory and destinations are looked at
   config::DrillConfig drill;    // backup.drill, or what the command line made of it
-  metrics::Trigger trigger = metrics::Trigger::kManual;  // or kSchedule
+  backup::TriggerKind trigger = backup::TriggerKind::kManual;  // or kSchedule
   // By hand: an id, or "latest", the newest good one. With a schedule it is empty, and the rota of
   // choice.h decides.
   std::string backup_id;

@@ -65,7 +65,7 @@ void DrillReceipt::ListFields(RecordFields& fields) {
     destination = source.substr(kCopyPrefix.size());
   }
   fields("choice", Named{choice, DrillChoiceName, DrillChoice::kCopy}, Presence::kAdded);
-  fields("trigger", Named{trigger, metrics::TriggerName, metrics::Trigger::kManual});
+  fields("trigger", Named{trigger, backup::TriggerName, backup::TriggerKind::kManual});
   fields("turn", turn, Presence::kAdded);
   if (turn < -1 || turn > kTurnMax) fields.Complain("turn");
   fields("started", started);

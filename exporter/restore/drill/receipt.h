@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/manifest.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
 #include "exporter/base/log.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/result.h"
-#include "exporter/metrics/instruments.h"
 
 namespace warden::restore {
 
@@ -48,7 +48,7 @@ struct DrillReceipt {
   std::string backup_id;
   std::string destination;  // where the copy came from; empty: from the catalogue
   DrillChoice choice = DrillChoice::kNamed;
-  metrics::Trigger trigger = metrics::Trigger::kManual;  // or kSchedule
+  backup::TriggerKind trigger = backup::TriggerKind::kManual;  // or kSchedule
   int turn = -1;  // of a scheduled one: its place in the rota of choice.h
   WallTime started{};
   WallTime finished{};

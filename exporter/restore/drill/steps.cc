@@ -226,7 +226,7 @@ Result<snapshot::Verification> DrillSteps::VerifyAndOpen() {
 // backup.
 Result<DrillSteps::Found> DrillSteps::GoForward() {
   const bool has_archive = request_.backup.archive && chosen_.destination.empty();
-  if (!has_archive || request_.trigger != metrics::Trigger::kSchedule) return Found();
+  if (!has_archive || request_.trigger != backup::TriggerKind::kSchedule) return Found();
   const Files::Path& catalogue = request_.backup.directory;
   WARDEN_ASSIGN_OR_RETURN(
       const std::int64_t newest,

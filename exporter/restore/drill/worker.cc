@@ -121,7 +121,7 @@ Status DrillWorker::Drill(const backup::DueRun& due, const std::stop_token& stop
   const Result<DrillReceipt> receipt = tools_.run({.cluster = cluster_,
                                                    .backup = backup_,
                                                    .drill = *backup_.drill,
-                                                   .trigger = metrics::Trigger::kSchedule},
+                                                   .trigger = backup::TriggerKind::kSchedule},
                                                   stop);
   running_ = false;
   if (receipt.ok()) {

@@ -1,4 +1,5 @@
 // Drills that begin with a copy from a destination, here a directory beside the catalogue.
+#include "exporter/backup/events.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/store.h"
 #include "tests/restore/drill/drilled.h"
@@ -9,7 +10,7 @@ namespace {
 class DrillCopyTest : public DrillTest {
  protected:
   DrillCopyTest() {
-    instruments_.DeclareCluster("prod", true);
+    backup::DeclareBackupEvents(instruments_, "prod");
     backup_.destinations.resize(1);
     destination().name = "far";
     destination().remote = (dir_ / "far").string();

@@ -62,7 +62,7 @@ class DrillTest : public ::testing::Test {
     return {.cluster = "prod",
             .backup = backup_,
             .drill = drill_,
-            .trigger = id.empty() ? metrics::Trigger::kSchedule : metrics::Trigger::kManual,
+            .trigger = id.empty() ? backup::TriggerKind::kSchedule : backup::TriggerKind::kManual,
             .backup_id = id,
             .destination = {}};
   }

@@ -16,7 +16,7 @@ DrillReceipt MakeReceipt(int n) {
           .backup_id = backup::IdOfBackup(7),
           .destination = "s3",
           .choice = DrillChoice::kCopy,
-          .trigger = metrics::Trigger::kSchedule,
+          .trigger = backup::TriggerKind::kSchedule,
           .turn = 1,
           .started = backup::kNow,
           .finished = backup::kNow + Seconds(90),

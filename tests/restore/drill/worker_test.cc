@@ -18,7 +18,7 @@ TEST_F(DrillWorkerTest, DrillsAtOnceAndThenAtEveryTime) {
   EXPECT_EQ(request.cluster, "prod");
   EXPECT_EQ(request.backup, backup_);
   EXPECT_EQ(request.drill, *backup_.drill);
-  EXPECT_EQ(request.trigger, metrics::Trigger::kSchedule);
+  EXPECT_EQ(request.trigger, backup::TriggerKind::kSchedule);
   EXPECT_EQ(request.backup_id, "");
   EXPECT_EQ(worker_->NextRun(), backup::kNow + std::chrono::minutes(45));
   clock_.Advance(std::chrono::minutes(45));

@@ -1,4 +1,4 @@
-#include "exporter/metrics/instruments.h"
+#include "exporter/app/instruments.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,9 @@
 #include <thread>
 #include <vector>
 
+#include "exporter/backup/events.h"
 #include "exporter/metrics/page.h"
+#include "exporter/webhook/events.h"
 #include "tests/support/promtool.h"
 
 namespace warden::metrics {
@@ -29,20 +31,20 @@ std::string ValueOf(const Instruments& instruments, const std::string& series) {
 }
 
 TEST(Instruments, CountEachEventInItsSeries) {
-  Instruments instruments;
-  instruments.DeclareCluster("prod", true);
+  app::DaemonInstruments instruments;
+  instruments.AddCluster("prod", true);
   instruments.RpcFailed("prod", "https://a:2379", Rpc::kStatus, etcd::Reason::kTimeout);
   instruments.RpcFailed("prod", "https://a:2379", Rpc::kMemberList, etcd::Reason::kTls);
   instruments.TokenRefreshed("prod");
   instruments.ScrapeCoalesced("prod");
-  instruments.BackupAttempted("prod", Trigger::kWebhook);
-  instruments.BackupAttempted("prod", Trigger::kWebhook);
-  instruments.BackupAttempted("prod", Trigger::kManual);
-  instruments.BackupFailed("prod", FailureStage::kPrune);
-  instruments.BackupSucceeded("prod");
-  instruments.WebhookAnswered(202);
-  instruments.AlertReceived(AlertStatus::kResolved);
-  instruments.AlertDecided("prod", Decision::kRejected);
+  backup::CountAttempt(instruments, "prod", backup::TriggerKind::kWebhook);
+  backup::CountAttempt(instruments, "prod", backup::TriggerKind::kWebhook);
+  backup::CountAttempt(instruments, "prod", backup::TriggerKind::kManual);
+  backup::CountFailure(instruments, "prod", snapshot::FailureStage::kPrune);
+  backup::CountSuccess(instruments, "prod");
+  webhook::CountAnswer(instruments, 202);
+  webhook::CountAlert(instruments, /*firing=*/false);
+  webhook::CountDecision(instruments, "prod", webhook::Decision::kRejected);
   instruments.HttpAnswered("/metrics", 200, Milliseconds(30));
 
   const std::pair<std::string, std::string> expected[] = {
@@ -77,9 +79,9 @@ TEST(Instruments, CountEachEventInItsSeries) {
 }
 
 TEST(Instruments, DeclareEverySeriesThatAlertsLookAt) {
-  Instruments instruments;
-  instruments.DeclareCluster("prod", true);
-  instruments.DeclareCluster("spare", false);
+  app::DaemonInstruments instruments;
+  instruments.AddCluster("prod", true);
+  instruments.AddCluster("spare", false);
   EXPECT_EQ(
       ValueOf(instruments, "webhook_decisions_total{decision=\"truncated\",etcd_cluster=\"\"}"),
       "0");
@@ -105,7 +107,7 @@ TEST(Instruments, DeclareEverySeriesThatAlertsLookAt) {
 }
 
 TEST(Instruments, CountRefusedScrapesByTheirReason) {
-  Instruments instruments;
+  app::DaemonInstruments instruments;
   for (const std::string reason :
        {"overload", "unknown_cluster", "target_not_allowed", "bad_timeout"}) {
     EXPECT_EQ(ValueOf(instruments, "exporter_scrapes_rejected_total{reason=\"" + reason + "\"}"),
@@ -125,7 +127,7 @@ TEST(Instruments, CountRefusedScrapesByTheirReason) {
 }
 
 TEST(Instruments, SayHowTheLastReloadWent) {
-  Instruments instruments;
+  app::DaemonInstruments instruments;
   const std::string successful = "exporter_config_last_reload_successful";
   const std::string time = "exporter_config_last_reload_success_timestamp_seconds";
   instruments.ConfigLoaded(true, WallTime(Seconds(1'795'428'900)));
@@ -141,7 +143,7 @@ TEST(Instruments, SayHowTheLastReloadWent) {
 }
 
 TEST(Instruments, CountRunningFanOuts) {
-  Instruments instruments;
+  app::DaemonInstruments instruments;
   EXPECT_EQ(ValueOf(instruments, "exporter_scrapes_in_flight"), "0");
   instruments.FanOutStarted();
   instruments.FanOutStarted();
@@ -151,7 +153,7 @@ TEST(Instruments, CountRunningFanOuts) {
 }
 
 TEST(Instruments, ForgetTheFailuresOfEndpointsThatAreGone) {
-  Instruments instruments;
+  app::DaemonInstruments instruments;
   const auto failures = [&](const std::string& cluster, const std::string& endpoint) {
     return ValueOf(instruments, "rpc_failures_total{etcd_cluster=\"" + cluster +
                                     "\",etcd_endpoint=\"" + endpoint +
@@ -173,12 +175,12 @@ TEST(Instruments, ForgetTheFailuresOfEndpointsThatAreGone) {
 }
 
 TEST(Instruments, ForgetAClusterUntilItIsDeclaredAgain) {
-  Instruments instruments;
-  instruments.DeclareCluster("prod", true);
-  instruments.DeclareCluster("prod2", false);
-  instruments.BackupSucceeded("prod");
+  app::DaemonInstruments instruments;
+  instruments.AddCluster("prod", true);
+  instruments.AddCluster("prod2", false);
+  backup::CountSuccess(instruments, "prod");
   instruments.RpcFailed("prod", "https://a:2379", Rpc::kHashKv, etcd::Reason::kPermissionDenied);
-  instruments.StageFinished("prod", TimedStage::kStream, Seconds(1));
+  backup::ObserveStage(instruments, "prod", backup::TimedStage::kStream, Seconds(1));
   const std::string failures =
       "rpc_failures_total{etcd_cluster=\"prod\",etcd_endpoint=\"https://a:2379\","
       "reason=\"permission_denied\",rpc=\"hash_kv\"}";
@@ -190,37 +192,37 @@ TEST(Instruments, ForgetAClusterUntilItIsDeclaredAgain) {
   EXPECT_EQ(ValueOf(instruments, "auth_token_refreshes_total{etcd_cluster=\"prod2\"}"), "0");
   EXPECT_EQ(ValueOf(instruments, "webhook_alerts_total{status=\"firing\"}"), "0");
   // What was still under way counts unseen, and an alert that names it names nobody.
-  instruments.BackupSucceeded("prod");
-  instruments.AlertDecided("prod", Decision::kNoMatch);
+  backup::CountSuccess(instruments, "prod");
+  webhook::CountDecision(instruments, "prod", webhook::Decision::kNoMatch);
   EXPECT_EQ(TextOf(instruments).find("\"prod\""), std::string::npos);
   EXPECT_EQ(
       ValueOf(instruments, "webhook_decisions_total{decision=\"no_match\",etcd_cluster=\"\"}"),
       "1");
   testing::ExpectPromtoolClean(TextOf(instruments));
 
-  instruments.DeclareCluster("prod", true);
+  instruments.AddCluster("prod", true);
   EXPECT_EQ(ValueOf(instruments, "backup_successes_total{etcd_cluster=\"prod\"}"), "2");
   instruments.ForgetCluster("prod");
-  instruments.DeclareCluster("prod", false);
+  instruments.AddCluster("prod", false);
   EXPECT_EQ(TextOf(instruments).find("backup_"), std::string::npos) << "it has no backups now";
   EXPECT_EQ(ValueOf(instruments, "auth_token_refreshes_total{etcd_cluster=\"prod\"}"), "0");
   EXPECT_EQ(ValueOf(instruments, failures), "1");
 }
 
 TEST(Instruments, DeclaringAgainKeepsTheCounts) {
-  Instruments instruments;
-  instruments.DeclareCluster("prod", true);
-  instruments.BackupSucceeded("prod");
-  instruments.DeclareCluster("prod", true);
+  app::DaemonInstruments instruments;
+  instruments.AddCluster("prod", true);
+  backup::CountSuccess(instruments, "prod");
+  instruments.AddCluster("prod", true);
   EXPECT_EQ(ValueOf(instruments, "backup_successes_total{etcd_cluster=\"prod\"}"), "1");
 }
 
 TEST(Instruments, CountDecisionsOnUnknownClustersUnderTheEmptyName) {
-  Instruments instruments;
-  instruments.DeclareCluster("prod", true);
-  instruments.AlertDecided("prod", Decision::kAccepted);
-  instruments.AlertDecided("invented by a client", Decision::kNoMatch);
-  instruments.AlertDecided("", Decision::kNoMatch);
+  app::DaemonInstruments instruments;
+  instruments.AddCluster("prod", true);
+  webhook::CountDecision(instruments, "prod", webhook::Decision::kAccepted);
+  webhook::CountDecision(instruments, "invented by a client", webhook::Decision::kNoMatch);
+  webhook::CountDecision(instruments, "", webhook::Decision::kNoMatch);
   EXPECT_EQ(
       ValueOf(instruments, "webhook_decisions_total{decision=\"accepted\",etcd_cluster=\"prod\"}"),
       "1");
@@ -231,10 +233,12 @@ TEST(Instruments, CountDecisionsOnUnknownClustersUnderTheEmptyName) {
 }
 
 TEST(Instruments, MeasureTheStagesOfABackup) {
-  Instruments instruments;
-  const TimedStage stages[] = {TimedStage::kStream,  TimedStage::kVerify, TimedStage::kCompress,
-                               TimedStage::kEncrypt, TimedStage::kUpload, TimedStage::kPrune};
-  for (const TimedStage stage : stages) instruments.StageFinished("prod", stage, Seconds(90));
+  app::DaemonInstruments instruments;
+  const backup::TimedStage stages[] = {backup::TimedStage::kStream,   backup::TimedStage::kVerify,
+                                       backup::TimedStage::kCompress, backup::TimedStage::kEncrypt,
+                                       backup::TimedStage::kUpload,   backup::TimedStage::kPrune};
+  for (const backup::TimedStage stage : stages)
+    backup::ObserveStage(instruments, "prod", stage, Seconds(90));
   for (const std::string stage : {"stream", "verify", "compress", "encrypt", "upload", "prune"}) {
     const std::string labels = "{etcd_cluster=\"prod\",stage=\"" + stage + "\"";
     EXPECT_EQ(ValueOf(instruments, "backup_stage_duration_seconds_sum" + labels + "}"), "90");
@@ -250,13 +254,13 @@ TEST(Instruments, MeasureTheStagesOfABackup) {
 TEST(Instruments, MayBeUsedFromManyThreads) {
   constexpr int kThreads = 4;
   constexpr int kEvents = 250;
-  Instruments instruments;
+  app::DaemonInstruments instruments;
   std::vector<std::thread> threads;
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&] {
       for (int event = 0; event < kEvents; ++event) {
-        instruments.DeclareCluster("prod", true);
-        instruments.AlertDecided("prod", Decision::kCooldown);
+        instruments.AddCluster("prod", true);
+        webhook::CountDecision(instruments, "prod", webhook::Decision::kCooldown);
         instruments.HttpAnswered("/metrics", 200, Milliseconds(1));
         if (event % 50 == 0) {
           EXPECT_FALSE(instruments.Collect().empty());
