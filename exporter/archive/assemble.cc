@@ -95,7 +95,8 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Mome
   backup::Manifest manifest = Describe(found, past, verification, tools.clock.Now());
   // The archive was written by this machine, or its origin is proven.
   backup::Sign(manifest, keys);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, backup::TakeTurn(files, catalogue));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
+                          backup::LockChanges(files, catalogue));
   WARDEN_RETURN_IF_ERROR(
       files.Rename(output.path(), catalogue / (manifest.file + std::string(kPartialSuffix))));
   WARDEN_RETURN_IF_ERROR(backup::PublishBackup(files, catalogue, manifest));

@@ -121,7 +121,7 @@ Status Follower::Follow(const std::stop_token& stop) {
   Status failure;  // of the recorder
   const etcd::WatchVisitor visitor{.take =
                                        [&](const etcd::WatchMessage& message) {
-                                         failure = recorder_.Take(message);
+                                         failure = recorder_.Accept(message);
                                          if (failure.ok() && message.is_first) {
                                            tools_.board.SetFollowing(true, "");
                                            reported_.clear();

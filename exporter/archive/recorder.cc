@@ -57,7 +57,7 @@ Status Recorder::Resume() {
     if (newest != nullptr) WARDEN_RETURN_IF_ERROR(Close(*newest, "another chain has begun"));
     newest = &chain;
   }
-  return newest == nullptr ? Status() : TakeUp(*newest, listing);
+  return newest == nullptr ? Status() : ContinueChain(*newest, listing);
 }
 
 Status Recorder::Close(Chain chain, const std::string& reason) const {
@@ -66,7 +66,7 @@ Status Recorder::Close(Chain chain, const std::string& reason) const {
   return store_.Save(chain);
 }
 
-Status Recorder::TakeUp(const Chain& chain, const ArchiveListing& listing) {
+Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing) {
   const SegmentFile* last = nullptr;
   for (const SegmentFile& segment : listing.segments) {
     if (segment.chain == chain.id && !segment.is_open) last = &segment;
@@ -116,7 +116,7 @@ Status Recorder::Begin(const etcd::WatchMessage& message) {
   return store_.Save(*chain_);
 }
 
-Status Recorder::Take(const etcd::WatchMessage& message) {
+Status Recorder::Accept(const etcd::WatchMessage& message) {
   if (message.is_first) {
     // What came of a revision over an earlier connection comes again.
     pending_.clear();
@@ -130,11 +130,11 @@ Status Recorder::Take(const etcd::WatchMessage& message) {
   }
   for (const etcd::KeyEvent& event : message.events) {
     if (!pending_.empty() && pending_.back().revision != event.revision) {
-      WARDEN_RETURN_IF_ERROR(TakeRevision());
+      WARDEN_RETURN_IF_ERROR(AppendRevision());
     }
     pending_.push_back(event);
   }
-  return message.ends_a_revision && !pending_.empty() ? TakeRevision() : Status();
+  return message.ends_a_revision && !pending_.empty() ? AppendRevision() : Status();
 }
 
 bool Recorder::IsKnown(std::string_view content) const {
@@ -146,7 +146,7 @@ bool Recorder::IsKnown(std::string_view content) const {
   return !without_deletes.empty() && without_deletes == ChangesIn(content);
 }
 
-Status Recorder::TakeRevision() {
+Status Recorder::AppendRevision() {
   const std::int64_t revision = pending_.back().revision;
   for (const etcd::KeyEvent& event : pending_) {
     if (event.lease == 0 || !known_leases_.insert(event.lease).second) continue;

@@ -58,7 +58,7 @@ class Recorder {
 
   // A failure of this and of the next function leaves the recorder useless until Resume.
   // kAborted: the cluster has another history. kDataLoss: a revision is missing. Else as Files.
-  Status Take(const etcd::WatchMessage& message);
+  Status Accept(const etcd::WatchMessage& message);
   // Syncs and completes the segment when it is time.
   Status Look();
   // Remembers how long a lease lives, for a restore.
@@ -78,9 +78,9 @@ class Recorder {
  private:
   Status Close(Chain chain, const std::string& reason) const;
   // Goes on with a chain. Ends it if its newest segment is damaged.
-  Status TakeUp(const Chain& chain, const ArchiveListing& listing);
+  Status ContinueChain(const Chain& chain, const ArchiveListing& listing);
   Status Begin(const etcd::WatchMessage& message);
-  Status TakeRevision();
+  Status AppendRevision();
   // Whether the newest revision, which came again, is what the archive has.
   bool IsKnown(std::string_view content) const;
   Status Append(std::int64_t revision, std::string content);

@@ -18,9 +18,9 @@ constexpr std::string_view kManifestSuffix = ".json";
 constexpr std::string_view kSnapshotSuffix = ".db";
 // What else stands in the directory.
 constexpr std::array<std::string_view, 13> kOthers = {
-    kJobsName,      kRequestsName,  kCopiesName,    kSpoolName, kDrillsName,      kScratchName,
-    kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,  kChangesLockName, kRestoresName,
-    kArchiveName};
+    kJobsName,        kRequestsName,  kCopiesName,    kSpoolName,     kDrillsName,
+    kScratchName,     kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,
+    kChangesLockName, kRestoresName,  kArchiveName};
 
 std::string WithPartialSuffix(std::string name) {
   return name.append(kPartialSuffix);
@@ -171,7 +171,7 @@ Result<Catalogue> Catalogue::Open(Files& files, Files::Path directory, Logger& l
   Catalogue catalogue(files, std::move(directory), *std::move(lock));
   {
     WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
-                            TakeTurn(files, catalogue.directory_));
+                            LockChanges(files, catalogue.directory_));
     // Files that cannot be removed are no reason to take no backups.
     if (const Status finished = FinishDeletions(files, catalogue.directory_); !finished.ok()) {
       log.Log(LogLevel::kError, "cannot finish the deletion of a backup", {{"error", finished}});

@@ -62,7 +62,7 @@ std::string DeletedManifestName(std::string_view id) {
   return ManifestName(id).append(kDeletedSuffix);
 }
 
-Result<std::unique_ptr<FileLock>> TakeTurn(Files& files, const Files::Path& directory) {
+Result<std::unique_ptr<FileLock>> LockChanges(Files& files, const Files::Path& directory) {
   for (int tries = 1;; ++tries) {
     Result<std::unique_ptr<FileLock>> lock = files.Lock(directory / kChangesLockName);
     if (lock.ok() || lock.error().code() != Code::kFailedPrecondition) return lock;
@@ -106,7 +106,7 @@ Status PublishBackup(Files& files, const Files::Path& directory, const Manifest&
 
 Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, const std::string& id,
                                 const std::function<void(Manifest&)>& change) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, TakeTurn(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, LockChanges(files, directory));
   WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, id));
   change(manifest);
   WARDEN_RETURN_IF_ERROR(WriteManifest(files, directory, manifest));
@@ -118,7 +118,7 @@ Deletion DeleteBackups(Files& files, const Files::Path& directory,
                        const std::function<bool(const Manifest&)>& still) {
   Deletion deletion;
   if (ids.empty()) return deletion;
-  const Result<std::unique_ptr<FileLock>> turn = TakeTurn(files, directory);
+  const Result<std::unique_ptr<FileLock>> turn = LockChanges(files, directory);
   if (!turn.ok()) return {.deleted = {}, .failure = turn.error()};
   for (const std::string& id : ids) {
     const Result<Manifest> manifest = ReadManifest(files, directory, id);

@@ -26,7 +26,7 @@ inline constexpr std::string_view kChangesLockName = ".changes";
 
 // Waits its turn, for some seconds; kUnavailable if another process does not end its own. The turn
 // lasts as long as the object.
-Result<std::unique_ptr<FileLock>> TakeTurn(Files& files, const Files::Path& directory);
+Result<std::unique_ptr<FileLock>> LockChanges(Files& files, const Files::Path& directory);
 
 // The manifest of that backup; kNotFound if there is none.
 Result<Manifest> ReadManifest(Files& files, const Files::Path& directory, const std::string& id);
@@ -37,13 +37,13 @@ Status WriteManifest(Files& files, const Files::Path& directory, const Manifest&
 // failure neither the backup nor the partial exists.
 Status PublishBackup(Files& files, const Files::Path& directory, const Manifest& manifest);
 
-// Lets `change` edit the manifest, and replaces it. Takes a turn. Returns it as it is now.
+// Lets `change` edit the manifest, and replaces it. Calls LockChanges. Returns it as it is now.
 Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, const std::string& id,
                                 const std::function<void(Manifest&)>& change);
 
 // Deletes these backups, the first first; of each, `still` is asked once more with the manifest as
-// it is by then, since it may have been pinned: false keeps it. Takes a turn. Returns the ids that
-// are gone; what failed for one ends it, and is in `failure`.
+// it is by then, since it may have been pinned: false keeps it. Calls LockChanges. Returns the ids
+// that are gone; what failed for one ends it, and is in `failure`.
 struct Deletion {
   std::vector<std::string> deleted;
   Status failure;

@@ -42,7 +42,7 @@ std::string DescribeAlert(const Trigger& trigger) {
 }  // namespace
 
 // One try: what every step of it needs.
-struct Engine::Taking {
+struct Engine::Attempt {
   Job& job;
   const Settings& settings;
   snapshot::Tools tools;
@@ -61,7 +61,7 @@ void Engine::CarryOut(Job& job, const std::function<Settings()>& settings,
                       const std::function<void(const Job&)>& waits, const std::stop_token& stop) {
   if (SkipIdle(job, settings(), stop)) return;
   CountAttempt(tools_.instruments, cluster_name_, job.trigger.kind);
-  Failure failure = TakeWithPatience(job, settings, waits, stop);
+  Failure failure = TryWithPatience(job, settings, waits, stop);
   // Shut down, not failed: the job on disk still says running, so the next start takes it up.
   if (failure && stop.stop_requested()) return;
   End(job, std::move(failure));
@@ -114,12 +114,12 @@ void Engine::Describe(const snapshot::TakeError& failure, Job& job) const {
       ToSingleLine("back up cluster " + cluster_name_ + ": " + failure.status.message(), 2048);
 }
 
-Engine::Failure Engine::TakeWithPatience(Job& job, const std::function<Settings()>& settings,
-                                         const std::function<void(const Job&)>& waits,
-                                         const std::stop_token& stop) {
+Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()>& settings,
+                                        const std::function<void(const Job&)>& waits,
+                                        const std::stop_token& stop) {
   Milliseconds pause = tools_.retry_pause;
   for (int tries = 1;; ++tries, pause *= 2) {
-    Failure failure = Take(job, settings(), stop);
+    Failure failure = TryOnce(job, settings(), stop);
     const bool again =
         failure && failure->stage == Stage::kConnect && tries < kTriesMax && !stop.stop_requested();
     if (!again) return failure;
@@ -138,30 +138,30 @@ Engine::Failure Engine::TakeWithPatience(Job& job, const std::function<Settings(
   }
 }
 
-Engine::Failure Engine::Take(Job& job, const Settings& settings, const std::stop_token& stop) {
+Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::stop_token& stop) {
   const Result<Listing> listing = catalogue_.List();
   if (!listing.ok()) return snapshot::TakeError{Stage::kWrite, listing.error()};
-  Taking taking{.job = job,
-                .settings = settings,
-                .tools = {.cluster = *settings.cluster,
-                          .files = tools_.files,
-                          .clock = tools_.clock,
-                          .log = tools_.log,
-                          .attest = settings.config.attest},
-                .deadline = {.at = SteadyTime::max(), .stop = stop}};
+  Attempt attempt{.job = job,
+                  .settings = settings,
+                  .tools = {.cluster = *settings.cluster,
+                            .files = tools_.files,
+                            .clock = tools_.clock,
+                            .log = tools_.log,
+                            .attest = settings.config.attest},
+                  .deadline = {.at = SteadyTime::max(), .stop = stop}};
   // Users do not wait for a scheduled backup, but perhaps for the next job.
   if (job.trigger.kind == TriggerKind::kSchedule) {
-    taking.tools.rest = [&](Nanoseconds pause) {
+    attempt.tools.rest = [&](Nanoseconds pause) {
       if (!is_awaited_()) Pause(pause, stop);
     };
   }
   if (const Manifest* newest = listing->NewestGood()) {
-    taking.tools.cluster_id = newest->cluster_id;
-    taking.tools.newest_revision = newest->revision;
-    taking.tools.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
+    attempt.tools.cluster_id = newest->cluster_id;
+    attempt.tools.newest_revision = newest->revision;
+    attempt.tools.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
       return CheckFollows(id, other);
     };
-    if (job.order.skip_if_unchanged && IsUnchanged(taking, *newest)) {
+    if (job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
       job.state = JobState::kSkipped;
       job.backup_ids = {newest->id};
       job.error = "nothing has changed since backup " + newest->id;
@@ -169,7 +169,7 @@ Engine::Failure Engine::Take(Job& job, const Settings& settings, const std::stop
     }
   }
   const bool all = job.order.action == config::RuleAction::kSnapshotAllMembers;
-  return all ? TakeAll(taking) : TakeOne(taking);
+  return all ? BackUpEveryMember(attempt) : BackUpBestMember(attempt);
 }
 
 Status Engine::CheckFollows(std::uint64_t newest, const etcd::MemberStatus& other) const {
@@ -179,9 +179,9 @@ Status Engine::CheckFollows(std::uint64_t newest, const etcd::MemberStatus& othe
   return lineage->CheckFollows(newest, other.cluster_id, other.revision);
 }
 
-bool Engine::IsUnchanged(const Taking& taking, const Manifest& newest) const {
-  const auto observation = taking.tools.cluster.Observe(
-      {.at = tools_.clock.Steady() + kObserveTimeout, .stop = taking.deadline.stop});
+bool Engine::IsUnchanged(const Attempt& attempt, const Manifest& newest) const {
+  const auto observation = attempt.tools.cluster.Observe(
+      {.at = tools_.clock.Steady() + kObserveTimeout, .stop = attempt.deadline.stop});
   bool any = false;
   for (const etcd::EndpointView& endpoint : observation->Wait().endpoints) {
     const auto& status = endpoint.status.value;
@@ -197,17 +197,17 @@ bool Engine::IsUnchanged(const Taking& taking, const Manifest& newest) const {
   return any && newest.revision.has_value();
 }
 
-Engine::Failure Engine::TakeOne(Taking& taking) {
+Engine::Failure Engine::BackUpBestMember(Attempt& attempt) {
   const std::string id = NewId(tools_.clock);
   const snapshot::TakeOutcome outcome =
-      snapshot::Take(taking.tools, catalogue_.PartialPath(id), taking.deadline);
+      snapshot::Take(attempt.tools, catalogue_.PartialPath(id), attempt.deadline);
   if (!outcome.taken) return outcome.error;
-  return Keep(taking, id, *outcome.taken);
+  return Keep(attempt, id, *outcome.taken);
 }
 
-Engine::Failure Engine::TakeAll(Taking& taking) {
+Engine::Failure Engine::BackUpEveryMember(Attempt& attempt) {
   const Result<std::vector<snapshot::Source>> sources =
-      snapshot::FindSources(taking.tools, taking.deadline);
+      snapshot::FindSources(attempt.tools, attempt.deadline);
   if (!sources.ok()) {
     const bool foreign = sources.error().code() == Code::kFailedPrecondition;
     return snapshot::TakeError{foreign ? Stage::kVerify : Stage::kConnect, sources.error()};
@@ -217,42 +217,43 @@ Engine::Failure Engine::TakeAll(Taking& taking) {
   for (const snapshot::Source& source : *sources) {
     const std::string id = NewId(tools_.clock);
     const snapshot::TakeOutcome outcome =
-        snapshot::TakeFrom(taking.tools, source, catalogue_.PartialPath(id), taking.deadline);
+        snapshot::TakeFrom(attempt.tools, source, catalogue_.PartialPath(id), attempt.deadline);
     Failure failure;
     if (outcome.taken) {
-      failure = Keep(taking, id, *outcome.taken);
+      failure = Keep(attempt, id, *outcome.taken);
     } else {
       failure = outcome.error;
     }
     any = any || !failure;
     if (!failure) continue;
     // Shut down in the middle: the next start takes them all again.
-    if (taking.deadline.stop.stop_requested()) return failure;
-    Note(taking.job, source.endpoint.url + ": " + failure->status.message());
+    if (attempt.deadline.stop.stop_requested()) return failure;
+    Note(attempt.job, source.endpoint.url + ": " + failure->status.message());
     if (!first) first = std::move(failure);
   }
   return any ? std::nullopt : first;
 }
 
-Engine::Failure Engine::Keep(Taking& taking, const std::string& id, const snapshot::Taken& taken) {
+Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
+                             const snapshot::Taken& taken) {
   ObserveStage(tools_.instruments, cluster_name_, TimedStage::kStream, taken.duration);
   ObserveStage(tools_.instruments, cluster_name_, TimedStage::kVerify, taken.verify_duration);
-  const Order& order = taking.job.order;
+  const Order& order = attempt.job.order;
   Manifest manifest = DescribeTaken(taken);
-  const std::uint64_t before = taking.tools.cluster_id.value_or(manifest.cluster_id);
-  if (manifest.cluster_id != before && taking.job.backup_ids.empty()) {
-    Note(taking.job, "the cluster was restored and now has the id " +
-                         FormatId(manifest.cluster_id) + "; earlier backups belong to cluster " +
-                         FormatId(before));
+  const std::uint64_t before = attempt.tools.cluster_id.value_or(manifest.cluster_id);
+  if (manifest.cluster_id != before && attempt.job.backup_ids.empty()) {
+    Note(attempt.job, "the cluster was restored and now has the id " +
+                          FormatId(manifest.cluster_id) + "; earlier backups belong to cluster " +
+                          FormatId(before));
   }
   manifest.id = id;
-  manifest.job_id = taking.job.id;
+  manifest.job_id = attempt.job.id;
   manifest.cluster_name = cluster_name_;
   manifest.file = SnapshotName(id);
   manifest.created = tools_.clock.Now();
-  manifest.trigger = taking.job.trigger;
+  manifest.trigger = attempt.job.trigger;
   manifest.backup_class = order.backup_class;
-  for (const std::string& note : taking.job.notes) manifest.notes.push_back(note);
+  for (const std::string& note : attempt.job.notes) manifest.notes.push_back(note);
   if (order.hold > Seconds(0)) {
     manifest.holds.push_back({.by = std::string(TriggerName(manifest.trigger.kind)),
                               .since = manifest.created,
@@ -260,10 +261,10 @@ Engine::Failure Engine::Keep(Taking& taking, const std::string& id, const snapsh
                               .reason = manifest.trigger.alertname});
   }
   if (manifest.quarantined.empty()) {
-    const std::string doubt = taking.settings.distrust ? taking.settings.distrust() : "";
+    const std::string doubt = attempt.settings.distrust ? attempt.settings.distrust() : "";
     manifest.quarantined = AlarmOf(taken.source.status).value_or(doubt);
   }
-  const Result<DigestKeys> keys = DigestKeys::Read(taking.settings.config.manifest_key_file);
+  const Result<DigestKeys> keys = DigestKeys::Read(attempt.settings.config.manifest_key_file);
   if (keys.ok()) {
     Sign(manifest, *keys);
   } else {
@@ -273,8 +274,8 @@ Engine::Failure Engine::Keep(Taking& taking, const std::string& id, const snapsh
   if (Status committed = catalogue_.Commit(manifest); !committed.ok()) {
     return snapshot::TakeError{Stage::kWrite, std::move(committed)};
   }
-  taking.job.backup_ids.push_back(id);
-  if (taking.settings.on_kept) taking.settings.on_kept();
+  attempt.job.backup_ids.push_back(id);
+  if (attempt.settings.on_kept) attempt.settings.on_kept();
   // Kept, since it may be all there is of that member one day; but the job has failed.
   if (Status trusted = CheckTrusted(manifest); !trusted.ok()) {
     return snapshot::TakeError{Stage::kVerify, std::move(trusted)};

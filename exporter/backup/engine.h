@@ -68,24 +68,24 @@ class Engine {
 
  private:
   using Failure = std::optional<snapshot::TakeError>;
-  struct Taking;
+  struct Attempt;
 
   void End(Job& job, Failure failure);
   // Fills in why a try failed.
   void Describe(const snapshot::TakeError& failure, Job& job) const;
   // Tries again, with growing pauses, while no member can be reached: the alert that asked for the
   // backup often comes with the outage.
-  Failure TakeWithPatience(Job& job, const std::function<Settings()>& settings,
-                           const std::function<void(const Job&)>& waits,
-                           const std::stop_token& stop);
-  Failure Take(Job& job, const Settings& settings, const std::stop_token& stop);
-  Failure TakeOne(Taking& taking);
-  Failure TakeAll(Taking& taking);
-  Failure Keep(Taking& taking, const std::string& id, const snapshot::Taken& taken);
+  Failure TryWithPatience(Job& job, const std::function<Settings()>& settings,
+                          const std::function<void(const Job&)>& waits,
+                          const std::stop_token& stop);
+  Failure TryOnce(Job& job, const Settings& settings, const std::stop_token& stop);
+  Failure BackUpBestMember(Attempt& attempt);
+  Failure BackUpEveryMember(Attempt& attempt);
+  Failure Keep(Attempt& attempt, const std::string& id, const snapshot::Taken& taken);
   // Whether backups of a cluster with another id may follow the newest one, or why not.
   Status CheckFollows(std::uint64_t newest, const etcd::MemberStatus& other) const;
   // Whether the newest backup holds all that the cluster has now.
-  bool IsUnchanged(const Taking& taking, const Manifest& newest) const;
+  bool IsUnchanged(const Attempt& attempt, const Manifest& newest) const;
   // Holds the newest verified backup of before the alert.
   Failure PinBefore(Job& job);
   void ApplyRetention(Job& job, const config::BackupConfig& config);

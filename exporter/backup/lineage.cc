@@ -54,7 +54,7 @@ Status Lineage::CheckFollows(std::uint64_t newest, std::uint64_t found,
 }
 
 Status AddRestored(Files& files, const Files::Path& directory, const RestoredCluster& restored) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, TakeTurn(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, LockChanges(files, directory));
   const Result<Lineage> known = Lineage::Load(files, directory);
   if (!known.ok() && known.error().code() != Code::kDataLoss) return known.error();
   std::vector<RestoredCluster> restores =

@@ -64,7 +64,7 @@ class Lineage {
   std::vector<RestoredCluster> restores_;
 };
 
-// Durable when it returns success. A file that makes no sense is replaced. Takes a turn
+// Durable when it returns success. A file that makes no sense is replaced. Calls LockChanges
 // (changes.h).
 Status AddRestored(Files& files, const Files::Path& directory, const RestoredCluster& restored);
 

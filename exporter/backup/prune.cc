@@ -19,8 +19,8 @@ Candidate ToCandidate(const Manifest& manifest, WallTime now) {
           .requested = manifest.trigger.came_over_http()};
 }
 
-std::vector<Decision> Decide(const std::vector<Manifest>& backups,
-                             const config::RetentionConfig& retention, WallTime now) {
+std::vector<RetentionDecision> PlanPruning(const std::vector<Manifest>& backups,
+                                           const config::RetentionConfig& retention, WallTime now) {
   std::vector<Candidate> candidates;
   candidates.reserve(backups.size());
   for (const Manifest& backup : backups) candidates.push_back(ToCandidate(backup, now));
@@ -31,7 +31,7 @@ Result<Pruned> Prune(Files& files, const Files::Path& directory,
                      const config::RetentionConfig& retention, WallTime now) {
   WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListBackups(files, directory));
   std::vector<std::string> doomed;
-  for (const Decision& decision : Decide(listing.backups, retention, now)) {
+  for (const RetentionDecision& decision : PlanPruning(listing.backups, retention, now)) {
     if (!decision.keep) doomed.push_back(decision.id);
   }
   std::ranges::reverse(doomed);

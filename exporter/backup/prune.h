@@ -15,8 +15,8 @@ namespace warden::backup {
 
 // What retention looks at.
 Candidate ToCandidate(const Manifest& manifest, WallTime now);
-std::vector<Decision> Decide(const std::vector<Manifest>& backups,
-                             const config::RetentionConfig& retention, WallTime now);
+std::vector<RetentionDecision> PlanPruning(const std::vector<Manifest>& backups,
+                                           const config::RetentionConfig& retention, WallTime now);
 
 struct Pruned {
   std::vector<std::string> deleted;
@@ -24,7 +24,7 @@ struct Pruned {
 };
 
 // Decides over what the catalogue holds now and deletes, oldest first. A backup that is pinned in
-// the meantime stays. Fails if the catalogue cannot be read. Takes a turn (changes.h).
+// the meantime stays. Fails if the catalogue cannot be read. Calls LockChanges (changes.h).
 Result<Pruned> Prune(Files& files, const Files::Path& directory,
                      const config::RetentionConfig& retention, WallTime now);
 

@@ -30,7 +30,7 @@ std::string NewId(const Clock& clock) {
   return MakeId(clock.Now(), random());
 }
 
-Status JobQueue::TakeUp(const Listing& listing) {
+Status JobQueue::Recover(const Listing& listing) {
   WARDEN_ASSIGN_OR_RETURN(std::vector<Job> jobs, store_.Load(log_));
   for (Job& job : jobs) {
     if (job.ended()) continue;

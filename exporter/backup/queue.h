@@ -35,9 +35,9 @@ class JobQueue {
         clock_(clock),
         log_(log) {}
 
-  // Takes up what a crash left undone: a job that was queued or running is queued, unless its
+  // Recovers the jobs after a crash: a job that was queued or running is queued, unless its
   // backup made it into the catalogue. Call it once, first.
-  Status TakeUp(const Listing& listing) WARDEN_EXCLUDES(mutex_);
+  Status Recover(const Listing& listing) WARDEN_EXCLUDES(mutex_);
 
   // kResourceExhausted when the queue is full, kUnavailable after Close.
   Result<std::string> Reserve(JobRequest request) WARDEN_EXCLUDES(mutex_);

@@ -285,8 +285,8 @@ void JudgeAll(std::vector<Case>& cases, bool requested, const RetentionConfig& r
 
 }  // namespace
 
-std::vector<Decision> DecideRetention(std::vector<Candidate> candidates,
-                                      const RetentionConfig& retention, WallTime now) {
+std::vector<RetentionDecision> DecideRetention(std::vector<Candidate> candidates,
+                                               const RetentionConfig& retention, WallTime now) {
   std::ranges::sort(candidates, [](const Candidate& a, const Candidate& b) {
     return std::tie(a.created, a.id) > std::tie(b.created, b.id);
   });
@@ -296,7 +296,7 @@ std::vector<Decision> DecideRetention(std::vector<Candidate> candidates,
 
   for (const bool requested : {false, true}) JudgeAll(cases, requested, retention, now);
 
-  std::vector<Decision> decisions;
+  std::vector<RetentionDecision> decisions;
   decisions.reserve(cases.size());
   for (Case& one : cases) {
     const bool keep = !one.reasons.empty();

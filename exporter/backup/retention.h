@@ -25,7 +25,7 @@ struct Candidate {
   bool requested = false;  // over HTTP: by an alert, a program or a user of the status page
 };
 
-struct Decision {
+struct RetentionDecision {
   std::string id;
   bool keep = true;
   // For people, one line: "newest of 2026-W48 (weekly 3 of 4)", "pinned"; every reason that keeps a
@@ -68,7 +68,8 @@ struct Decision {
 // keeps all. A clock that was years ahead and has been corrected leaves backups from the future,
 // which stay until they are deleted by hand. While it is ahead, a backup taken is the newest of its
 // class, and keep_within is measured from there: give keep_last or daily beside it.
-std::vector<Decision> DecideRetention(std::vector<Candidate> candidates,
-                                      const config::RetentionConfig& retention, WallTime now);
+std::vector<RetentionDecision> DecideRetention(std::vector<Candidate> candidates,
+                                               const config::RetentionConfig& retention,
+                                               WallTime now);
 
 }  // namespace warden::backup

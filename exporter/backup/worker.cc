@@ -69,7 +69,7 @@ Result<std::unique_ptr<Worker>> Worker::Open(std::string cluster_name, Files::Pa
   std::unique_ptr<Worker> worker(new Worker(  // NOLINT: private
       std::move(cluster_name), std::move(catalogue), std::move(jobs), std::move(requests),
       std::move(settings), tools));
-  WARDEN_RETURN_IF_ERROR(worker->queue_.TakeUp(listing));
+  WARDEN_RETURN_IF_ERROR(worker->queue_.Recover(listing));
   ScheduleStates schedules =
       LoadSchedules(files, worker->catalogue_.directory() / kSchedulesName, tools.log);
   MergeSchedules(schedules, worker->queue_.History(), tools.clock.Now());
@@ -90,7 +90,7 @@ Worker::Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, Job
 
 void Worker::Start(const std::stop_token& stop) {
   thread_.Start(stop, [this](const std::stop_token& own) { Run(own); });
-  intake_.Start(stop, [this](const std::stop_token& own) { TakeIn(own); });
+  intake_.Start(stop, [this](const std::stop_token& own) { RunIntake(own); });
 }
 
 void Worker::Use(Settings settings) {
@@ -138,7 +138,7 @@ std::optional<RevisionMark> Worker::SeenRevision() const {
   return now.highest_revision ? now.highest_revision() : std::nullopt;
 }
 
-void Worker::TakeIn(const std::stop_token& stop) {
+void Worker::RunIntake(const std::stop_token& stop) {
   const auto complain = [this](const Status& marked) {
     if (!marked.ok()) Complain("cannot store the highest revision that was seen", marked);
   };

@@ -62,7 +62,7 @@ class Worker {
   Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, JobStore requests,
          Settings settings, const WorkerTools& tools);
   void Run(const std::stop_token& stop);
-  void TakeIn(const std::stop_token& stop);
+  void RunIntake(const std::stop_token& stop);
   void CarryOut(Job& job, const std::stop_token& stop);
   // Jobs that the command line asks for.
   void CollectRequests();

@@ -33,8 +33,8 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   const WallTime now = tools.clock().Now();
   std::vector<Row> rows;
   Json json = Json::array();
-  for (const backup::Decision& decision :
-       backup::Decide(listing->backups, *config.retention, now)) {
+  for (const backup::RetentionDecision& decision :
+       backup::PlanPruning(listing->backups, *config.retention, now)) {
     if (decision.keep && !flags.explain) continue;
     rows.push_back({decision.id, decision.keep ? "keep" : "delete", decision.reason});
     json.push_back({{"id", decision.id}, {"keep", decision.keep}, {"reason", decision.reason}});

@@ -34,16 +34,16 @@ std::optional<Milliseconds> TokenCache::PauseBeforeRepeat(const RpcError& refusa
 
 TokenCache::Advice TokenCache::Refused(std::uint64_t generation) {
   MutexLock lock(mutex_);
-  return Decide(generation);
+  return AdviceFor(generation);
 }
 
 TokenCache::Advice TokenCache::RefusedWaiting(std::uint64_t generation, SteadyTime at) {
   MutexLock lock(mutex_);
   while (authenticating_ && clock_.Steady() < at) attempt_ended_.WaitUntil(mutex_, at);
-  return Decide(generation);
+  return AdviceFor(generation);
 }
 
-TokenCache::Advice TokenCache::Decide(std::uint64_t generation) {
+TokenCache::Advice TokenCache::AdviceFor(std::uint64_t generation) {
   if (!auth_) return Advice::kGiveUp;
   if (generation < token_.generation) return Advice::kRetry;
   if (authenticating_) return Advice::kGiveUp;

@@ -69,7 +69,7 @@ class TokenCache {
   const std::optional<config::AuthConfig>& auth() const { return auth_; }
 
  private:
-  Advice Decide(std::uint64_t generation) WARDEN_REQUIRES(mutex_);
+  Advice AdviceFor(std::uint64_t generation) WARDEN_REQUIRES(mutex_);
 
   const std::optional<config::AuthConfig> auth_;
   const Clock& clock_;

@@ -115,8 +115,8 @@ void DestinationCopier::TakeHolds(std::vector<backup::Manifest>& copies) const {
 std::set<std::string> DestinationCopier::DoomedOf(
     const std::vector<backup::Manifest>& copies) const {
   std::set<std::string> doomed;
-  for (const backup::Decision& decision :
-       backup::Decide(copies, *destination_.retention, tools_.clock.Now())) {
+  for (const backup::RetentionDecision& decision :
+       backup::PlanPruning(copies, *destination_.retention, tools_.clock.Now())) {
     if (!decision.keep) doomed.insert(decision.id);
   }
   return doomed;

@@ -202,7 +202,7 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
                                         const CopyTools& tools) {
   Files& files = tools.files;
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
-                          backup::TakeTurn(files, source.directory));
+                          backup::LockChanges(files, source.directory));
   WARDEN_RETURN_IF_ERROR(CheckCluster(source, manifest, files));
   const WallTime now = tools.clock.Now();
   const auto here = backup::ReadManifest(files, source.directory, manifest.id);

@@ -100,12 +100,12 @@ TEST_F(MomentTest, IsUnknownWhileTheArchiveWasAway) {
   const std::int64_t after = history.last();
   history.Play(10);
   Recorder recorder(store_, clock_, {});
-  ASSERT_TRUE(recorder.Take(FirstMessage(after)).ok());
+  ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
   clock_.Advance(Seconds(1));
-  ASSERT_TRUE(recorder.Take(MessageWith(history, after + 1, after + 2)).ok());
+  ASSERT_TRUE(recorder.Accept(MessageWith(history, after + 1, after + 2)).ok());
   clock_.Advance(Seconds(100));
-  ASSERT_TRUE(recorder.Take(FirstMessage(after + 5)).ok());
-  ASSERT_TRUE(recorder.Take(MessageWith(history, after + 2, after + 7)).ok());
+  ASSERT_TRUE(recorder.Accept(FirstMessage(after + 5)).ok());
+  ASSERT_TRUE(recorder.Accept(MessageWith(history, after + 2, after + 7)).ok());
   ASSERT_TRUE(recorder.Sync().ok());
   const auto vague = Assemble({.time = clock_.Now() - Seconds(50)});
   EXPECT_EQ(vague.status().code(), Code::kFailedPrecondition);
@@ -123,11 +123,11 @@ TEST_F(MomentTest, IsFoundByItsTime) {
   const std::int64_t after = history.last();
   history.Play(10);
   Recorder recorder(store_, clock_, {});
-  ASSERT_TRUE(recorder.Take(FirstMessage(after)).ok());
+  ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
   const WallTime begin = clock_.Now();
   for (std::int64_t revision = after + 1; revision <= history.last(); ++revision) {
     clock_.Advance(Seconds(10));
-    ASSERT_TRUE(recorder.Take(MessageWith(history, revision, revision)).ok());
+    ASSERT_TRUE(recorder.Accept(MessageWith(history, revision, revision)).ok());
   }
   ASSERT_TRUE(recorder.Sync().ok());
   EXPECT_EQ(Assemble({.time = begin + Seconds(5)})->id, base.id);

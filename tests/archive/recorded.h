@@ -50,9 +50,9 @@ class ArchiveTest : public ::testing::Test {
   void Record(const testing::History& history, std::int64_t after, std::uint32_t seed) {
     std::mt19937 random(seed);
     Recorder recorder(store_, clock_, {.segment_time = Seconds(5)});
-    ASSERT_TRUE(recorder.Take(FirstMessage(after)).ok());
+    ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
     for (std::int64_t revision = after + 1; revision <= history.last(); ++revision) {
-      const Status taken = recorder.Take(MessageWith(history, revision, revision));
+      const Status taken = recorder.Accept(MessageWith(history, revision, revision));
       ASSERT_TRUE(taken.ok()) << taken.message();
       clock_.Advance(Seconds(random() % 3));
       ASSERT_TRUE(recorder.Look().ok());

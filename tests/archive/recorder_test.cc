@@ -50,10 +50,10 @@ TEST_F(RecorderTest, LosesNothingThatWasSyncedWhenThePowerFails) {
       const std::int64_t from = recorder.has_chain() ? *recorder.WatchFrom(next) : next;
       // What was not recorded comes again.
       next = from;
-      ASSERT_TRUE(recorder.Take(FirstMessage(next - 1)).ok());
+      ASSERT_TRUE(recorder.Accept(FirstMessage(next - 1)).ok());
       std::int64_t synced = recorder.recorded().revision;
       for (std::uint32_t steps = random() % 20; steps > 0 && next <= history_.last(); --steps) {
-        const Status taken = recorder.Take(MessageWith(history_, next, next));
+        const Status taken = recorder.Accept(MessageWith(history_, next, next));
         ASSERT_TRUE(taken.ok()) << taken.message();
         ++next;
         clock_.Advance(Milliseconds(random() % 400));
@@ -71,31 +71,31 @@ TEST_F(RecorderTest, LosesNothingThatWasSyncedWhenThePowerFails) {
 }
 
 TEST_F(RecorderTest, JoinsTheFragmentsOfARevision) {
-  ASSERT_TRUE(recorder_.Take(FirstMessage(1)).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(1)).ok());
   etcd::WatchMessage all = MessageWith(history_, 2, history_.last());
   for (std::size_t i = 0; i < all.events.size(); ++i) {
     etcd::WatchMessage part = all;
     part.events = {all.events[i]};
     part.ends_a_revision = i + 1 == all.events.size();
-    ASSERT_TRUE(recorder_.Take(part).ok());
+    ASSERT_TRUE(recorder_.Accept(part).ok());
   }
   ASSERT_TRUE(recorder_.Sync().ok());
   EXPECT_EQ(RevisionsIn(store_), Range(2, history_.last()));
 }
 
 TEST_F(RecorderTest, TellsAnotherHistoryFromTheSame) {
-  ASSERT_TRUE(recorder_.Take(FirstMessage(1)).ok());
-  ASSERT_TRUE(recorder_.Take(MessageWith(history_, 2, 30)).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(1)).ok());
+  ASSERT_TRUE(recorder_.Accept(MessageWith(history_, 2, 30)).ok());
   ASSERT_TRUE(recorder_.Sync().ok());
   EXPECT_EQ(*recorder_.WatchFrom(60), 30);
   History other(2);
   other.Play(60);
-  ASSERT_TRUE(recorder_.Take(FirstMessage(60)).ok());
-  EXPECT_EQ(recorder_.Take(MessageWith(other, 30, 30)).code(), Code::kAborted);
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(60)).ok());
+  EXPECT_EQ(recorder_.Accept(MessageWith(other, 30, 30)).code(), Code::kAborted);
   ASSERT_TRUE(recorder_.Resume().ok());
-  ASSERT_TRUE(recorder_.Take(FirstMessage(60)).ok());
-  EXPECT_TRUE(recorder_.Take(MessageWith(history_, 30, 31)).ok());
-  EXPECT_EQ(recorder_.Take(MessageWith(history_, 33, 33)).code(), Code::kDataLoss);
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(60)).ok());
+  EXPECT_TRUE(recorder_.Accept(MessageWith(history_, 30, 31)).ok());
+  EXPECT_EQ(recorder_.Accept(MessageWith(history_, 33, 33)).code(), Code::kDataLoss);
 }
 
 TEST_F(RecorderTest, AcceptsThatOldVersionsLeaveOutDeletions) {
@@ -106,27 +106,27 @@ TEST_F(RecorderTest, AcceptsThatOldVersionsLeaveOutDeletions) {
     return etcd::WatchMessage{
         .cluster_id = kClusterId, .ends_a_revision = true, .events = std::move(events)};
   };
-  ASSERT_TRUE(recorder_.Take(FirstMessage(9)).ok());
-  ASSERT_TRUE(recorder_.Take(message({event(10, false, "a"), event(10, true, "b")})).ok());
-  ASSERT_TRUE(recorder_.Take(FirstMessage(10)).ok());
-  ASSERT_TRUE(recorder_.Take(message({event(10, false, "a")})).ok());
-  ASSERT_TRUE(recorder_.Take(message({event(11, true, "c")})).ok());
-  ASSERT_TRUE(recorder_.Take(FirstMessage(12)).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(9)).ok());
+  ASSERT_TRUE(recorder_.Accept(message({event(10, false, "a"), event(10, true, "b")})).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(10)).ok());
+  ASSERT_TRUE(recorder_.Accept(message({event(10, false, "a")})).ok());
+  ASSERT_TRUE(recorder_.Accept(message({event(11, true, "c")})).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(12)).ok());
   // Revision 11 had only deletions, so it does not come again at all.
-  ASSERT_TRUE(recorder_.Take(message({event(12, false, "d")})).ok());
+  ASSERT_TRUE(recorder_.Accept(message({event(12, false, "d")})).ok());
   ASSERT_TRUE(recorder_.Sync().ok());
   EXPECT_EQ(RevisionsIn(store_), Range(10, 12));
 }
 
 TEST_F(RecorderTest, BeginsAnotherChainAfterTheEndOfOne) {
-  ASSERT_TRUE(recorder_.Take(FirstMessage(1)).ok());
-  ASSERT_TRUE(recorder_.Take(MessageWith(history_, 2, 30)).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(1)).ok());
+  ASSERT_TRUE(recorder_.Accept(MessageWith(history_, 2, 30)).ok());
   ASSERT_TRUE(recorder_.End("the cluster was restored").ok());
   EXPECT_EQ(*recorder_.WatchFrom(0), 0);
   ASSERT_TRUE(recorder_.Resume().ok());
   EXPECT_FALSE(recorder_.has_chain());
   clock_.Advance(Seconds(1));
-  ASSERT_TRUE(recorder_.Take(FirstMessage(40)).ok());
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(40)).ok());
   const auto listing = store_.List();
   ASSERT_TRUE(listing.ok());
   ASSERT_EQ(listing->chains.size(), 2U);

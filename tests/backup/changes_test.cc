@@ -41,11 +41,11 @@ class ChangesTest : public ::testing::Test {
 };
 
 TEST_F(ChangesTest, ATurnExcludesEveryOtherOne) {
-  auto turn = TakeTurn(files_, kDirectory);
+  auto turn = LockChanges(files_, kDirectory);
   ASSERT_TRUE(turn.ok());
   std::atomic<bool> over = false;
   std::thread other([&] {
-    const auto second = TakeTurn(files_, kDirectory);
+    const auto second = LockChanges(files_, kDirectory);
     EXPECT_TRUE(second.ok()) << second.status().message();
     EXPECT_TRUE(over) << "two turns at once";
   });
@@ -75,7 +75,7 @@ TEST_F(ChangesTest, ManyEditsAtOnceAreAllMade) {
 
 TEST_F(ChangesTest, AFailureToLockIsToldAtOnce) {
   files_.FailWhere([](FileOperation o, const Files::Path&) { return o == FileOperation::kLock; });
-  EXPECT_EQ(TakeTurn(files_, kDirectory).status().code(), Code::kResourceExhausted);
+  EXPECT_EQ(LockChanges(files_, kDirectory).status().code(), Code::kResourceExhausted);
   EXPECT_FALSE(ChangeManifest(files_, kDirectory, ids_[0], [](Manifest&) {}).ok());
   const Deletion deletion = Delete({ids_[0]});
   EXPECT_FALSE(deletion.failure.ok());

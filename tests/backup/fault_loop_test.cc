@@ -47,7 +47,7 @@ class Life {
     WARDEN_ASSIGN_OR_RETURN(JobStore store, JobStore::Open(tools_.files, kDirectory / kJobsName));
     queue_.emplace("prod", std::move(store), clock_, log_);
     WARDEN_ASSIGN_OR_RETURN(const Listing listing, catalogue.List());
-    WARDEN_RETURN_IF_ERROR(queue_->TakeUp(listing));
+    WARDEN_RETURN_IF_ERROR(queue_->Recover(listing));
     // As the stored backups: retention judges requested backups by themselves.
     const Trigger alert{.kind = TriggerKind::kWebhook};
     WARDEN_RETURN_IF_ERROR(queue_->Enqueue(job_id, {.trigger = alert}));

@@ -18,7 +18,7 @@ class QueueTest : public ::testing::Test {
     Result<JobStore> store = JobStore::Open(files_, kJobs);
     EXPECT_TRUE(store.ok());
     auto queue = std::make_unique<JobQueue>("prod", *std::move(store), clock_, log_);
-    EXPECT_TRUE(queue->TakeUp(listing).ok());
+    EXPECT_TRUE(queue->Recover(listing).ok());
     return queue;
   }
   static JobRequest Ask(const std::string& backup_class) {

@@ -47,7 +47,7 @@ RetentionConfig Config(std::vector<RetentionRule> rules) {
 Lines Explain(const std::vector<Candidate>& backups, const RetentionConfig& retention,
               WallTime now = kNoon) {
   Lines lines;
-  for (const Decision& decision : DecideRetention(backups, retention, now)) {
+  for (const RetentionDecision& decision : DecideRetention(backups, retention, now)) {
     lines.push_back((decision.keep ? "+" : "-") + decision.id + ": " + decision.reason);
   }
   return lines;
@@ -56,7 +56,7 @@ Lines Explain(const std::vector<Candidate>& backups, const RetentionConfig& rete
 std::string Kept(const std::vector<Candidate>& backups, const RetentionConfig& retention,
                  WallTime now = kNoon) {
   Lines kept;
-  for (const Decision& decision : DecideRetention(backups, retention, now)) {
+  for (const RetentionDecision& decision : DecideRetention(backups, retention, now)) {
     if (decision.keep) kept.push_back(decision.id);
   }
   return Join(kept, " ");
@@ -375,7 +375,7 @@ TEST(Retention, KeepsOfAYearOfHourlyBackupsWhatThePolicySays) {
   for (WallTime now = At("2026-01-01T00:00:00Z"); now <= end; now += std::chrono::hours(1)) {
     backups.push_back(Verified(FormatTime(now), now));
     std::set<std::string> doomed;
-    for (const Decision& decision : DecideRetention(backups, retention, now)) {
+    for (const RetentionDecision& decision : DecideRetention(backups, retention, now)) {
       if (!decision.keep) doomed.insert(decision.id);
     }
     std::erase_if(backups, [&](const Candidate& backup) { return doomed.contains(backup.id); });

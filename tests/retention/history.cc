@@ -159,7 +159,7 @@ std::string Describe(const History& history) {
         << rule.yearly << ", max_bytes " << rule.max_bytes << "\n";
   }
   const auto decisions = DecideRetention(history.backups, retention, history.now);
-  for (const backup::Decision& decision : decisions) {
+  for (const backup::RetentionDecision& decision : decisions) {
     const auto backup = std::ranges::find(history.backups, decision.id, &Candidate::id);
     out << "  " << FormatTime(backup->created) << " " << backup->id << " " << backup->backup_class
         << " " << backup->size_bytes << " B" << (backup->verified ? " verified" : "")

@@ -9,7 +9,7 @@ namespace warden::retention {
 namespace {
 
 using backup::Candidate;
-using backup::Decision;
+using backup::RetentionDecision;
 
 constexpr std::chrono::hours kYearOfLife{365 * 24};
 
@@ -66,7 +66,8 @@ class Life {
   std::string Prune() {
     const History before = state_;
     const std::string newest_verified = NewestVerified();
-    for (const Decision& decision : DecideRetention(state_.backups, state_.retention, state_.now)) {
+    for (const RetentionDecision& decision :
+         DecideRetention(state_.backups, state_.retention, state_.now)) {
       if (decision.keep) continue;
       const auto gone = std::ranges::find(state_.backups, decision.id, &Candidate::id);
       if (gone->pinned) return "a pinned one goes\n" + Describe(before);
@@ -105,7 +106,7 @@ class Life {
 
 std::vector<std::string> KeptIds(const History& history) {
   std::vector<std::string> ids;
-  for (const Decision& decision :
+  for (const RetentionDecision& decision :
        DecideRetention(history.backups, history.retention, history.now)) {
     if (decision.keep) ids.push_back(decision.id);
   }

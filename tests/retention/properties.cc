@@ -11,18 +11,18 @@ namespace warden::retention {
 namespace {
 
 using backup::Candidate;
-using backup::Decision;
+using backup::RetentionDecision;
 using config::RetentionConfig;
 using config::RetentionRule;
 using Ids = std::set<std::string>;
 
-std::vector<Decision> Decide(const History& history) {
+std::vector<RetentionDecision> Decide(const History& history) {
   return DecideRetention(history.backups, history.retention, history.now);
 }
 
 Ids Kept(const History& history) {
   Ids kept;
-  for (const Decision& decision : Decide(history)) {
+  for (const RetentionDecision& decision : Decide(history)) {
     if (decision.keep) kept.insert(decision.id);
   }
   return kept;
@@ -60,8 +60,8 @@ std::string KindOf(std::string_view reason) {
   return "unknown: " + std::string(reason);
 }
 
-void Count(const std::vector<Decision>& decisions, Tally& tally) {
-  for (const Decision& decision : decisions) {
+void Count(const std::vector<RetentionDecision>& decisions, Tally& tally) {
+  for (const RetentionDecision& decision : decisions) {
     ++tally[decision.keep ? "kept" : "deleted"];
     if (!decision.keep) {
       ++tally[KindOf(decision.reason)];
@@ -75,10 +75,10 @@ void Count(const std::vector<Decision>& decisions, Tally& tally) {
   }
 }
 
-std::string CheckOracle(const History& history, const std::vector<Decision>& decisions) {
+std::string CheckOracle(const History& history, const std::vector<RetentionDecision>& decisions) {
   const auto expected = ReasonsToKeep(history);
   if (decisions.size() != history.backups.size()) return "not one decision each";
-  for (const Decision& decision : decisions) {
+  for (const RetentionDecision& decision : decisions) {
     const auto found = expected.find(decision.id);
     if (found == expected.end()) return decision.id + " is decided and not there";
     const std::string reasons = Join(found->second, "; ");
@@ -117,8 +117,9 @@ std::string CheckPromises(const History& history, const Ids& kept) {
   return "";
 }
 
-std::string CheckOrder(const History& history, const std::vector<Decision>& decisions, Dice& dice) {
-  const auto same = [](const Decision& a, const Decision& b) {
+std::string CheckOrder(const History& history, const std::vector<RetentionDecision>& decisions,
+                       Dice& dice) {
+  const auto same = [](const RetentionDecision& a, const RetentionDecision& b) {
     return a.id == b.id && a.keep == b.keep && a.reason == b.reason;
   };
   History other = history;
@@ -222,7 +223,7 @@ std::string CheckLarger(const History& history, const Ids& kept, Dice& dice) {
 
 std::string CheckDecisions(Dice& dice, Tally& tally) {
   const History history = DrawHistory(dice);
-  const std::vector<Decision> decisions = Decide(history);
+  const std::vector<RetentionDecision> decisions = Decide(history);
   const Ids kept = Kept(history);
   Count(decisions, tally);
   for (const std::string& wrong :
