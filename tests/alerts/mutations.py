@@ -236,7 +236,7 @@ class Suite:
         return chosen
 
     def _glances(self) -> dict[str, Any]:
-        """Every tenth minute of each test, up to its last one; nothing is expected."""
+        """Every tenth evaluation of each test, up to its last one; nothing is expected."""
         chosen = {}
         for file, document in self._tests.items():
             cases = []
@@ -247,7 +247,8 @@ class Suite:
                 query = {"expr": "vector(1)", "eval_time": end, "exp_samples": [one]}
                 kept = {k: v for k, v in case.items() if k != "alert_rule_test"}
                 cases.append(kept | {"promql_expr_test": [query]})
-            chosen[file] = document | {"evaluation_interval": "10m", "tests": cases}
+            interval = 10 * seconds(document.get("evaluation_interval", "1m"))
+            chosen[file] = document | {"evaluation_interval": f"{interval}s", "tests": cases}
         return chosen
 
     def _run(self, scratch: Path, documents: dict[str, Any]) -> str:
