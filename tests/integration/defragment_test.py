@@ -1,50 +1,20 @@
 #!/usr/bin/env -S python3 -B
 """Does `defragment` give space back while clients write, and end the alarm NOSPACE?"""
 
-import http.client
 import json
 import subprocess
-import threading
 import unittest
-from contextlib import suppress
-from typing import Any, Self
+from typing import Any
 
 from versions import VersionTest, for_every_minor
 from walk_load import Client
+from writers import Writer
 
 # isort: split
-from lab.etcd import EtcdCluster
 from lab.waiting import LabError, wait_until
 
 VALUE = b"x" * 100_000
 QUOTA = 32 * 1024 * 1024
-
-
-class Writer:
-    """Writes numbered keys through one member after the other, and remembers which etcd took."""
-
-    def __init__(self, cluster: EtcdCluster) -> None:
-        self._clients = [Client(cluster, member) for member in cluster.members]
-        self._enough = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
-        self.written: list[int] = []
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._enough.set()
-        self._thread.join()
-
-    def _run(self) -> None:
-        number = 0
-        while not self._enough.wait(0.01):
-            number += 1
-            client = self._clients[number % len(self._clients)]
-            with suppress(LabError, OSError, http.client.HTTPException):
-                client.write(f"written/{number}", b"x")
-                self.written.append(number)
 
 
 class Defragment(VersionTest):
@@ -91,9 +61,7 @@ class Defragment(VersionTest):
         for name, size in self.sizes().items():
             self.assertLess(size, before[name] / 2, name)
         self.assertTrue(writer.written)
-        listed = self.cluster.etcdctl("get", "written/", "--prefix", "--keys-only").split()
-        lost = {f"written/{number}" for number in writer.written} - set(listed)
-        self.assertEqual(set(), lost, "etcd had taken these writes")
+        self.assertEqual(set(), writer.lost(), "etcd had taken these writes")
         again = self.defragment()
         self.assertEqual(0, again.returncode, again.stderr)
         self.assertIn("no member was defragmented", again.stdout)

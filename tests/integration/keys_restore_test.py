@@ -4,15 +4,15 @@
 import json
 import signal
 import subprocess
-import threading
 import unittest
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Self
+from typing import Any
 
 from support import BINARY, cluster_section, write_config
 from versions import VersionTest, for_every_minor
 from walk_load import Client
+from writers import BackgroundWriter
 
 # isort: split
 from lab import keys
@@ -22,31 +22,19 @@ from lab.waiting import LabError, wait_until
 DELETED = range(100, 600)
 
 
-class Controller:
+class Controller(BackgroundWriter):
     """Writes some of the keys again and again, as a controller does."""
 
     def __init__(self, client: Client, names: list[str]) -> None:
+        super().__init__(pause=0.001)
         self._client = client
         self._names = names
-        self._enough = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
         self.written: dict[str, str] = {}
 
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._enough.set()
-        self._thread.join()
-
-    def _run(self) -> None:
-        number = 0
-        while not self._enough.wait(0.001):
-            number += 1
-            name = self._names[number % len(self._names)]
-            self._client.write(name, f"{number}".encode())
-            self.written[name] = f"{number}"
+    def write(self, number: int) -> None:
+        name = self._names[number % len(self._names)]
+        self._client.write(name, f"{number}".encode())
+        self.written[name] = f"{number}"
 
 
 class KeysTest(VersionTest):

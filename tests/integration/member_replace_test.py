@@ -7,21 +7,21 @@ A stand-in kubelet runs real etcd of whatever the manifests say.
 import json
 import shutil
 import subprocess
-import threading
 import unittest
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import closing
 from pathlib import Path
-from typing import Self
 
 import kubeadm_test as kubeadm
 from support import BINARY
 from versions import VersionTest, for_every_minor
+from writers import Writer
 
 # isort: split
 from lab import ports
 from lab.certificates import Certificates
 from lab.etcd import EtcdCluster, Ports
+from lab.keys import Gateway
 from lab.process import environment
 from lab.waiting import LabError, wait_until
 from lab.web import request
@@ -33,36 +33,6 @@ STEPS = (
     "moved ", "add the new member", "move etcd.yaml back", "wait until the new member",
     "gave the new member its vote",
 )  # fmt: skip
-
-
-class Writer:
-    """Writes numbered keys through the members that it is given, and remembers which etcd took."""
-
-    def __init__(self, cluster: EtcdCluster) -> None:
-        self._cluster = cluster
-        self._enough = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
-        self.written: list[str] = []
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._enough.set()
-        self._thread.join()
-
-    def _run(self) -> None:
-        number = 0
-        while not self._enough.wait(0.02):
-            number += 1
-            member = self._cluster.members[number % len(self._cluster.members)]
-            with suppress(LabError):
-                self._cluster.etcdctl(
-                    "put", f"written/{number}", "x", "--command-timeout=2s",
-                    endpoints=[member.client_url],
-                )  # fmt: skip
-                self.written.append(f"written/{number}")
 
 
 class MemberReplace(VersionTest):
@@ -81,8 +51,9 @@ class MemberReplace(VersionTest):
         cluster.directory.mkdir(parents=True)
         nodes = self.enterContext(kubeadm.Nodes(cluster))
         nodes.wait_healthy()
-        for number in range(100):
-            cluster.etcdctl("put", f"key/{number}", "x" * 1000)
+        with closing(Gateway(cluster, cluster.members[0])) as gateway:
+            for number in range(100):
+                gateway.put(f"key/{number}", b"x" * 1000)
         return nodes
 
     def lose_data(self, node: kubeadm.Node) -> None:
@@ -138,9 +109,8 @@ class MemberReplace(VersionTest):
                 done = self.command.run(*self.flags(nodes, node), timeout=120)
                 self.assertEqual(0, done.returncode, done.stdout + done.stderr)
                 self.assert_replaced(nodes, node, before)
-        listed = nodes.cluster.etcdctl("get", "written/", "--prefix", "--keys-only").split()
         self.assertTrue(writer.written)
-        self.assertEqual(set(), set(writer.written) - set(listed), "etcd had taken these writes")
+        self.assertEqual(set(), writer.lost(), "etcd had taken these writes")
 
     def test_killed_after_every_step(self) -> None:
         nodes = self.start("killed")

@@ -21,17 +21,17 @@ WRITERS = 4
 class Gateway:
     """One kept-open connection to one member; for one thread."""
 
-    def __init__(self, cluster: EtcdCluster, member: EtcdMember) -> None:
+    def __init__(self, cluster: EtcdCluster, member: EtcdMember, timeout: float = 30) -> None:
         if cluster.certificates:
             self._connection: http.client.HTTPConnection = http.client.HTTPSConnection(
                 "127.0.0.1",
                 member.client_port,
                 context=cluster.certificates.client_context(),
-                timeout=30,
+                timeout=timeout,
             )
         else:
             self._connection = http.client.HTTPConnection(
-                "127.0.0.1", member.client_port, timeout=30
+                "127.0.0.1", member.client_port, timeout=timeout
             )
 
     def put(self, key: str, value: bytes) -> None:
