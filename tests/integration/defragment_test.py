@@ -6,6 +6,7 @@ import subprocess
 import unittest
 from typing import Any
 
+from support import THOROUGH
 from versions import VersionTest, for_every_minor
 from walk_load import Client
 from writers import Writer
@@ -13,8 +14,8 @@ from writers import Writer
 # isort: split
 from lab.waiting import LabError, wait_until
 
-VALUE = b"x" * 100_000
-QUOTA = 32 * 1024 * 1024
+VALUE = b"x" * (100_000 if THOROUGH else 25_000)
+QUOTA = (32 if THOROUGH else 8) * 1024 * 1024
 
 
 class Defragment(VersionTest):

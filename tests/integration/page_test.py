@@ -21,7 +21,7 @@ from typing import Any, ClassVar
 
 from browser import Browser, Page
 from payload import alert, notification
-from support import BINARY, LabTest, WardenThatEndsWell, cluster_section, write_config
+from support import BINARY, THOROUGH, LabTest, WardenThatEndsWell, cluster_section, write_config
 
 from lab import keys, templates
 from lab.etcd import EtcdCluster
@@ -150,7 +150,8 @@ class PageTest(LabTest):
             page.emulate(prefers_color_scheme=scheme, prefers_reduced_motion="reduce")
             for label, size in (("wide", WIDE), ("narrow", NARROW)):
                 page.resize(*size)
-                page.screenshot(self.state / f"{name}-{scheme}-{label}.png")
+                if THOROUGH:  # the pictures are for people; no test reads them
+                    page.screenshot(self.state / f"{name}-{scheme}-{label}.png")
                 self.check_width(page, size[0])
                 if (scheme, label) in (("light", "wide"), ("dark", "narrow")):
                     self.check_access(page)

@@ -198,6 +198,7 @@ class EveryPage(RunbookTest):
 
     def test_commands_work_as_they_stand(self) -> None:
         typed = {line for block in APART for line in block}
+        follower = self.cluster.follower()
         for page in PAGES:
             for block in blocks(page):
                 if set(block) <= typed:
@@ -209,7 +210,9 @@ class EveryPage(RunbookTest):
                 self.cluster.etcdctl("put", "lab/alive", page)
                 fails = "".join(FAILING.get(line, "") for line in block)
                 with self.subTest(page, block=block):
-                    self.type(block, self.cluster.follower(), fails)
+                    self.type(block, follower, fails)
+                if re.search("move-leader|defrag", "".join(block)):
+                    follower = self.cluster.follower()
         self.assertEqual(set(), set(FAILING) - typed)
 
 

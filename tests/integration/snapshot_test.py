@@ -12,7 +12,7 @@ from lab.etcd import EtcdCluster, Ports
 from lab.release import SnapshotStatus
 
 SMALL_KEYS, SMALL_BYTES = 500, 1_000
-LARGE_KEYS, LARGE_BYTES = 1_024 if THOROUGH else 256, 256 * 1_024  # together 256 or 64 MiB
+LARGE_KEYS, LARGE_BYTES = 1_024 if THOROUGH else 96, 256 * 1_024  # together 256 or 24 MiB
 
 
 class SnapshotTest(LabTest):

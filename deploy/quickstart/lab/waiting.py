@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 from typing import Protocol, TypeVar
 
 T = TypeVar("T")
+SLOWDOWN_MAX = 4
 
 
 class LabError(Exception):
@@ -31,7 +32,8 @@ def wait_until(
     """Calls `probe` until it returns something true, and returns that.
 
     A probe that raises LabError or OSError is asked again; the last such error is part of the text
-    when the time is up. The end of a watched process ends the wait at once.
+    when the time is up. The end of a watched process ends the wait at once. A slow probe, such as one
+    that starts a program, is repeated less often, so that it leaves the processors to the servers.
     """
     watch = list(watch)
     deadline = time.monotonic() + timeout
@@ -39,6 +41,7 @@ def wait_until(
     while True:
         for process in watch:
             process.check_running()
+        asked = time.monotonic()
         try:
             if result := probe():
                 return result
@@ -48,4 +51,4 @@ def wait_until(
         if time.monotonic() >= deadline:
             tails = "".join(f"\n{process.log_tail()}" for process in watch)
             raise LabError(f"not within {timeout:g} s: {what}{reason}{tails}")
-        time.sleep(interval)
+        time.sleep(max(interval, SLOWDOWN_MAX * min(interval, time.monotonic() - asked)))
