@@ -2,6 +2,11 @@
 # that start real servers, `thorough` for those that a normal `tests/run` leaves out.
 find_package(GTest REQUIRED)
 include(GoogleTest)
+# Prefer the Python of the system: deploy/dependencies installs the modules for it.
+if(NOT DEFINED Python3_ROOT_DIR)
+  set(Python3_ROOT_DIR /usr)
+endif()
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 set(WARDEN_PROGRAM "" CACHE FILEPATH "The etcd-warden that the tests start, if not the one of this build")
 set(warden_program ${PROJECT_BINARY_DIR}/etcd-warden)

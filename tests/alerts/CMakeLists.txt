@@ -1,5 +1,4 @@
 # The rules, the Alertmanager example and the runbooks in alerts/, by promtool and amtool.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 foreach(subject alertmanager mixin rules runbooks)
   add_test(NAME alerts.${subject}

@@ -1,5 +1,4 @@
 # The boards in dashboards/; tests/integration/boards_test.py draws them.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 foreach(subject lint perses schema)
   add_test(NAME dashboards.${subject}

@@ -1,6 +1,5 @@
 # The Helm chart, the plain manifests and their walk-through in deploy/, by helm, kubeconform and
 # kubectl, which tests/deploy/tools/build makes.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 foreach(subject chart config dependencies files install manifests monitoring node)
   add_test(NAME deploy.${subject}

@@ -1,5 +1,4 @@
 # The pages of the repository and of the manual that the daemon serves.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 foreach(subject metrics pages served)
   add_test(NAME docs.${subject}

@@ -1,5 +1,4 @@
 # The installed program, with a real etcd.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME install
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py --verbose)

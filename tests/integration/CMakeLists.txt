@@ -1,6 +1,5 @@
 # The built binary against real etcd, Prometheus and Alertmanager. Each file can also be run by itself,
 # with the binary's path in WARDEN_BINARY (build/dev/etcd-warden otherwise).
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 set(WARDEN_KILLS 12 CACHE STRING "How often each kill campaign kills")
 

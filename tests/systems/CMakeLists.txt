@@ -1,5 +1,4 @@
 # The part of other releases of Debian that every machine can test. tests/systems/run tests the rest.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME systems.civetweb_source
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/civetweb_source_test.py --verbose)
