@@ -143,6 +143,7 @@ endif()
 # A short walk; without names it goes through all situations and expressions, in eleven minutes.
 warden_integration_test(walk walk killed quorum)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
-foreach(subject copies_trouble member_replace_3_4 member_replace_3_7 page quickstart requests walk)
+foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
+        requests restore_trouble runbooks schedules versions_options_3_4 versions_options_3_7 walk)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()
