@@ -48,27 +48,65 @@ TEST(Program, NamesWhatItDoesNotKnow) {
             "(unknown command: stats; run the command with --help for its flags)");
 }
 
-// An empty prefix is the beginning of all keys.
-TEST(Program, RestoresAllKeysOnlyOnRequest) {
-  Program program;
-  program.Parse({"keys", "restore", "--from", "x.db", "--prefix", "", "--endpoints=127.0.0.1:1"});
+struct Finished {
+  int code = 0;
+  std::string out;
+  std::string err;
+};
+
+Finished RunWords(std::vector<std::string> words) {
+  words.insert(words.begin(), "etcd-warden");
+  std::vector<char*> argv;
+  argv.reserve(words.size());
+  for (std::string& word : words) argv.push_back(word.data());
   std::ostringstream out;
   std::ostringstream err;
   Console console{.out = out, .err = err};
-  EXPECT_EQ(program.RunChosen(console), kUsage);
-  EXPECT_NE(err.str().find("--prefix is empty"), std::string::npos) << err.str();
+  const int code = RunProgram(console, static_cast<int>(argv.size()), argv.data());
+  return {code, out.str(), err.str()};
+}
+
+TEST(Program, RefusesMistakesAndNamesThem) {
+  const std::string nowhere = "--endpoints=127.0.0.1:1";
+  const std::pair<std::vector<std::string>, std::string> mistakes[] = {
+      {{}, "--help"},
+      {{"destroy"}, "destroy"},
+      {{"status", "--endpoint=x"}, "--endpoint"},
+      {{"status", "--endpoints=ftp://127.0.0.1:1"}, "ftp"},
+      {{"status", "-w", "xml"}, "xml"},
+      {{"status", nowhere, "--command-timeout=soon"}, "soon"},
+      {{"status", "--config.file=/nonexistent/warden.yaml"}, "/nonexistent/warden.yaml"},
+      {{"status", "--endpoints=https://127.0.0.1:1", "--cacert=/nonexistent/ca"},
+       "/nonexistent/ca"},
+      {{"snapshot", "save"}, "required"},
+      {{"serve"}, "--config.file"},
+      {{"serve", "--config.file=/nonexistent/warden.yaml"}, "/nonexistent/warden.yaml"},
+      {{"defragment", nowhere, "--ignore=corrupt"}, "--ignore"},
+      {{"defragment", nowhere, "--min-free=200"}, "--min-free"},
+      {{"defragment", nowhere, "--compact-after=soon"}, "--compact-after"},
+      // An empty prefix is the beginning of all keys.
+      {{"keys", "restore", nowhere, "--from", "x.db", "--prefix", ""}, "--prefix is empty"},
+  };
+  for (const auto& [words, named] : mistakes) {
+    const Finished finished = RunWords(words);
+    EXPECT_EQ(finished.code, kUsage) << named;
+    EXPECT_NE(finished.err.find(named), std::string::npos) << finished.err;
+  }
+}
+
+TEST(Program, ListsItsCommands) {
+  const Finished finished = RunWords({"--help"});
+  EXPECT_EQ(finished.code, kSuccess);
+  for (const char* name :
+       {"serve", "check-config", "members", "status", "health", "snapshot", "backup", "version"}) {
+    EXPECT_NE(finished.out.find(name), std::string::npos) << name;
+  }
 }
 
 TEST(Program, SaysItsVersionAsEtcdctlDoes) {
-  Program program;
-  std::ostringstream out;
-  try {
-    program.Parse({"--version"});
-    FAIL() << "nothing was printed";
-  } catch (const CLI::ParseError& error) {
-    EXPECT_EQ(program.app().exit(error, out, out), 0);
-  }
-  EXPECT_EQ(out.str().substr(0, 21), "etcd-warden, version ");
+  const Finished finished = RunWords({"--version"});
+  EXPECT_EQ(finished.code, kSuccess);
+  EXPECT_TRUE(finished.out.starts_with("etcd-warden, version ")) << finished.out;
 }
 
 }  // namespace

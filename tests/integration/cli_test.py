@@ -142,32 +142,6 @@ class Usage(CommandLineTest):
         built_in = json.loads(self.command.output("version", "--sbom"))["components"]
         self.assertIn(("civetweb", civetweb[1]), [(each["name"], each["version"]) for each in built_in])
 
-    def test_help_names_every_command(self) -> None:
-        text = self.command.output("--help")
-        for name in ("serve", "check-config", "members", "status", "health", "snapshot", "backup",
-                     "version"):  # fmt: skip
-            self.assertIn(name, text)
-
-    def test_mistakes_are_refused(self) -> None:
-        for arguments, word in (
-            ([], ""),
-            (["destroy"], "destroy"),
-            (["status", "--endpoint=x"], "--endpoint"),
-            (["status", "--endpoints=ftp://127.0.0.1:1"], "ftp"),
-            (["status", "-w", "xml"], "xml"),
-            (["status", "--endpoints=127.0.0.1:1", "--command-timeout=soon"], "soon"),
-            (["status", "--config.file=/nonexistent/warden.yaml"], "/nonexistent/warden.yaml"),
-            (["status", "--endpoints=https://127.0.0.1:1", "--cacert=/nonexistent/ca"],
-             "/nonexistent/ca"),
-            (["snapshot", "save"], ""),
-            (["serve"], "--config.file"),
-            (["serve", "--config.file=/nonexistent/warden.yaml"], "/nonexistent/warden.yaml"),
-        ):  # fmt: skip
-            with self.subTest(arguments):
-                done = self.run_command(*arguments)
-                self.assert_refused(done, word)
-                self.assertTrue(done.stderr.strip())
-
 
 class Configuration(CommandLineTest):
     """`check-config`, and what keeps `serve` from starting."""
@@ -199,26 +173,12 @@ class Configuration(CommandLineTest):
         self.assertEqual(GOOD, done.returncode, done.stderr)
         self.assertFalse((self.state / "created-by-nobody").exists())
 
-    def test_bad_files_are_refused_with_the_place(self) -> None:
-        cluster = "clusters:\n  - name: prod\n    endpoints: ['https://127.0.0.1:1']\n"
-        tls = "    tls: {ca_file: pki/ca.crt, cert_file: pki/client.crt, key_file: %s}\n"
-        for name, text, place, word in (
-            ("unknown key", cluster + "scrap: {}\n", "4:1", "scrap"),
-            ("the key is given twice", cluster + "    name: again\n", "4:5", "name"),
-            ("wrong type", "clusters: 7\n", "1:11", "clusters"),
-            ("no YAML", "clusters: [\n", "", ""),
-            ("missing file", cluster + tls % "pki/none.key", "4:", "none.key"),
-            ("key of another", cluster + tls % "pki/server.key", "4:", "server.key"),
-            ("bad duration", cluster + "scrape: {timeout: soon}\n", "4:", "soon"),
-        ):
-            with self.subTest(name):
-                file = self.write(text)
-                expected = f"{file}:{place}"
-                self.assert_refused(self.run_command("check-config", file), expected, word)
-                serve = self.run_command(
-                    "serve", f"--config.file={file}", "--web.listen-address=127.0.0.1:0"
-                )
-                self.assert_refused(serve, expected, word)
+    def test_a_bad_file_is_refused_with_the_place(self) -> None:
+        """tests/config/bad_config_test.cc has the kinds of mistakes."""
+        file = self.write("clusters: 7\n")
+        serve = ("serve", f"--config.file={file}", "--web.listen-address=127.0.0.1:0")
+        for arguments in (("check-config", file), serve):
+            self.assert_refused(self.run_command(*arguments), f"{file}:1:11", "clusters")
 
     def good_config(self, directory: str = "backups") -> Path:
         endpoints = [f"http://127.0.0.1:{ports.claim(1)[0]}"]

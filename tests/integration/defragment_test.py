@@ -109,12 +109,6 @@ class Defragment(VersionTest):
         self.assertIn("(quorum)", done.stderr)
         self.command.output("defragment", *flags, "--ignore=quorum")
 
-    def test_wrong_words(self) -> None:
-        for flags in (["--ignore=corrupt"], ["--min-free=200"], ["--compact-after=soon"]):
-            done = self.command.run("defragment", *flags, "--endpoints=http://127.0.0.1:1")
-            self.assertEqual(2, done.returncode, done.stderr)
-            self.assertIn(flags[0].split("=")[0], done.stderr)
-
 
 def load_tests(
     loader: unittest.TestLoader, _tests: unittest.TestSuite, _pattern: str | None
