@@ -10,12 +10,11 @@
       local fits = done.x + panel.size.w <= 24;
       local x = if fits then done.x else 0;
       local y = if fits then done.y else done.y + done.height;
-      {
-        x: x + panel.size.w,
-        y: y,
-        height: if fits then std.max(done.height, panel.size.h) else panel.size.h,
-        placed: done.placed + [panel { gridPos: panel.size { x: x, y: y } }],
-      },
+      // jsonnet computes a local once, but a field at each use, and with it all earlier steps.
+      local right = x + panel.size.w;
+      local height = if fits then std.max(done.height, panel.size.h) else panel.size.h;
+      local placed = done.placed + [panel { gridPos: panel.size { x: x, y: y } }];
+      { x: right, y: y, height: height, placed: placed },
     list,
     { x: 0, y: top, height: 0, placed: [] }
   ),
