@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iterator>
 #include <ostream>
+#include <sstream>
 
 #include "tests/tidy/rules.h"
 
@@ -21,8 +22,8 @@ constexpr Limits kLimits{
 // A file includes its own folder and folders to its left: see exporter/README.md.
 constexpr std::string_view kOrder[] = {
     "base",
-    "proto",
     "config",
+    "proto",
     "etcd",
     "bbolt",
     "mvcc",
@@ -301,11 +302,15 @@ TEST(Tidy, EveryPhraseFindsItsExample) {
 }
 
 TEST(Tidy, TheArchitecturePageListsEveryModuleInOrder) {
-  const std::string page = ReadFile("exporter/README.md");
+  std::istringstream page(ReadFile("exporter/README.md"));
+  std::string first_column;
+  for (std::string line; std::getline(page, line);) {
+    if (line.starts_with("| `")) first_column += line.substr(0, line.find('|', 1));
+  }
   std::size_t before = 0;
   for (const std::string_view module : kOrder) {
     if (!fs::is_directory(Root() / "exporter" / module)) continue;
-    const std::size_t row = page.find("\n| `" + std::string(module) + "/` |");
+    const std::size_t row = first_column.find("`" + std::string(module) + "/`");
     ASSERT_NE(row, std::string::npos)
         << "exporter/README.md:1: the table of modules lacks `" << module << "/`";
     EXPECT_LT(before, row) << "exporter/README.md:1: `" << module << "/` stands out of order";
