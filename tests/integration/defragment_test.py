@@ -6,7 +6,6 @@ import subprocess
 import unittest
 from typing import Any
 
-from support import THOROUGH
 from versions import VersionTest, for_every_minor
 from walk_load import Client
 from writers import Writer
@@ -14,8 +13,8 @@ from writers import Writer
 # isort: split
 from lab.waiting import LabError, wait_until
 
-VALUE = b"x" * (100_000 if THOROUGH else 25_000)
-QUOTA = (32 if THOROUGH else 8) * 1024 * 1024
+VALUE = b"x" * 100_000
+QUOTA = 32 * 1024 * 1024
 
 
 class Defragment(VersionTest):
@@ -67,18 +66,18 @@ class Defragment(VersionTest):
         self.assertEqual(0, again.returncode, again.stderr)
         self.assertIn("no member was defragmented", again.stdout)
 
-    def fill_up(self, keys: int) -> None:
+    def fill_up(self, keys: int, quota: int) -> None:
         """Writes so many keys again and again until etcd takes no more."""
-        flags = [f"--quota-backend-bytes={QUOTA}"]
+        flags = [f"--quota-backend-bytes={quota}"]
         self.cluster = self.start_cluster(f"full-{keys}", 3, flags=flags, release=self.release)
         client = Client(self.cluster, self.cluster.members[0])
         with self.assertRaisesRegex(LabError, "space exceeded"):
-            for number in range(2 * QUOTA // len(VALUE)):
+            for number in range(2 * quota // len(VALUE)):
                 client.write(f"large/{number % keys}", VALUE)
         self.assertIn("NOSPACE", self.alarms())
 
     def test_a_full_database_with_history(self) -> None:
-        self.fill_up(keys=5)
+        self.fill_up(keys=5, quota=QUOTA // 2)
         done = self.defragment("--compact-after=1s")
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertIn("the alarm NOSPACE has ended", done.stdout)
@@ -86,7 +85,8 @@ class Defragment(VersionTest):
         self.cluster.etcdctl("put", "again", "x")
 
     def test_a_full_database_without_history(self) -> None:
-        self.fill_up(keys=100_000)
+        # The last writes leave a megabyte free, which would be enough for a smaller quota.
+        self.fill_up(keys=100_000, quota=QUOTA)
         done = self.defragment("--compact-after=1s", "--min-free=0")
         self.assertIn("delete keys or raise the quota", done.stdout + done.stderr)
         # The alarm ends only if the cluster takes writes. Before 3.6, only a write can tell this.

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from payload import alert, notification
-from support import THOROUGH, cluster_section, write_config
+from support import cluster_section, write_config
 from versions import VersionTest, for_every_minor
 from walk_load import Client
 
@@ -16,8 +16,8 @@ from lab import templates
 from lab.waiting import LabError, wait_until
 from lab.warden import Warden
 
-QUOTA = (32 if THOROUGH else 8) * 1024 * 1024
-EVENT = b"e" * (60_000 if THOROUGH else 15_000)
+QUOTA = 32 * 1024 * 1024
+EVENT = b"e" * 60_000
 LEASE = b"l" * 300
 RULE = {"match": ['alertname=~"EtcdAlarmNoSpace|EtcdQuota.*"'], "action": "free-space"}
 
