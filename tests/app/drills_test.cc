@@ -97,7 +97,10 @@ TEST_F(DrillsTest, AReloadKeepsAWorkerWhoseSectionIsAsItWas) {
   Serve();
   const auto before = Drills();
   ASSERT_NE(before, nullptr);
-  EXPECT_TRUE(PageHas("etcdwarden_drill_next_run_timestamp_seconds{etcd_cluster=\"prod\"}"));
+  // The worker's thread computes the time.
+  while (!PageHas("etcdwarden_drill_next_run_timestamp_seconds{etcd_cluster=\"prod\"}")) {
+    std::this_thread::yield();
+  }
   Write({{"prod", {kDead, "http://127.0.0.2:1"}, kYearly}});
   EXPECT_EQ(Reload().code, 200);
   EXPECT_TRUE(log_.Contains("changed=prod"));

@@ -9,6 +9,10 @@ import copies_trouble_test
 from destinations import S3, Server, write_sections
 from support import sha256_of
 
+# isort: split
+from lab import ports
+from lab.etcd import EtcdCluster, Ports
+
 
 class ObjectStore(copies_test.AtAServer.Test):
     proof = "hash"
@@ -17,9 +21,17 @@ class ObjectStore(copies_test.AtAServer.Test):
     def make_server(cls) -> Server:
         return S3.or_skip(cls.state.path)
 
+    def take_small(self, config: Path) -> None:
+        """Points the configuration at an empty cluster, whose backup fits into a socket's buffer."""
+        with EtcdCluster(self.directory / "empty", Ports.pairs(ports.claim(2))) as empty:
+            empty.etcdctl("put", "key", "value")
+            text = config.read_text()
+            config.write_text(text.replace(self.cluster.endpoints[0], empty.endpoints[0]))
+            self.take(config)
+
     def copy_fails_with(self, words: str, config: Path) -> None:
-        """The server refuses before it has taken in the whole file, and closes the connection: now and
-        then its answer is lost by that."""
+        """The server refuses before it has read the whole file, and closes the connection, which can
+        lose its answer. A backup of `take_small` makes that rare."""
         done = self.backup("copy", config)
         for _ in range(5):
             if "connection reset" not in done.stderr and "broken pipe" not in done.stderr:
@@ -30,7 +42,7 @@ class ObjectStore(copies_test.AtAServer.Test):
     def test_a_bucket_that_is_not_there_is_named(self) -> None:
         settings = self.destination("far", "far") | {"remote": "there:missing/far"}
         config = self.configure(settings)
-        self.take(config)
+        self.take_small(config)
         self.copy_fails_with("NoSuchBucket", config)
 
     def test_a_missing_bucket_is_no_empty_one(self) -> None:
@@ -49,7 +61,7 @@ class ObjectStore(copies_test.AtAServer.Test):
         config = self.configure(
             self.destination("far", "far") | {"rclone_config": str(rclone_config)}
         )
-        self.take(config)
+        self.take_small(config)
         self.copy_fails_with("SignatureDoesNotMatch", config)
 
     def test_what_changed_there_since_is_found_by_reading_it_back(self) -> None:
