@@ -8,6 +8,13 @@ if(NOT DEFINED Python3_ROOT_DIR)
 endif()
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
+# gold links the forty programs of the tests in half of the time. It cannot link a static PIE.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=gold WARDEN_HAS_GOLD)
+if(WARDEN_HAS_GOLD AND NOT WARDEN_STATIC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  add_link_options(-fuse-ld=gold)
+endif()
+
 set(WARDEN_PROGRAM "" CACHE FILEPATH "The etcd-warden that the tests start, if not the one of this build")
 set(warden_program ${PROJECT_BINARY_DIR}/etcd-warden)
 if(WARDEN_PROGRAM)
@@ -263,5 +270,6 @@ add_subdirectory(systems)
 add_test(NAME released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released)
 set_tests_properties(released PROPERTIES
   LABELS slow
+  COST 100
   TIMEOUT 600
   ENVIRONMENT "WARDEN=${warden_program};RULES=${PROJECT_SOURCE_DIR}/alerts")

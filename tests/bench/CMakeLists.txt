@@ -1,5 +1,5 @@
-# The peers and the load of `tests/bench/run`, which builds them with the release preset; without the
-# tests they are built only when asked for.
+# The peers and the load of `tests/bench/run`, which builds them with the release preset; `tests/run`
+# builds them only with `--thorough` or `-R`.
 add_executable(fleet fleet.cc)
 add_executable(fleet_calls fleet_calls.cc)
 add_executable(status_calls status_calls.cc)
@@ -28,7 +28,7 @@ set_property(SOURCE load.proto PROPERTY HEADER_FILE_ONLY ON)
 add_executable(load load.cc objects.cc load.proto)
 target_link_libraries(load PRIVATE load_proto warden_options)
 
-if(WARDEN_TESTS)
+if(WARDEN_TESTS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
   # Says that the benchmarks work and that a burst is shared; no time is judged.
   add_test(NAME bench.short
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})

@@ -8,6 +8,7 @@ function(warden_integration_test name)
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
   set_tests_properties(integration.${name} PROPERTIES
     LABELS slow
+    COST 10 # before the tests that only compute, which keep all processors busy until the end
     TIMEOUT 600
     ENVIRONMENT WARDEN_BINARY=${warden_program})
 endfunction()
@@ -144,6 +145,6 @@ endif()
 warden_integration_test(walk walk killed quorum)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
-        requests restore_trouble runbooks schedules versions_options_3_4 versions_options_3_7 walk)
+        requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()

@@ -6,6 +6,7 @@ import json
 import shutil
 import signal
 import subprocess
+import sys
 import unittest
 from collections.abc import Sequence
 from pathlib import Path
@@ -48,8 +49,8 @@ class Node:
             self._write(name, f"registry.k8s.io/{name}:v1.30.0", [f"--secure-port={port}"], {})
         self.written = self.contents()
         kubelet = Path(__file__).with_name("kubelet")
-        argv = [kubelet, f"--manifests={self.manifests}", f"--etcd={self.etcd}"]
-        argv.append(f"--logs={self.directory}")
+        argv = [sys.executable, "-B", kubelet, f"--manifests={self.manifests}"]
+        argv += [f"--etcd={self.etcd}", f"--logs={self.directory}"]
         self.kubelet = Process(f"kubelet of {self.name}", argv, self.directory / "kubelet.log")
 
     def install(self, server: str) -> None:
