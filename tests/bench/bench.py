@@ -15,6 +15,7 @@ import archive  # noqa: E402
 import burst  # noqa: E402
 import fleet  # noqa: E402
 import proof  # noqa: E402
+import puts  # noqa: E402
 import restore  # noqa: E402
 import scrape  # noqa: E402
 import snapshot  # noqa: E402
@@ -35,6 +36,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "burst": burst.run,
     "snapshot": snapshot.run,
     "proof": proof.run,
+    "puts": puts.run,
     "restore": restore.run,
     "archive": archive.run,
     "archive-restore": archive.restore,

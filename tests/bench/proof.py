@@ -10,14 +10,14 @@ from pathlib import Path
 from unittest import SkipTest
 
 from laboratory import Laboratory
-from measure import MemoryPeak, Row, Times, Tool, interleave, percentile, ratio
-from support import BINARY, cluster_section, etcd_release
+from measure import MemoryPeak, Row, Times, Tool, interleave, ratio
+from support import BINARY, etcd_release
 
 from lab import ports
 from lab.etcd import EtcdCluster, Ports
 from lab.process import environment
 from lab.release import INSTALLED, Release
-from lab.waiting import LabError, wait_until
+from lab.waiting import LabError
 
 MEGABYTE = 1_000_000
 SEED = 1
@@ -117,8 +117,6 @@ def run(lab: Laboratory) -> list[Row]:
             rows += _save(subject, rounds)
             rows += _verify(subject, rounds)
             if megabytes == middle:
-                rows += _puts(subject, rounds)
-                rows += _scheduled(own, subject, rounds)
                 rows += _diff(subject, rounds)
     return rows
 
@@ -159,54 +157,6 @@ def _verify(subject: Subject, rounds: int) -> list[Row]:
     ]  # fmt: skip
 
 
-def _puts(subject: Subject, rounds: int) -> list[Row]:
-    """How long the cluster's puts take while each of the two saves."""
-    meanwhile: dict[str, list[float]] = {}
-    for number in range(2 * rounds):
-        saver = (subject.etcd_warden, subject.etcdctl)[number % 2]()
-        subject.load.ask("start")
-        saver()
-        meanwhile.setdefault(saver.name, []).extend(_durations(subject))
-    ours, theirs = (Times(meanwhile[name]) for name in ("etcd-warden", "etcdctl"))
-    return [
-        Row("puts", f"p99 of {len(ours.seconds)} puts during a save of {subject.size}",
-            _milliseconds(ours), _milliseconds(theirs), f"{ours.p99 / theirs.p99:.2f}",
-            "<= 1", ours.p99 <= theirs.p99),
-    ]  # fmt: skip
-
-
-def _scheduled(lab: Laboratory, subject: Subject, rounds: int) -> list[Row]:
-    """How long the cluster's puts take while the daemon takes a scheduled backup, and otherwise."""
-    busy: list[float] = []
-    quiet: list[float] = []
-    for number in range(rounds):
-        directory = subject.directory / f"backups-{number}"
-        # A new installation takes its first backup at once.
-        backup = {"directory": str(directory), "schedules": [{"every": "1h"}]}
-        started = time.perf_counter()
-        subject.load.ask("start")
-        with lab.part(f"scheduled-{number}") as own:
-            warden = own.warden([cluster_section(subject.cluster, backup=backup)])
-            wait_until(warden.backups, 600, "the scheduled backup is there", [warden], 2)
-            busy += _durations(subject)
-        shutil.rmtree(directory)
-        os.sync()
-        seconds = time.perf_counter() - started
-        subject.load.ask("start")
-        time.sleep(seconds)
-        quiet += _durations(subject)
-    during, otherwise = Times(busy), Times(quiet)
-    share = during.p99 / otherwise.p99
-    return [
-        Row("puts", f"p99 of {len(busy)} puts during a scheduled backup, against none",
-            _milliseconds(during), _milliseconds(otherwise), f"{share:.2f}", "<= 1.2", share <= 1.2),
-    ]  # fmt: skip
-
-
-def _durations(subject: Subject) -> list[float]:
-    return [int(word) / 1e9 for word in subject.load.ask("stop").split()]
-
-
 def _diff(subject: Subject, rounds: int) -> list[Row]:
     before = subject.directory / "before.db"
     subject.ours.rename(before)
@@ -225,7 +175,3 @@ def _diff(subject: Subject, rounds: int) -> list[Row]:
 
 def _seconds(times: Times) -> str:
     return f"{times.p50:.3f} s"
-
-
-def _milliseconds(times: Times) -> str:
-    return f"{percentile(times.seconds, 50) * 1e3:.2f}, {times.p99 * 1e3:.2f} ms"
