@@ -97,10 +97,10 @@ TEST_F(DrillsTest, AReloadKeepsAWorkerWhoseSectionIsAsItWas) {
   Serve();
   const auto before = Drills();
   ASSERT_NE(before, nullptr);
-  // The worker's thread computes the time.
-  while (!PageHas("etcdwarden_drill_next_run_timestamp_seconds{etcd_cluster=\"prod\"}")) {
-    std::this_thread::yield();
-  }
+  // The worker's thread computes the time of the next drill.
+  const std::string next_run = "etcdwarden_drill_next_run_timestamp_seconds{etcd_cluster=\"prod\"}";
+  for (int tries = 0; tries < 1000 && !PageHas(next_run); ++tries) Pause(Milliseconds(10), {});
+  EXPECT_TRUE(PageHas(next_run));
   Write({{"prod", {kDead, "http://127.0.0.2:1"}, kYearly}});
   EXPECT_EQ(Reload().code, 200);
   EXPECT_TRUE(log_.Contains("changed=prod"));

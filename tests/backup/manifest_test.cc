@@ -110,6 +110,33 @@ TEST(Manifest, KeepsWhoWasInTheCluster) {
   EXPECT_EQ(ToJson(*newer)["cluster"]["members"][0]["id"], 7);
 }
 
+TEST(Manifest, KeepsTheLargestCounts) {
+  Manifest manifest = MakeManifest(IdOfBackup(1), SnapshotFile());
+  manifest.cluster_id = manifest.member_id = UINT64_MAX;
+  manifest.raft_index_before = manifest.raft_term = manifest.size_bytes = UINT64_MAX;
+  manifest.revision_before = INT64_MAX;
+  const Result<Manifest> parsed = ParseManifest(DumpJson(ToJson(manifest)));
+  ASSERT_TRUE(parsed.ok()) << parsed.error().message();
+  EXPECT_EQ(DumpJson(ToJson(*parsed)), DumpJson(ToJson(manifest)));
+}
+
+TEST(Manifest, SurvivesNamesThatAreNoText) {
+  Manifest manifest = MakeManifest(IdOfBackup(1), SnapshotFile());
+  manifest.member_name = "m\"\\\n\xff\x01";
+  const Result<Manifest> parsed = ParseManifest(DumpJson(ToJson(manifest)));
+  ASSERT_TRUE(parsed.ok()) << parsed.error().message();
+  EXPECT_EQ(parsed->member_name, "m\"\\\n\uFFFD\x01");
+}
+
+TEST(Manifest, KeepsEveryVerdict) {
+  for (const auto verdict : {snapshot::Verdict::kAttested, snapshot::Verdict::kMismatch,
+                             snapshot::Verdict::kUnattested}) {
+    Manifest manifest = MakeManifest(IdOfBackup(1), SnapshotFile());
+    manifest.attestation.verdict = verdict;
+    EXPECT_EQ(ParseManifest(DumpJson(ToJson(manifest)))->attestation.verdict, verdict);
+  }
+}
+
 TEST(Manifest, OfAnOlderVersionSaysNothingOfTheContent) {
   Json json = GoodJson();
   json["verification"] = {{"level", 0}};

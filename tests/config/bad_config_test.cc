@@ -231,6 +231,8 @@ TEST_F(BadConfigFile, HasBadFiles) {
        {"4:22: clusters[0].tls.key_file: is required with cert_file"}},
       {Cluster("    tls: {key_file: client.key}\n"),
        {"4:21: clusters[0].tls.cert_file: is required with key_file"}},
+      {Cluster("    tls: {cert_file: client.crt, key_file: missing}\n"),
+       {"4:22: clusters[0].tls.cert_file: open DIR/missing: No such file or directory"}},
       {Cluster("    tls: {cert_file: client.crt, key_file: other.key}\n"),
        {"4:22: clusters[0].tls.cert_file: DIR/other.key: the private key does not belong to the "
         "certificate DIR/client.crt"}},

@@ -8,7 +8,7 @@ function(warden_integration_test name)
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
   set_tests_properties(integration.${name} PROPERTIES
     LABELS slow
-    COST 10 # before the tests that only compute, which keep all processors busy until the end
+    COST 10 # ctest starts higher costs first; tests that only compute keep the processors busy at the end
     TIMEOUT 600
     ENVIRONMENT WARDEN_BINARY=${warden_program})
 endfunction()

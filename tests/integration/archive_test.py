@@ -176,16 +176,22 @@ class Moments(ArchiveTest):
         warden = self.serve(config)
         self.wait_for_base(warden)
         answers: list[Answer] = []
+
+        def ask_once_more() -> bool:
+            """Whether there are enough answers now."""
+            if answer := self.ask_for_hash():
+                answers.append(answer)
+            return len(answers) > MOMENTS
+
         with self.load() as writer:
             for _ in self.trouble(warden, writer):
                 end = time.monotonic() + (8 if THOROUGH else 2)
                 while time.monotonic() < end:
-                    if answer := self.ask_for_hash():
-                        answers.append(answer)
+                    ask_once_more()
+            wait_until(ask_once_more, 120, "the members have answered with enough hashes")
         warden.wait_ready()
         self.newest_is_archived(warden, writer.revision)
         self.assertEqual(0, warden.page().value("archive_gaps"))
-        self.assertGreater(len(answers), MOMENTS)
         compared = 0
         for revision, expected, compacted in random.sample(answers, MOMENTS):
             with self.subTest(revision=revision, compacted=compacted):

@@ -85,7 +85,7 @@ class Defragment(VersionTest):
         self.cluster.etcdctl("put", "again", "x")
 
     def test_a_full_database_without_history(self) -> None:
-        # The last writes leave a megabyte free, which would be enough for a smaller quota.
+        # With a smaller quota, the megabyte that defragmentation frees would end the alarm.
         self.fill_up(keys=100_000, quota=QUOTA)
         done = self.defragment("--compact-after=1s", "--min-free=0")
         self.assertIn("delete keys or raise the quota", done.stdout + done.stderr)

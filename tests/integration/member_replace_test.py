@@ -99,7 +99,7 @@ class MemberReplace(VersionTest):
 
     def test_each_member_in_turn_under_load(self) -> None:
         nodes = self.start("in-turn")
-        with Writer(nodes.cluster) as writer:
+        with Writer(nodes.cluster, timeout=2) as writer:
             for node in sorted(nodes.all, key=lambda each: each.name == self.leader(nodes)):
                 before = self.id_of(nodes, node)
                 self.lose_data(node)

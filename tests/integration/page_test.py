@@ -2,6 +2,7 @@
 """The status page in a real browser: how it looks, what it does, and whether everybody can use it.
 
 The pictures are written beside the tests' other files, below integration/page_test/.
+Only `tests/run --thorough` makes pictures in every size and colour scheme.
 """
 
 import contextlib

@@ -147,7 +147,12 @@ class ReloadTest(LabTest):
         scraping = threading.Thread(target=scrape)
         scraping.start()
         self.addCleanup(scraping.join)
-        time.sleep(0.5)
+        own_page = f"{warden.url}/metrics?collect[]=self"
+        wait_until(
+            lambda: Page(request(own_page).text).value("exporter_scrapes_in_flight"),
+            30,
+            "the scrape has begun",
+        )
         said = "reloaded the configuration"
         rename("second")
         self.hang_up(warden, said)

@@ -209,10 +209,10 @@ class EveryPage(RunbookTest):
                 # etcd hashes no revision that it was compacted to, and a living cluster goes on.
                 self.cluster.etcdctl("put", "lab/alive", page)
                 fails = "".join(FAILING.get(line, "") for line in block)
+                if "MEMBER_ID" in "".join(block):  # the leader may have changed
+                    follower = self.cluster.follower()
                 with self.subTest(page, block=block):
                     self.type(block, follower, fails)
-                if re.search("move-leader|defrag", "".join(block)):
-                    follower = self.cluster.follower()
         self.assertEqual(set(), set(FAILING) - typed)
 
 

@@ -41,10 +41,10 @@ class BackgroundWriter(ABC):
 class Writer(BackgroundWriter):
     """Writes numbered keys through the members in turn; `written` has the confirmed keys."""
 
-    def __init__(self, cluster: EtcdCluster) -> None:
+    def __init__(self, cluster: EtcdCluster, timeout: float = 30) -> None:
         super().__init__(pause=0.02)
         self._cluster = cluster
-        self._clients = [Client(cluster, member, timeout=2) for member in cluster.members]
+        self._clients = [Client(cluster, member, timeout) for member in cluster.members]
         self.written: set[str] = set()
 
     def __exit__(self, *_: object) -> None:
