@@ -10,7 +10,7 @@
       local fits = done.x + panel.size.w <= 24;
       local x = if fits then done.x else 0;
       local y = if fits then done.y else done.y + done.height;
-      // jsonnet computes a local once, but a field at each use, and with it all earlier steps.
+      // jsonnet computes a field at each use. Without these locals, all earlier panels would be placed again.
       local right = x + panel.size.w;
       local height = if fits then std.max(done.height, panel.size.h) else panel.size.h;
       local placed = done.placed + [panel { gridPos: panel.size { x: x, y: y } }];

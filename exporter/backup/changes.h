@@ -24,8 +24,8 @@ inline constexpr std::string_view kDeletedSuffix = ".deleted";
 std::string DeletedManifestName(std::string_view id);  // "<id>.json.deleted"
 inline constexpr std::string_view kChangesLockName = ".changes";
 
-// Waits its turn, for some seconds; kUnavailable if another process does not end its own. The turn
-// lasts as long as the object.
+// Takes the lock for changes, which lasts as long as the object and cannot be taken twice. Waits
+// some seconds for another holder; then kUnavailable.
 Result<std::unique_ptr<FileLock>> LockChanges(Files& files, const Files::Path& directory);
 
 // The manifest of that backup; kNotFound if there is none.
@@ -37,13 +37,14 @@ Status WriteManifest(Files& files, const Files::Path& directory, const Manifest&
 // failure neither the backup nor the partial exists.
 Status PublishBackup(Files& files, const Files::Path& directory, const Manifest& manifest);
 
-// Lets `change` edit the manifest, and replaces it. Calls LockChanges. Returns it as it is now.
+// Lets `change` edit the manifest, and replaces it. Takes the lock for changes. Returns it as it is
+// now.
 Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, const std::string& id,
                                 const std::function<void(Manifest&)>& change);
 
 // Deletes these backups, the first first; of each, `still` is asked once more with the manifest as
-// it is by then, since it may have been pinned: false keeps it. Calls LockChanges. Returns the ids
-// that are gone; what failed for one ends it, and is in `failure`.
+// it is by then, since it may have been pinned: false keeps it. Takes the lock for changes. Returns
+// the ids that are gone; what failed for one ends it, and is in `failure`.
 struct Deletion {
   std::vector<std::string> deleted;
   Status failure;
@@ -52,7 +53,7 @@ Deletion DeleteBackups(Files& files, const Files::Path& directory,
                        const std::vector<std::string>& ids,
                        const std::function<bool(const Manifest&)>& still);
 
-// Ends deletions that were cut short. The caller holds the catalogue, or the turn.
+// Ends deletions that were cut short. The caller holds the catalogue, or the lock for changes.
 Status FinishDeletions(Files& files, const Files::Path& directory);
 
 }  // namespace warden::backup

@@ -64,8 +64,8 @@ class Lineage {
   std::vector<RestoredCluster> restores_;
 };
 
-// Durable when it returns success. A file that makes no sense is replaced. Calls LockChanges
-// (changes.h).
+// Durable when it returns success. A file that makes no sense is replaced. Takes the lock for
+// changes (changes.h).
 Status AddRestored(Files& files, const Files::Path& directory, const RestoredCluster& restored);
 
 }  // namespace warden::backup

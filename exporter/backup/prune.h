@@ -24,7 +24,8 @@ struct Pruned {
 };
 
 // Decides over what the catalogue holds now and deletes, oldest first. A backup that is pinned in
-// the meantime stays. Fails if the catalogue cannot be read. Calls LockChanges (changes.h).
+// the meantime stays. Fails if the catalogue cannot be read. Takes the lock for changes
+// (changes.h).
 Result<Pruned> Prune(Files& files, const Files::Path& directory,
                      const config::RetentionConfig& retention, WallTime now);
 

@@ -69,7 +69,7 @@ class Instruments {
   // `handler` is a route's path or "other"; it fits http::Observer.
   void HttpAnswered(std::string_view handler, int code, Nanoseconds duration);
 
-  // These create a missing series: counting 0 events declares a counter.
+  // Count, Observe and Set create a missing series: counting 0 events declares a counter.
   void Count(const EventFamily& counter, EventLabels labels, std::uint64_t events = 1);
   void Observe(const EventFamily& histogram, EventLabels labels, Nanoseconds duration);
   void Set(const EventFamily& gauge, double value);
