@@ -90,9 +90,9 @@ TEST(Instruments, DeclareEverySeriesThatAlertsLookAt) {
   for (const std::string decision : {"accepted", "deduplicated", "cooldown", "in_progress",
                                      "no_match", "resolved", "rejected"}) {
     for (const std::string cluster : {"prod", "spare", ""}) {
-      EXPECT_EQ(ValueOf(instruments, "webhook_decisions_total{decision=\"" + decision +
-                                         "\",etcd_cluster=\"" + cluster + "\"}"),
-                "0");
+      std::string series = "webhook_decisions_total{decision=\"" + decision;
+      series.append("\",etcd_cluster=\"").append(cluster).append("\"}");
+      EXPECT_EQ(ValueOf(instruments, series), "0");
     }
   }
   for (const std::string stage :
@@ -256,6 +256,7 @@ TEST(Instruments, MayBeUsedFromManyThreads) {
   constexpr int kEvents = 250;
   app::DaemonInstruments instruments;
   std::vector<std::thread> threads;
+  threads.reserve(kThreads);
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&] {
       for (int event = 0; event < kEvents; ++event) {
