@@ -37,8 +37,8 @@ Status WriteManifest(Files& files, const Files::Path& directory, const Manifest&
 // failure neither the backup nor the partial exists.
 Status PublishBackup(Files& files, const Files::Path& directory, const Manifest& manifest);
 
-// Lets `change` edit the manifest, and replaces it. Takes the lock for changes. Returns it as it is
-// now.
+// Lets `change` edit the manifest, and replaces it. Takes the lock for changes. Returns the new
+// manifest.
 Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, const std::string& id,
                                 const std::function<void(Manifest&)>& change);
 

@@ -45,7 +45,7 @@ class EtcdMember(Process):
             f"--initial-advertise-peer-urls={self.peer_url}",
             "--logger=zap",
             "--log-outputs=stderr",
-            "--bcrypt-cost=4",  # throw-away passwords; the default costs 60 ms for each login
+            "--bcrypt-cost=4",  # throw-away passwords; the default makes each login slow
             *(_tls_flags(cluster.certificates) if cluster.certificates else []),
             *flags,
         ]
