@@ -50,7 +50,8 @@ void CheckClientPair(Reading& reading, const TreeNode& node, const TlsConfig& tl
   } else if (cert == nullptr) {
     reading.problems.Add(key->at, PathOf(node, "cert_file"), "is required with key_file");
   } else if (reading.check_files && !tls.cert_file.empty() && !tls.key_file.empty()) {
-    reading.Check(*cert, CheckKeyPair(tls.cert_file, tls.key_file));
+    if (!reading.Check(*cert, CheckCertificateFile(tls.cert_file))) return;
+    reading.Check(*key, CheckKeyPair(tls.cert_file, tls.key_file));
   }
 }
 

@@ -231,13 +231,15 @@ TEST_F(BadConfigFile, HasBadFiles) {
        {"4:22: clusters[0].tls.key_file: is required with cert_file"}},
       {Cluster("    tls: {key_file: client.key}\n"),
        {"4:21: clusters[0].tls.cert_file: is required with key_file"}},
-      {Cluster("    tls: {cert_file: client.crt, key_file: missing}\n"),
+      {Cluster("    tls: {cert_file: missing, key_file: client.key}\n"),
        {"4:22: clusters[0].tls.cert_file: open DIR/missing: No such file or directory"}},
+      {Cluster("    tls: {cert_file: client.crt, key_file: missing}\n"),
+       {"4:44: clusters[0].tls.key_file: open DIR/missing: No such file or directory"}},
       {Cluster("    tls: {cert_file: client.crt, key_file: other.key}\n"),
-       {"4:22: clusters[0].tls.cert_file: DIR/other.key: the private key does not belong to the "
+       {"4:44: clusters[0].tls.key_file: DIR/other.key: the private key does not belong to the "
         "certificate DIR/client.crt"}},
       {Cluster("    tls: {cert_file: client.crt, key_file: password}\n"),
-       {"4:22: clusters[0].tls.cert_file: DIR/password: the file holds no valid PEM private key"}},
+       {"4:44: clusters[0].tls.key_file: DIR/password: the file holds no valid PEM private key"}},
       {Cluster("    tls: {insecure_skip_verify: true, ca_file: ca.crt, server_name: e}\n"),
        {"4:33: clusters[0].tls.insecure_skip_verify: verifies nothing, so ca_file would be "
         "ignored; remove one of the two",
