@@ -171,7 +171,8 @@ class Suite:
         for file, document in self._tests.items():
             cases = [_without_situations(case) for case in document["tests"]]
             names = {test["alertname"] for case in cases for test in case["alert_rule_test"]}
-            self._write_rules(scratch, names)
+            queries = " ".join(q["expr"] for case in cases for q in case["promql_expr_test"])
+            self._write_rules(scratch, names | self._records_in(queries))
             complaints.append(self._run(scratch, {file: document | {"tests": cases}}))
         return "".join(complaints)
 
@@ -192,17 +193,24 @@ class Suite:
     def _write_rules(
         self, scratch: Path, only: set[str] | None, mutant: Mutant | None = None
     ) -> None:
-        """The records and these alerts, or all of them; the mutant in the place of its rule."""
+        """Writes the rules in `only` and their records, or all rules; a mutant replaces its rule."""
+        if only is not None:
+            expressions = " ".join(rule["expr"] for rule in self.rules() if _name(rule) in only)
+            only = only | self._records_in(expressions)
         for file, document in self._rules.items():
             groups = []
             for group in document["groups"]:
                 rules = [
                     mutant.rule if mutant and _name(rule) == mutant.name else rule
                     for rule in group["rules"]
-                    if only is None or "record" in rule or rule["alert"] in only
+                    if only is None or _name(rule) in only
                 ]
                 groups.append(group | {"rules": rules})
             (scratch / file).write_text(json.dumps({"groups": groups}))
+
+    def _records_in(self, expressions: str) -> set[str]:
+        records = (rule["record"] for rule in self.rules() if "record" in rule)
+        return {record for record in records if record in expressions}
 
     def _naming(self, rules: set[str]) -> dict[str, Any]:
         """The tests of these rules, and nothing else of theirs."""
