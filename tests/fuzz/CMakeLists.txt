@@ -1,3 +1,12 @@
+set(WARDEN_FUZZ_MINUTES 0 CACHE STRING "Minutes that each fuzzer runs; 0 means 20,000 inputs")
+math(EXPR seconds "${WARDEN_FUZZ_MINUTES} * 60")
+math(EXPR timeout "${seconds} + 300")
+set(limit -runs=20000)
+if(seconds)
+  set(limit -max_total_time=${seconds})
+endif()
+add_custom_target(fuzzers)
+
 # warden_fuzzer(x_fuzz DEPENDS ...): x_fuzz.cc, fed from corpus/x. With WARDEN_FUZZ libFuzzer drives it;
 # without, it replays its corpus, so that every crash ever found is a test in every preset. MAX_LEN is
 # for subjects whose smallest good input is longer than the usual limit.
@@ -10,17 +19,18 @@ function(warden_fuzzer name)
   set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${subject})
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE ${ARG_DEPENDS} warden_options)
+  add_dependencies(fuzzers ${name})
   if(WARDEN_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     # What it finds on its way stays in the build tree, never in the corpus.
     set(found ${CMAKE_CURRENT_BINARY_DIR}/${name}.found)
     file(MAKE_DIRECTORY ${found})
-    add_test(NAME ${name} COMMAND ${name} -runs=20000 -max_len=${ARG_MAX_LEN} -timeout=10 ${found} ${corpus})
+    add_test(NAME ${name} COMMAND ${name} ${limit} -max_len=${ARG_MAX_LEN} -timeout=10 ${found} ${corpus})
   else()
     target_sources(${name} PRIVATE replay_main.cc)
     add_test(NAME ${name} COMMAND ${name} ${corpus})
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout})
 endfunction()
 
 warden_fuzzer(bbolt_fuzz DEPENDS warden_bbolt MAX_LEN 16384)
