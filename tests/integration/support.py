@@ -86,6 +86,7 @@ class LabTest(unittest.TestCase):
     """A test class with a state directory of its own; what the class starts ends with it."""
 
     state: StateDirectory
+    _running_test: "LabTest | None" = None
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -94,6 +95,13 @@ class LabTest(unittest.TestCase):
         directory = BINARY.parent / "integration" / module / cls.__name__
         cls.state = cls.enterClassContext(StateDirectory(directory))
         cls.addClassCleanup(cls._drop_databases)
+
+    def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
+        LabTest._running_test = self
+        try:
+            return super().run(result)
+        finally:
+            LabTest._running_test = None
 
     @classmethod
     def _drop_databases(cls) -> None:
@@ -110,9 +118,12 @@ class LabTest(unittest.TestCase):
         flags: Sequence[str] = (),
         release: Release = INSTALLED,
     ) -> EtcdCluster:
-        """A healthy cluster; plain text without certificates."""
+        """A healthy cluster; plain text without certificates. The cluster ends with the test or
+        the class that started it."""
         pairs = Ports.pairs(ports.claim(2 * size))
         cluster = EtcdCluster(cls.state / name, pairs, certificates, flags, release)
+        if LabTest._running_test:
+            return LabTest._running_test.enterContext(cluster)
         return cls.enterClassContext(cluster)
 
     @classmethod

@@ -37,7 +37,6 @@ class SharedWork(LabTest):
 
     def setUp(self) -> None:
         self.cluster = self.start_cluster(name=self._testMethodName)
-        self.addCleanup(self.cluster.stop)
 
     def backups_by_tick(self, count: int) -> Counter[str]:
         """One that was taken because etcd did not answer in time counts only where it is alone."""
