@@ -1,7 +1,10 @@
 """What the tests of copies share: a small etcd, configurations with destinations, the commands."""
 
+import functools
 import json
 import subprocess
+import tempfile
+import unittest
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -9,8 +12,8 @@ from typing import Any
 from destinations import AgeKey, Server, open_copy
 from support import LabTest, cluster_section, sha256_of, write_config
 
-from lab import keys
-from lab.etcd import EtcdCluster
+from lab import keys, ports
+from lab.etcd import EtcdCluster, Ports
 from lab.release import SnapshotStatus
 from lab.waiting import wait_until
 from lab.warden import Command, Warden
@@ -21,6 +24,17 @@ KEYS, VALUE_BYTES = 120, 32_000  # about 4 MB: large enough to be cut in the mid
 Manifest = dict[str, Any]
 
 
+@functools.cache
+def filled_cluster() -> EtcdCluster:
+    """One etcd for all tests of a file, because the tests only take its snapshots."""
+    directory = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="warden-copies-"))
+    cluster = EtcdCluster(Path(directory), Ports.pairs(ports.claim(2)))
+    unittest.enterModuleContext(cluster)
+    unittest.addModuleCleanup(filled_cluster.cache_clear)
+    keys.fill(cluster, KEYS, VALUE_BYTES)
+    return cluster
+
+
 class CopiesTest(LabTest):
     """An etcd of one member with some keys, and a directory for each test."""
 
@@ -29,8 +43,7 @@ class CopiesTest(LabTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.cluster = cls.start_cluster(size=1)
-        keys.fill(cls.cluster, KEYS, VALUE_BYTES)
+        cls.cluster = filled_cluster()
 
     def setUp(self) -> None:
         self.directory = self.state / self.id().rpartition(".")[2]
