@@ -189,6 +189,9 @@ class EveryPage(RunbookTest):
         config = templates.copy_alertmanager(cls.state.path, cls.warden.address)
         alertmanager = Alertmanager(cls.state / "alertmanager", config, port)
         config = templates.render("prometheus.yml", cls.state.path, **addresses)
+        # No command waits for an alert.
+        text = config.read_text()
+        config.write_text(text.replace("evaluation_interval: 1s", "evaluation_interval: 15s"))
         prometheus = Prometheus(cls.state / "prometheus", config, other)
         for server in (alertmanager, prometheus):
             cls.enterClassContext(server)
