@@ -142,7 +142,9 @@ else()
   warden_integration_test(storm storm 10)
 endif()
 # A short walk; without names it goes through all situations and expressions, in eleven minutes.
+# The default run tests each step of the walk in a lower layer, and the whole chain in the quickstart.
 warden_integration_test(walk walk killed quorum)
+set_property(TEST integration.walk APPEND PROPERTY LABELS thorough)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)
