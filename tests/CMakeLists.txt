@@ -59,6 +59,7 @@ endfunction()
 # Databases of etcd's format, for whatever takes or reads snapshots.
 add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc)
 target_link_libraries(warden_test_databases PUBLIC warden_etcd PRIVATE warden_options)
+warden_precompile(warden_test_databases FROM warden_base)
 
 warden_test(tidy_test
   SOURCES tidy/rules.cc tidy/rules_test.cc tidy/source.cc tidy_test.cc
