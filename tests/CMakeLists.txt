@@ -246,6 +246,13 @@ warden_test(cli_test
           cli/latest_test.cc cli/copies_test.cc cli/moment_flags_test.cc
   DEPENDS warden_cli warden_test_databases)
 
+# Long tests that only compute run one after the other from the start. They keep a processor busy while
+# the other tests wait for timers.
+set(warden_computes COST 200 RESOURCE_LOCK computes)
+if(NOT WARDEN_EACH_TEST)
+  set_tests_properties(backup_test restore_test year_test PROPERTIES ${warden_computes})
+endif()
+
 add_subdirectory(alerts)
 
 add_subdirectory(corruption)

@@ -7,5 +7,4 @@ foreach(subject alertmanager mixin rules runbooks)
   set_tests_properties(alerts.${subject} PROPERTIES
     ENVIRONMENT "WARDEN_BINARY=${warden_program};GOGC=800")
 endforeach()
-# Among the longest: nobody should wait for it at the end.
-set_tests_properties(alerts.rules PROPERTIES COST 100)
+set_tests_properties(alerts.mixin alerts.rules PROPERTIES ${warden_computes})
