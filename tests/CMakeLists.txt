@@ -59,7 +59,19 @@ endfunction()
 # Databases of etcd's format, for whatever takes or reads snapshots.
 add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc)
 target_link_libraries(warden_test_databases PUBLIC warden_etcd PRIVATE warden_options)
-warden_precompile(warden_test_databases FROM warden_base)
+warden_precompile(warden_test_databases FROM warden_bbolt) # has the same optimization in every preset
+
+# For programs without GoogleTest. They cannot use the headers of base_test, because g++ refuses headers that were
+# parsed with macros that the program does not define.
+function(warden_precompile_helper name)
+  get_property(parsed_by GLOBAL PROPERTY warden_headers_helpers)
+  if(parsed_by)
+    warden_precompile(${name} FROM ${parsed_by})
+  else()
+    warden_precompile(${name})
+    set_property(GLOBAL PROPERTY warden_headers_helpers ${name})
+  endif()
+endfunction()
 
 warden_test(tidy_test
   SOURCES tidy/rules.cc tidy/rules_test.cc tidy/source.cc tidy_test.cc
