@@ -42,6 +42,19 @@ class Authentication : public ::testing::Test {
     return members_[0].Count(rpc) + members_[1].Count(rpc) + members_[2].Count(rpc);
   }
 
+  // Holds the login back until the first call to each member has left. Otherwise a busy machine
+  // may send a first call so late that the call has the token already.
+  ClusterView ObserveWithLateLogin() {
+    for (FakeEtcd& member : members_) member.Hang(Rpc::kAuthenticate);
+    const auto cluster = MakeCluster(Options("secret"), TestClock());
+    const auto observation = cluster->Observe(Within(kPlenty));
+    while (Count(Rpc::kAuthenticate) == 0 && !observation->done()) {
+      std::this_thread::sleep_for(Milliseconds(5));
+    }
+    for (FakeEtcd& member : members_) member.Release();
+    return observation->Wait();
+  }
+
   static void ExpectAllAnswered(const ClusterView& view) {
     for (const EndpointView& endpoint : view.endpoints) {
       ASSERT_TRUE(endpoint.status.ok()) << endpoint.status.error->message;
@@ -75,7 +88,7 @@ TEST_F(Authentication, FetchesOneTokenForAllMembersAndAsksEachAgain) {
 }
 
 TEST_F(Authentication, AsksEachMemberOnceMoreWithTheToken) {
-  ExpectAllAnswered(ObserveOnce(Options("secret"), Within(kPlenty)));
+  ExpectAllAnswered(ObserveWithLateLogin());
   for (const FakeEtcd& member : members_) {
     EXPECT_EQ(member.Tokens(Rpc::kStatus), (Strings{"", "first"}));
     EXPECT_EQ(member.Tokens(Rpc::kMemberList), (Strings{"first"}));
@@ -125,7 +138,7 @@ TEST_F(Authentication, RefreshesTheTokenForAMemberListToo) {
 
 TEST_F(Authentication, IsNotRepeatedForACallThatRefusesTheNewToken) {
   members_[1].Fail(Rpc::kStatus, kBadToken);
-  const ClusterView view = ObserveOnce(Options("secret"), Within(kPlenty));
+  const ClusterView view = ObserveWithLateLogin();
   EXPECT_TRUE(view.endpoints[0].status.ok());
   EXPECT_EQ(ReasonOf(view.endpoints[1].status.error), Reason::kUnauthenticated);
   EXPECT_EQ(Count(Rpc::kAuthenticate), 1);
