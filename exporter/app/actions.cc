@@ -45,7 +45,8 @@ std::string NameOf(const http::Request& request) {
   return "user " + ToSingleLine(request.user, 128);
 }
 
-http::Response Take(Runtime& runtime, const ClusterRuntime& cluster, const std::string& who) {
+http::Response AnswerBackupForm(Runtime& runtime, const ClusterRuntime& cluster,
+                                const std::string& who) {
   const Result<backup::Job> job =
       AskForBackup(runtime, cluster,
                    {.trigger = {.kind = backup::TriggerKind::kManual, .by = who}, .order = {}});
@@ -159,7 +160,7 @@ http::Response Act(Runtime& runtime, const http::Request& request, std::string_v
   }
   const std::string who = NameOf(request);
   http::Response response = action == page::kTake
-                                ? Take(runtime, *cluster, who)
+                                ? AnswerBackupForm(runtime, *cluster, who)
                                 : ChangeHolds(runtime, *cluster, *form, action, who);
   tools.looks.Forget();
   return response;

@@ -79,7 +79,7 @@ class Taker {
         directory_(target.backup().directory),
         end_(end) {}
 
-  Result<backup::Job> Take(backup::JobRequest request) {
+  Result<backup::Job> RunJob(backup::JobRequest request) {
     auto worker = OpenWorker(tools_, target_, log_);
     if (!worker.ok() && worker.error().code() != Code::kFailedPrecondition) return worker.error();
     if (worker.ok()) {
@@ -174,19 +174,19 @@ class Taker {
   std::optional<WallTime> told_;  // the `next_try` that was printed last
 };
 
-Result<backup::Job> Take(Console& console, const BackupTakeFlags& flags, BackupTools& tools,
-                         const BackupTarget& target) {
+Result<backup::Job> RunRequestedJob(Console& console, const BackupTakeFlags& flags,
+                                    BackupTools& tools, const BackupTarget& target) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   WARDEN_ASSIGN_OR_RETURN(backup::JobRequest request, MakeRequest(flags));
   return Taker(console, tools, target, std::chrono::steady_clock::now() + timeout)
-      .Take(std::move(request));
+      .RunJob(std::move(request));
 }
 
 int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   BackupTools tools(console);
   const auto target = LoadTarget(flags.target);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const Result<backup::Job> job = Take(console, flags, tools, *target);
+  const Result<backup::Job> job = RunRequestedJob(console, flags, tools, *target);
   if (!job.ok()) {
     const bool usage = job.error().code() == Code::kInvalidArgument;
     return Fail(console, usage ? kUsage : kFailed, job.error());

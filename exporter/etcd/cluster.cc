@@ -62,12 +62,12 @@ class GrpcCluster final : public Cluster {
   RpcOutcome<KvHash> HashKv(const config::Endpoint& endpoint, std::int64_t revision,
                             const Deadline& deadline) override {
     const std::shared_ptr<Connection> member = connections_->FindOrDial(endpoint);
-    RpcOutcome<KvHash> outcome = AskForHash(*member, revision, deadline);
+    RpcOutcome<KvHash> outcome = CallHashKv(*member, revision, deadline);
     // Up to 3.4.26 and 3.5.9 a member refuses to hash the revision of its last compaction. If that
     // is its newest, it does so when it is asked for the newest.
     const bool may_be_newest = revision != 0 && outcome.error && SaysCompacted(*outcome.error);
     if (!may_be_newest || CurrentRevision(*member, deadline) != revision) return outcome;
-    RpcOutcome<KvHash> newest = AskForHash(*member, 0, deadline);
+    RpcOutcome<KvHash> newest = CallHashKv(*member, 0, deadline);
     // Otherwise something was written meanwhile.
     if (!newest.ok() || newest.value->current_revision != revision) return outcome;
     newest.value->revision = revision;
@@ -79,7 +79,7 @@ class GrpcCluster final : public Cluster {
   ChannelStates CountChannels() const override { return connections_->CountChannels(); }
 
  private:
-  RpcOutcome<KvHash> AskForHash(Connection& member, std::int64_t revision,
+  RpcOutcome<KvHash> CallHashKv(Connection& member, std::int64_t revision,
                                 const Deadline& deadline) {
     const SteadyTime started = connections_->clock().Steady();
     etcdserverpb::HashKVRequest request;

@@ -1,8 +1,9 @@
-// Asks members for the hash of their keys (HashKV). All that differs between versions of etcd is
-// here:
+// Asks members for the hash of their keys (HashKV). The versions of etcd differ in these points:
 // - Below 3.6, an answer does not name the revision that was hashed.
 // - For the revision of its last compaction, 3.5.5 to 3.5.9 answers with a hash that it remembers
 //   from before that compaction. It never remembers the hash of the newest revision.
+// - Up to 3.4.26 and 3.5.9, a member refuses the revision of its last compaction. Cluster::HashKv
+//   hides this difference, because it needs another call over the same connection.
 #pragma once
 
 #include <cstdint>

@@ -183,7 +183,7 @@ class GrpcWorkLock final : public WorkLock {
     }
     claim.kept.reset();
     claim.lease = 0;
-    if (ours) return TakeUp(std::move(claim), entry.lease, deadline);
+    if (ours) return Reclaim(std::move(claim), entry.lease, deadline);
     // A claim without a lease would hold for ever.
     if (!note || (note->state == kHeldState && entry.lease == 0)) {
       // Without the name of the key: the status page shows the reason to everybody.
@@ -199,7 +199,7 @@ class GrpcWorkLock final : public WorkLock {
   }
 
   // A claim of this lock from before, if it has not lapsed.
-  Claim TakeUp(Claim claim, std::int64_t lease, const Deadline& deadline) const {
+  Claim Reclaim(Claim claim, std::int64_t lease, const Deadline& deadline) const {
     const auto alive = calls_->KeepAlive(lease, deadline);
     if (alive.ok() && !*alive) {
       // On its way out: etcd is about to delete the key.

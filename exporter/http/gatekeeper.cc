@@ -27,7 +27,7 @@ std::optional<Response> Gatekeeper::Refuse(const config::WebConfig& config, cons
                           : Verdict::kWrong;
   }
   TokenBucket& bucket = verdict == Verdict::kRight ? bucket_ : strangers_;
-  if (!bucket.Take(config.rate_limit, now)) {
+  if (!bucket.Admit(config.rate_limit, now)) {
     return Later(
         429,
         "too many requests: the limit is rate_limit in the web configuration; try again later");

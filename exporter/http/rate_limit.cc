@@ -4,7 +4,7 @@
 
 namespace warden::http {
 
-bool TokenBucket::Take(const config::RateLimit& limit, SteadyTime now) {
+bool TokenBucket::Admit(const config::RateLimit& limit, SteadyTime now) {
   if (limit.interval <= Nanoseconds(0)) return true;
   MutexLock lock(mutex_);
   const SteadyTime full_at = std::max(full_at_, now) + limit.interval;

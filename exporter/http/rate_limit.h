@@ -11,7 +11,7 @@ namespace warden::http {
 class TokenBucket {
  public:
   // Takes a token, or returns false if there is none. The limit may differ from call to call.
-  bool Take(const config::RateLimit& limit, SteadyTime now);
+  bool Admit(const config::RateLimit& limit, SteadyTime now);
 
  private:
   Mutex mutex_;

@@ -21,7 +21,7 @@ class Look {
   Look(const CheckTools& tools, const ExpectedCluster& expected, const std::stop_token& stop)
       : tools_(tools), expected_(expected), stop_(stop) {}
 
-  ClusterAnswers Take() {
+  ClusterAnswers Collect() {
     Observe();
     for (MemberAnswers* member : Ours()) AskForKeysAndLeases(*member);
     AskForHashes();
@@ -138,7 +138,7 @@ class Look {
 
 ClusterAnswers Gather(const CheckTools& tools, const ExpectedCluster& expected,
                       const std::stop_token& stop) {
-  return Look(tools, expected, stop).Take();
+  return Look(tools, expected, stop).Collect();
 }
 
 Findings CheckCluster(const CheckTools& tools, const ExpectedCluster& expected,

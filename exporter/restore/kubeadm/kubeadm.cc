@@ -47,9 +47,10 @@ struct Begun {
   KubeadmProcedure procedure;
 };
 
-// The one that is to be gone on with, if it has a procedure.
-Result<std::optional<Begun>> TakeUp(const RunOptions& run, const Path& data_dir,
-                                    const KubeadmOptions& options, const KubeadmTools& tools) {
+// The interrupted restore that this run continues, if that restore has a procedure.
+Result<std::optional<Begun>> FindResumable(const RunOptions& run, const Path& data_dir,
+                                           const KubeadmOptions& options,
+                                           const KubeadmTools& tools) {
   WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(tools.run.files, data_dir));
   if (!journals.empty()) WARDEN_RETURN_IF_ERROR(EndOldUndo(journals.front(), options, tools));
   WARDEN_ASSIGN_OR_RETURN(std::optional<Journal> journal, FindBegun(tools.run.files, run));
@@ -159,7 +160,8 @@ Status RunKubeadm(const RunOptions& run, const KubeadmOptions& options, const Ku
   if (place == nullptr) {
     return {Code::kInvalidArgument, "the plan has no member \"" + run.member + "\""};
   }
-  WARDEN_ASSIGN_OR_RETURN(std::optional<Begun> begun, TakeUp(run, place->data_dir, options, tools));
+  WARDEN_ASSIGN_OR_RETURN(std::optional<Begun> begun,
+                          FindResumable(run, place->data_dir, options, tools));
   Result<KubeadmNode> node =
       LookAtNode(run, options, tools, begun ? begun->procedure.holding : Path());
   if (!node.ok()) return begun ? FailureOf(node.error(), *begun, options, tools) : node.error();

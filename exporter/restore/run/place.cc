@@ -102,8 +102,8 @@ std::string Describe(const Candidates& candidates) {
 }
 
 // Chooses the directory for a plan that names none.
-Result<PlaceFound> Decide(Files& files, const MemberPlace& planned,
-                          const std::vector<InstalledEtcd>& readers) {
+Result<PlaceFound> ChooseDataDirectory(Files& files, const MemberPlace& planned,
+                                       const std::vector<InstalledEtcd>& readers) {
   const auto hidden = std::ranges::find(readers, Path(), &InstalledEtcd::data_dir);
   if (hidden != readers.end()) {
     return Status(Code::kFailedPrecondition,
@@ -212,7 +212,7 @@ Result<PlaceFound> FindPlace(Files& files, const Plan& plan, const std::string& 
   const std::vector<InstalledEtcd> readers = FindMember(installed, plan, member);
   PlaceFound found{.place = *planned, .why = {}};
   if (plan.assumes_data_dirs) {
-    WARDEN_ASSIGN_OR_RETURN(found, Decide(files, *planned, readers));
+    WARDEN_ASSIGN_OR_RETURN(found, ChooseDataDirectory(files, *planned, readers));
     WARDEN_RETURN_IF_ERROR(
         CheckIsNotOfTheSource(files, plan, member, found.place.data_dir, installed));
   } else {

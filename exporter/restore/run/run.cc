@@ -94,7 +94,7 @@ class Preparation {
     WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(files_, options_));
     if (begun) {
       journal_ = *begun;
-      WARDEN_ASSIGN_OR_RETURN(const bool is_prepared, TakeUp());
+      WARDEN_ASSIGN_OR_RETURN(const bool is_prepared, Resume());
       if (is_prepared) return journal_;
       WARDEN_RETURN_IF_ERROR(RemoveStaging(files_, journal_));
     }
@@ -115,7 +115,7 @@ class Preparation {
 
  private:
   // Of a run that was begun before: whether it has come as far as this one is to come.
-  Result<bool> TakeUp() {
+  Result<bool> Resume() {
     if (journal_.state < RunState::kReady) {
       tools_.say("restore " + journal_.id + " was interrupted while it wrote: beginning anew");
       return false;
