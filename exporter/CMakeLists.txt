@@ -40,7 +40,7 @@ endfunction()
 
 warden_module(base
   SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc environment.cc files.cc finding.cc host.cc
-          interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc pipe.cc
+          interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc secret.cc
           service_manager.cc sha256.cc shell_word.cc static_program.cc system_roots.cc tcp_probe.cc terminal.cc
           text.cc text_file.cc tree.cc visible.cc wording.cc x509.cc x509_chain.cc
@@ -81,7 +81,7 @@ warden_module(etcd_values
   DEPENDS warden_base warden_config)
 
 warden_module(etcd
-  SOURCES any_member.cc calls.cc certificate.cc channel.cc closing.cc cluster.cc connections.cc convert.cc
+  SOURCES any_member.cc calls.cc certificate.cc channel.cc cluster.cc connections.cc convert.cc
           edits.cc errors.cc fan_out.cc fan_out_failures.cc handshake.cc hash_kv.cc lock.cc lock_calls.cc
           observe_all.cc polled_call.cc reads.cc snapshot_stream.cc tokens.cc upkeep.cc watch.cc
   DEPENDS warden_etcd_values warden_proto)
@@ -148,12 +148,12 @@ warden_module(machine
 
 warden_module(archive
   SOURCES archiver.cc assemble.cc copies.cc deleted.cc eras.cc follower.cc history.cc keeper.cc
-          moment.cc proof.cc pulse.cc recorder.cc render.cc segment.cc standing.cc store.cc
+          moment.cc proof.cc recorder.cc render.cc segment.cc standing.cc store.cc
   DEPENDS warden_restore_data)
 
 warden_module(restore
   SOURCES check/check.cc check/gather.cc check/hash.cc check/members.cc drill/choice.cc
-          drill/drill.cc drill/etcd.cc drill/expected.cc drill/fetch.cc
+          drill/drill.cc drill/etcd.cc drill/expected.cc
           drill/history.cc drill/programs.cc drill/receipt.cc drill/render.cc drill/scratch.cc
           drill/sources.cc drill/steps.cc drill/worker.cc kubeadm/describe.cc kubeadm/inspect.cc
           kubeadm/kubeadm.cc kubeadm/node_run.cc kubeadm/peers.cc
@@ -248,11 +248,11 @@ warden_module(cli
           check_config.cc complete.cc completion.cc connection.cc defragment.cc doctor.cc drill.cc
           health.cc help.cc help_text.cc keys_report.cc keys_restore.cc keys_source.cc keys_undo.cc
           man_page.cc member_replace.cc members.cc moment_flags.cc output.cc past.cc past_backup.cc ping.cc
-          plan_flags.cc plan_moment.cc plan_remarks.cc plan_source.cc program.cc progress.cc
+          plan_flags.cc plan_remarks.cc plan_source.cc program.cc progress.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
           serve.cc snapshot_diff.cc snapshot_directory.cc snapshot_file.cc snapshot_get.cc
           snapshot_keys.cc snapshot_output.cc snapshot_save.cc snapshot_status.cc snapshot_verify.cc
-          status.cc survey.cc version.cc visible_output.cc
+          status.cc version.cc visible_output.cc
   DEPENDS warden_app warden_doctor warden_keys CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

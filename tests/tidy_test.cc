@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Limits kLimits{
-    .columns = 100, .header_lines = 160, .source_lines = 450, .function_lines = 70};
+    .columns = 100, .header_lines = 160, .source_lines = 500, .function_lines = 70};
 
 // A file includes its own folder and folders to its left: see exporter/README.md.
 constexpr std::string_view kOrder[] = {

@@ -1,9 +1,12 @@
 #include "exporter/archive/archiver.h"
 
+#include <stop_token>
 #include <utility>
 
 #include "exporter/archive/follower.h"
-#include "exporter/archive/pulse.h"
+#include "exporter/archive/standing.h"
+#include "exporter/base/clock.h"
+#include "exporter/etcd/watch.h"
 
 namespace warden::archive {
 namespace {
@@ -11,6 +14,33 @@ namespace {
 // With destinations, a segment is complete soon, so that a copy of it can leave the machine.
 constexpr Seconds kCopiedSegmentTime{10};
 constexpr Seconds kSegmentTime{60};
+
+constexpr Milliseconds kPulsePause{1'000};
+constexpr Seconds kPulseTime{5};
+// Questions in one round.
+constexpr std::size_t kLeasesAtOnce = 50;
+
+// Asks the cluster every second or two for its newest revision, so that it is known up to which
+// time the archive has everything, and for the lives of new leases. Runs until `stop` is requested.
+void KeepAsking(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
+                const std::stop_token& stop) {
+  while (!stop.stop_requested()) {
+    const WallTime at = clock.Now();
+    const SteadyTime steady = clock.Steady();
+    const Deadline deadline{.at = steady + kPulseTime, .stop = stop};
+    const auto newest = watcher.Newest(deadline);
+    if (newest.ok()) board.SawNewest(newest->cluster_id, newest->revision, at, steady);
+    for (const std::int64_t lease : board.TakeAskedLeases(newest.ok() ? kLeasesAtOnce : 0)) {
+      const auto seconds = watcher.LeaseLife(lease, deadline);
+      if (seconds.ok()) {
+        board.AnswerLease({.lease = lease, .seconds = *seconds});
+      } else {
+        board.AskForLeases({lease});
+      }
+    }
+    Pause(kPulsePause, stop);
+  }
+}
 
 }  // namespace
 

@@ -15,11 +15,14 @@
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
-#include "exporter/base/pipe.h"
+#include "exporter/base/posix_file.h"
 #include "exporter/base/redact.h"
+#include "exporter/base/result.h"
 #include "exporter/base/text.h"
 
 namespace warden {
@@ -34,6 +37,45 @@ constexpr std::size_t kErrorLinesShown = 3;
 constexpr std::size_t kErrorsHeld = 8 * Ended::kErrorBytes;
 // A pipe holds that many pieces at most.
 constexpr int kPipePieces = 16;
+
+// "make a pipe: Too many open files" as kUnavailable.
+Status ProgramError(std::string_view action, int error) {
+  return {Code::kUnavailable, std::string(action) + ": " + std::generic_category().message(error)};
+}
+
+// Numbers the descriptor above the standard streams, so that the future stdin of a program is never
+// in the way of its future stdout. No duplicate outlives an exec by itself.
+Descriptor Duplicate(int fd) {
+  return Descriptor(::fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+}
+
+// Our end of a pipe does not block; the program's does, as programs expect.
+struct Pipe {
+  Descriptor ours;
+  Descriptor theirs;
+};
+
+Result<Pipe> MakePipe(bool we_write) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) < 0) return ProgramError("make a pipe", errno);
+  const Descriptor read_end(ends[0]);
+  const Descriptor write_end(ends[1]);
+  Pipe pipe{.ours = Duplicate(we_write ? write_end.get() : read_end.get()),
+            .theirs = Duplicate(we_write ? read_end.get() : write_end.get())};
+  if (!pipe.ours.valid() || !pipe.theirs.valid() ||
+      ::fcntl(pipe.ours.get(), F_SETFL, O_NONBLOCK) < 0) {
+    return ProgramError("make a pipe", errno);
+  }
+  return pipe;
+}
+
+// An open file that the caller keeps; a negative number stands for /dev/null.
+Result<Descriptor> DuplicateForProgram(int fd) {
+  const Descriptor null(fd < 0 ? ::open("/dev/null", O_RDWR | O_CLOEXEC) : -1);
+  Descriptor descriptor = Duplicate(fd < 0 ? null.get() : fd);
+  if (!descriptor.valid()) return ProgramError("open a file for a program", errno);
+  return descriptor;
+}
 
 // A descriptor is closed by what it is replaced with.
 void Close(Descriptor& descriptor) {

@@ -4,24 +4,73 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <stop_token>
+#include <string>
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/revision_marks.h"
+#include "exporter/backup/timeline.h"
+#include "exporter/base/files.h"
 #include "exporter/base/host.h"
 #include "exporter/base/number.h"
+#include "exporter/base/result.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
-#include "exporter/cli/plan_moment.h"
+#include "exporter/cli/moment_flags.h"
 #include "exporter/cli/plan_remarks.h"
 #include "exporter/cli/progress.h"
+#include "exporter/restore/run/facts.h"
 #include "exporter/restore/run/place.h"
 
 namespace warden::cli {
 namespace {
 
 constexpr std::size_t kMembersFileMax = 64UL * 1024;
+
+Finding RemarkOnPast(const SnapshotPast& past) {
+  const std::string times = past.DescribeTimes();
+  return {.severity = Severity::kNote,
+          .subject = "earlier states",
+          .found = "--at-revision restores any of the " + past.DescribeRevisions() +
+                   (times.empty() ? "" : ", and --at-time a time from " + times)};
+}
+
+// Adds to the facts about the unpacked snapshot at `path` which states it has, and the state that
+// the flags choose. kInvalidArgument is about the flags; else fails as MomentFlags::Choose and
+// restore::GatherMoment.
+Status AddMoment(Files& files, const Files::Path& path, const MomentFlags& flags,
+                 backup::Timeline timeline, const std::stop_token& stop,
+                 restore::ReadFacts& facts) {
+  const restore::SnapshotFacts& snapshot = facts.facts;
+  if (snapshot.taken) timeline.Add({.from = *snapshot.taken, .revision = snapshot.revision});
+  const SnapshotPast past{.oldest = std::max<std::int64_t>(snapshot.compact_revision, 1),
+                          .newest = snapshot.revision,
+                          .timeline = std::move(timeline)};
+  if (past.has_earlier()) facts.remarks.push_back(RemarkOnPast(past));
+  if (!flags.given()) return {};
+  WARDEN_ASSIGN_OR_RETURN(const ChosenMoment chosen, flags.Choose(past));
+  if (chosen.revision < past.first_used()) {
+    return {
+        Code::kInvalidArgument,
+        "every cluster is empty at revision 1, so there is nothing to restore; the snapshot has "
+        "the " +
+            past.DescribeRevisions()};
+  }
+  if (chosen.revision == snapshot.revision) {
+    if (!chosen.certainty.empty()) {
+      facts.remarks.push_back(
+          {.severity = Severity::kNote, .subject = "time", .found = chosen.certainty});
+    }
+    return {};
+  }
+  WARDEN_ASSIGN_OR_RETURN(facts.moment,
+                          restore::GatherMoment(files, path, snapshot, chosen.revision, stop));
+  facts.moment->certainty = chosen.certainty;
+  facts.moment->is_vague = chosen.is_vague;
+  return {};
+}
 
 // "/var/lib/etcd" for all, or "NAME=/var/lib/etcd" for one.
 Status AddPlace(const std::string& flag, const std::string& text, restore::PlacesWanted& places) {

@@ -1,16 +1,67 @@
 #include "exporter/etcd/fan_out.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
-#include "exporter/etcd/closing.h"
 #include "exporter/etcd/convert.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/handshake.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/view.h"
 
 namespace warden::etcd {
 namespace {
+
+template <typename T>
+RpcOutcome<T> Failure(const RpcError& error, SteadyTime started, SteadyTime finished) {
+  RpcOutcome<T> outcome;
+  outcome.error = error;
+  outcome.duration = finished - started;
+  outcome.finished = finished;
+  return outcome;
+}
+
+template <typename T>
+RpcOutcome<T> Success(T value, SteadyTime started, SteadyTime finished) {
+  RpcOutcome<T> outcome;
+  outcome.value = std::move(value);
+  outcome.duration = finished - started;
+  outcome.finished = finished;
+  return outcome;
+}
+
+// What holds for the calls that did not come back.
+struct Closing {
+  RpcError missing;  // why they did not
+  SteadyTime started;
+  SteadyTime now;
+};
+
+// Whether the view keeps the outcome of MemberList.
+bool MayList(const RpcOutcome<MemberStatus>& status) {
+  if (status.ok()) return !status.value->is_learner;
+  return status.error->reason == Reason::kPermissionDenied;
+}
+
+// Completes the endpoint's view, and takes out the member list that was asked for too early: of a
+// learner, or beside a Status that failed. `early` says that it was asked for along with Status.
+void CloseEndpoint(EndpointView& endpoint, const Closing& closing, bool early) {
+  auto& status = endpoint.status;
+  auto& list = endpoint.member_list;
+  if (!status.value && !status.error) {
+    status = Failure<MemberStatus>(closing.missing, closing.started, closing.now);
+  }
+  // A learner's refusal where Status shows a voter: it was promoted between the two answers.
+  const bool was_learner = list && list->error && list->error->reason == Reason::kLearner;
+  if (!MayList(status) || was_learner) {
+    list.reset();
+  } else if (!list) {
+    list = Failure<MemberList>(closing.missing, early ? closing.started : status.finished,
+                               closing.now);
+  }
+  if (!list || !list->ok()) endpoint.list_sender.reset();
+}
 
 std::vector<Seen> LastSeen(const ConnectionList& members) {
   std::vector<Seen> seen;

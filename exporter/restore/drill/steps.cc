@@ -3,18 +3,25 @@
 #include <algorithm>
 #include <array>
 #include <random>
+#include <string>
 #include <utility>
 
 #include "exporter/archive/moment.h"
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/manifest.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/base/clock.h"
+#include "exporter/base/files.h"
 #include "exporter/base/process.h"
+#include "exporter/base/result.h"
 #include "exporter/base/text.h"
+#include "exporter/config/backup_config.h"
 #include "exporter/mvcc/hashes.h"
+#include "exporter/offsite/copy.h"
+#include "exporter/offsite/pack.h"
 #include "exporter/offsite/store.h"
 #include "exporter/restore/data/verify_directory.h"
 #include "exporter/restore/drill/expected.h"
-#include "exporter/restore/drill/fetch.h"
 #include "exporter/restore/drill/sources.h"
 #include "exporter/snapshot/verify.h"
 
@@ -25,6 +32,30 @@ constexpr std::string_view kMemberName = "drill";
 // Of a cluster of one nobody dials the peer URL; etcd listens elsewhere.
 constexpr std::string_view kPeerUrl = "http://127.0.0.1:2380";
 constexpr std::size_t kProbeOutputBytes = 16UL * 1024;
+
+// Downloads a copy into scratch space and opens it; `backup fetch` would make it a backup again.
+// The new file `to` is then the snapshot, unless it is damaged. `copy` is the manifest at the
+// destination. kDataLoss if the copy cannot be opened. A failure leaves no file.
+Status FetchCopy(Files& files, const backup::Manifest& copy,
+                 const config::DestinationConfig& destination, const Files::Path& identity_file,
+                 const Files::Path& to, const Deadline& deadline) {
+  const backup::StoredForm& stored = *copy.stored;
+  // The manifest's name of the snapshot, and what was added to it by packing.
+  if (!stored.file.starts_with(copy.file)) {
+    return {Code::kInvalidArgument,
+            "the manifest of the copy has an invalid file name: " + stored.file};
+  }
+  const std::string suffix = stored.file.substr(copy.file.size());
+  const Files::Path packed = to.string() + ".packed";
+  Status fetched =
+      offsite::MakeRclone(destination).Download(stored.file, packed, stored.size_bytes, deadline);
+  if (fetched.ok()) {
+    fetched = offsite::Unpack(files, packed, suffix, to, identity_file, copy.size_bytes, deadline)
+                  .status();
+  }
+  files.Remove(packed).ok();
+  return fetched;
+}
 
 // The lowest version that can run on it.
 Result<Target> MinimumOf(const mvcc::Contents& contents, const std::string& binary_version) {
