@@ -76,6 +76,7 @@ TEST_F(ConnectionTest, TakesTheOtherFlagsOfEtcdctl) {
 
 TEST_F(ConnectionTest, TakesUserAndPasswordInEitherForm) {
   EXPECT_EQ(*Resolve({"--user", "root:se:cret"})->auth->password.Read(), "se:cret");
+  EXPECT_EQ(*Resolve({"--user", "root: two words "})->auth->password.Read(), " two words ");
   EXPECT_EQ(*Resolve({"--user", "root", "--password", "x"})->auth->password.Read(), "x");
 }
 

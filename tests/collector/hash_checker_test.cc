@@ -120,6 +120,10 @@ TEST(HashChecker, ChecksAgainAndAgainUntilItIsStopped) {
   testing::RecordingLogger log;
   metrics::Instruments instruments;
   std::stop_source stop;
+  testing::FakeCluster hourly_cluster;
+  HashChecker hourly("spare", Seconds(3600),
+                     {hourly_cluster, clock, instruments, [] { return std::nullopt; }}, log);
+  hourly.Start(stop.get_token());
   HashChecker checker("prod", Seconds(1),
                       {cluster, clock, instruments, [] { return std::nullopt; }}, log);
   checker.Start(stop.get_token());
@@ -131,6 +135,7 @@ TEST(HashChecker, ChecksAgainAndAgainUntilItIsStopped) {
   const std::size_t asked = cluster.hashed().size();
   EXPECT_GE(asked, 6u) << "two checks of three members";
   EXPECT_TRUE(checker.Latest().finished);
+  EXPECT_TRUE(hourly_cluster.hashed().empty()) << "the hourly checker waits before its first check";
   // Longer than the interval: a third check would ask three more.
   std::this_thread::sleep_for(Milliseconds(1500));
   EXPECT_LE(cluster.hashed().size(), asked + 1) << "but for the call in flight";
