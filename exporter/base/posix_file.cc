@@ -10,7 +10,8 @@
 namespace warden {
 namespace {
 
-constexpr std::uint64_t kWriteBackBytes = 8ULL << 20;
+// A sync of etcd's log waits for the piece that the same disk is writing.
+constexpr std::uint64_t kWriteBackBytes = 1ULL << 20;
 
 }  // namespace
 
