@@ -170,6 +170,7 @@ backup::Settings Runtime::MakeSettings(const ClusterRuntime& cluster) const {
     return backup::RevisionMark{
         .cluster_id = seen->cluster_id, .revision = seen->revision, .at = seen->at};
   };
+  settings.quota_bytes = config.quota_backend_bytes;
   if (config.space) {
     settings.space = MakeSpaceWork(config, cluster.observer->highest_revision(), common_);
     settings.space_schedule = config.space->schedule;

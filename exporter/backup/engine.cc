@@ -154,6 +154,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
     attempt.tools.rest = [&](Nanoseconds pause) {
       if (!is_awaited_()) Pause(pause, stop);
     };
+    attempt.tools.quota_bytes = settings.quota_bytes;
   }
   if (const Manifest* newest = listing->NewestGood()) {
     attempt.tools.cluster_id = newest->cluster_id;

@@ -44,6 +44,7 @@ struct Settings {
   std::function<std::optional<RevisionMark>()> highest_revision;
   std::shared_ptr<SpaceWork> space;  // null: the cluster allows no work on its space
   std::optional<config::ScheduleConfig> space_schedule;  // when it is due
+  std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
 };
 
 // Tries of one job as long as no member can be reached: with the pauses some five minutes.

@@ -11,6 +11,18 @@ constexpr std::uint64_t kSecondsMax = 25;
 constexpr Milliseconds kPauseMin{5};
 // The longest delay that a stream makes up for, so that it does not hurry after a slow disk.
 constexpr Milliseconds kBehindMax{100};
+// The default quota of etcd, and the largest quota that etcd recommends.
+constexpr std::int64_t kDefaultQuota = 2LL << 30;
+constexpr std::int64_t kLargestQuota = 8LL << 30;
+
+// A slow stream may use up a quarter of the room between the database and its quota.
+std::int64_t DatabaseBytesMax(const etcd::MemberStatus& start,
+                              std::optional<std::uint64_t> configured_quota) {
+  std::int64_t quota = start.quota_bytes.value_or(configured_quota.value_or(0));
+  if (quota <= 0) quota = start.db_bytes <= kDefaultQuota ? kDefaultQuota : kLargestQuota;
+  const std::int64_t size = std::max<std::int64_t>(start.db_bytes, 0);
+  return size + std::max<std::int64_t>(quota - size, 0) / 4;
+}
 
 }  // namespace
 
@@ -24,6 +36,18 @@ Nanoseconds Pace::After(std::size_t bytes, SteadyTime now) {
   due_ = std::max<SteadyTime>(due_, now - kBehindMax) +
          std::chrono::duration_cast<Nanoseconds>(needed);
   return due_ - now < kPauseMin ? Nanoseconds(0) : due_ - now;
+}
+
+HarmCheck::HarmCheck(const etcd::MemberStatus& start, std::optional<std::uint64_t> configured_quota)
+    : database_bytes_max_(DatabaseBytesMax(start, configured_quota)) {}
+
+std::string_view HarmCheck::Find(const etcd::MemberStatus* now) {
+  if (now == nullptr) return "the member does not report its status";
+  if (now->db_bytes > database_bytes_max_) return "the database grows towards its quota";
+  if (waiting_at_ == now->raft_applied_index) return "the member has stopped applying writes";
+  waiting_at_.reset();
+  if (now->raft_applied_index < now->raft_index) waiting_at_ = now->raft_applied_index;
+  return {};
 }
 
 }  // namespace warden::snapshot

@@ -4,8 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 #include "exporter/base/clock.h"
+#include "exporter/etcd/view.h"
 
 namespace warden::snapshot {
 
@@ -27,6 +30,24 @@ class Pace {
  private:
   const std::uint64_t rate_;
   SteadyTime due_;  // of the next bytes
+};
+
+// Finds out whether a slow stream harms the member more than a fast stream would. As long as the
+// stream is open, the database grows, and a defragmentation waits and blocks all writes.
+class HarmCheck {
+ public:
+  // `start` is the member's status before the stream. `configured_quota` is for members that do not
+  // report their quota.
+  HarmCheck(const etcd::MemberStatus& start, std::optional<std::uint64_t> configured_quota);
+
+  // The harm that the member's newest status shows; empty if there is none. nullptr: the member has
+  // not answered. Call it every few seconds.
+  std::string_view Find(const etcd::MemberStatus* now);
+
+ private:
+  const std::int64_t database_bytes_max_;
+  std::optional<std::uint64_t>
+      waiting_at_;  // the last applied index, if newer entries were waiting
 };
 
 }  // namespace warden::snapshot

@@ -18,6 +18,9 @@ constexpr Seconds kStreamTimeMin{15 * 60};
 constexpr std::uint64_t kBytesPerSecondMin = 5'000'000;
 // Room for what the database grows by until the stream opens.
 constexpr std::uint64_t kSpareBytes = 16ULL << 20;
+// How often a slow stream asks for the status of its member, and how long it waits for the answer.
+constexpr Seconds kHarmInterval{2};
+constexpr Seconds kHarmTimeout{1};
 
 TakeOutcome Failure(Stage stage, Status status) {
   return {.taken = std::nullopt, .error = {.stage = stage, .status = std::move(status)}};
@@ -159,6 +162,56 @@ Deadline BeginStream(const Tools& tools, const Source& source, const Deadline& d
           .stop = deadline.stop};
 }
 
+// Makes the pauses of a snapshot that can wait, until the pauses harm the member.
+class Brake {
+ public:
+  // The arguments outlive the object.
+  Brake(const Tools& tools, const Source& source, const Deadline& deadline)
+      : tools_(tools),
+        source_(source),
+        deadline_(deadline),
+        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes)), tools.clock.Steady()),
+        harm_(source.status, tools.quota_bytes),
+        checked_(tools.clock.Steady()),
+        is_released_(!tools.rest) {}
+
+  // Call it before `bytes` more are appended to the file.
+  void Apply(std::size_t bytes, WritableFile& file) {
+    if (is_released_) return;
+    const Nanoseconds pause = pace_.After(bytes, tools_.clock.Steady());
+    if (pause <= Nanoseconds(0)) return;
+    file.StartWriteBack();
+    tools_.rest(pause);
+    pace_.Resume(tools_.clock.Steady());
+    if (tools_.clock.Steady() - checked_ >= kHarmInterval) ReleaseIfHarmful();
+  }
+
+ private:
+  void ReleaseIfHarmful() {
+    const auto observation = tools_.cluster.Observe(
+        {.at = tools_.clock.Steady() + kHarmTimeout, .stop = deadline_.stop});
+    const etcd::MemberStatus* status = nullptr;
+    for (const etcd::EndpointView& each : observation->Wait().endpoints) {
+      if (each.endpoint.url == source_.endpoint.url && each.status.ok())
+        status = &*each.status.value;
+    }
+    checked_ = tools_.clock.Steady();
+    const std::string_view harm = harm_.Find(status);
+    if (harm.empty() || deadline_.stop.stop_requested()) return;
+    is_released_ = true;
+    tools_.log.Log(LogLevel::kInfo, "receiving the rest of a slow snapshot at full speed",
+                   {{"etcd_endpoint", source_.endpoint.url}, {"reason", std::string(harm)}});
+  }
+
+  const Tools& tools_;
+  const Source& source_;
+  const Deadline& deadline_;
+  Pace pace_;
+  HarmCheck harm_;
+  SteadyTime checked_;
+  bool is_released_;
+};
+
 Status SyncAndClose(WritableFile& file) {
   WARDEN_RETURN_IF_ERROR(file.Sync());
   return file.Close();
@@ -181,16 +234,9 @@ TakeOutcome Receive(const Tools& tools, const Source& source, const Files::Path&
   Taken taken;
   const SteadyTime started = tools.clock.Steady();
   const Deadline limit = BeginStream(tools, source, deadline, taken);
-  Pace pace(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes)), started);
+  Brake brake(tools, source, limit);
   const auto append = [&](std::span<const std::byte> bytes) {
-    if (tools.rest) {
-      const Nanoseconds pause = pace.After(bytes.size(), tools.clock.Steady());
-      if (pause > Nanoseconds(0)) {
-        (*file)->StartWriteBack();
-        tools.rest(pause);
-        pace.Resume(tools.clock.Steady());
-      }
-    }
+    brake.Apply(bytes.size(), **file);
     return (*file)->Append(bytes);
   };
   if (auto error = Stream(tools, limit, append, taken)) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <vector>
+
 namespace warden::snapshot {
 namespace {
 
@@ -31,6 +33,45 @@ TEST(Pace, DoesNotMakeUpForALongStall) {
   Pace pace(10 * kMegabyte, kStart);
   const SteadyTime later = kStart + Seconds(60);
   EXPECT_EQ(pace.After(2 * kMegabyte, later), Milliseconds(100));
+}
+
+TEST(HarmCheck, AllowsAQuarterOfTheRoomBelowTheQuota) {
+  struct Case {
+    std::int64_t size;
+    std::optional<std::int64_t> reported_quota;
+    std::optional<std::uint64_t> configured_quota;
+    std::int64_t size_max;
+  };
+  constexpr std::int64_t kGiB = 1LL << 30;
+  const std::vector<Case> cases = {
+      {1000, 5000, 9000, 2000},
+      {1000, std::nullopt, 9000, 3000},
+      {1000, 900, std::nullopt, 1000},
+      {kGiB, std::nullopt, std::nullopt, kGiB + kGiB / 4},  // etcd's default quota
+      {4 * kGiB, std::nullopt, std::nullopt, 5 * kGiB},     // the quota must be larger
+      {4 * kGiB, -1, std::nullopt, 5 * kGiB}};              // the quota is switched off
+  for (const Case& each : cases) {
+    etcd::MemberStatus status{.db_bytes = each.size, .quota_bytes = each.reported_quota};
+    HarmCheck check(status, each.configured_quota);
+    status.db_bytes = each.size_max;
+    EXPECT_EQ(check.Find(&status), "") << each.size_max;
+    ++status.db_bytes;
+    EXPECT_EQ(check.Find(&status), "the database grows towards its quota") << each.size_max;
+  }
+}
+
+TEST(HarmCheck, TellsABlockedMemberFromAnIdleOrBusyMember) {
+  HarmCheck check({}, std::nullopt);
+  const auto find = [&](std::uint64_t committed, std::uint64_t applied) {
+    const etcd::MemberStatus status{.raft_index = committed, .raft_applied_index = applied};
+    return check.Find(&status);
+  };
+  EXPECT_EQ(find(10, 10), "");
+  EXPECT_EQ(find(10, 10), "") << "idle";
+  EXPECT_EQ(find(11, 10), "") << "a write has just come";
+  EXPECT_EQ(find(50, 40), "") << "busy";
+  EXPECT_EQ(find(60, 40), "the member has stopped applying writes");
+  EXPECT_EQ(check.Find(nullptr), "the member does not report its status");
 }
 
 }  // namespace

@@ -90,6 +90,28 @@ TEST_F(ReceiveTest, RestsAsLongAsTheRateDemands) {
   EXPECT_GE(rested, Milliseconds(35));
 }
 
+TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
+  cluster_.SetDatabase(MakeEtcdDatabase(500UL * 4096));
+  Tools tools = MakeTools();
+  int pauses = 0;
+  tools.rest = [&](Nanoseconds /*pause*/) {
+    ++pauses;
+    clock_.Advance(Seconds(2));
+  };
+  ASSERT_TRUE(ReceiveIt(tools).taken);
+  EXPECT_GT(pauses, 3);
+  EXPECT_FALSE(log_.Contains("at full speed"));
+
+  ASSERT_TRUE(disk_.Remove(kPath).ok());
+  etcd::ClusterView view = testing::MakeView(3);
+  testing::FailStatus(view.endpoints[1]);
+  cluster_.SetView(view);
+  pauses = 0;
+  ASSERT_TRUE(ReceiveIt(tools).taken);
+  EXPECT_EQ(pauses, 1);
+  EXPECT_TRUE(log_.Contains("the member does not report its status"));
+}
+
 TEST_F(ReceiveTest, RefusesADamagedDatabaseThatArrivedWhole) {
   BoltFile page(EtcdBuckets());
   page.Set(page.RootOf("key"), testing::bolt::kFlags, 0);
