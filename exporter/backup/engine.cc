@@ -49,6 +49,12 @@ struct Engine::Attempt {
   Deadline deadline;
 };
 
+std::optional<std::uint64_t> BandwidthLimitOf(const Job& job, const Settings& settings) {
+  const bool is_limited = job.trigger.kind == TriggerKind::kSchedule &&
+                          job.order.action == config::RuleAction::kSnapshot;
+  return is_limited ? settings.config.scheduled_bandwidth_limit : std::nullopt;
+}
+
 Engine::Engine(std::string cluster_name, Catalogue& catalogue, const WorkerTools& tools,
                std::function<bool()> is_awaited)
     : cluster_name_(std::move(cluster_name)),
@@ -154,6 +160,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
     attempt.tools.rest = [&](Nanoseconds pause) {
       if (!is_awaited_()) Pause(pause, stop);
     };
+    attempt.tools.bandwidth_limit = BandwidthLimitOf(job, settings);
     attempt.tools.quota_bytes = settings.quota_bytes;
   }
   if (const Manifest* newest = listing->NewestGood()) {

@@ -47,6 +47,10 @@ struct Settings {
   std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
 };
 
+// The configured limit for the snapshot of the job, in bytes a second. Only plain scheduled backups
+// have a limit.
+std::optional<std::uint64_t> BandwidthLimitOf(const Job& job, const Settings& settings);
+
 // Tries of one job as long as no member can be reached: with the pauses some five minutes.
 inline constexpr int kTriesMax = 6;
 

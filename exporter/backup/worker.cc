@@ -189,7 +189,9 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
         job.error = "another etcd-warden, " + claim.holder + ", has taken this backup";
         return false;
       case etcd::ClaimVerdict::kHeld:
-        if (tools_.clock.Steady() >= patience) {
+        // An urgent job must not wait for the slow backup of another etcd-warden.
+        if (tools_.clock.Steady() >= patience ||
+            (BandwidthLimitOf(job, settings()) && queue_.HasUrgent())) {
           job.notes.push_back("the backup was taken, although another etcd-warden, " +
                               claim.holder + ", is taking it too");
           return true;

@@ -9,6 +9,7 @@ namespace {
 
 constexpr Seconds kTtlMin{5};
 constexpr Seconds kKeepWithinMin{3600};
+constexpr std::uint64_t kBandwidthMin = 1'000'000;
 
 // clusters[].backup.schedules[]
 
@@ -112,6 +113,13 @@ constexpr Field<BackupConfig> kBackupFields[] = {
        backup.attest = policy.value_or(backup.attest);
      }},
     {"schedules", false, ReadSchedules},
+    {"scheduled_bandwidth_limit", false,
+     [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
+       backup.scheduled_bandwidth_limit = ReadBytes(reading, node);
+       if (backup.scheduled_bandwidth_limit.value_or(kBandwidthMin) < kBandwidthMin) {
+         reading.Fail(node, "must be 1MB or more; write the bytes for each second, such as 3MB");
+       }
+     }},
     {"retention", false,
      [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
        backup.retention = ReadRetention(reading, node);

@@ -83,7 +83,8 @@ struct BackupConfig {
   AttestPolicy attest = AttestPolicy::kFollowers;
   std::optional<Seconds> objective;  // the age that the newest verified backup may reach
   std::vector<ScheduleConfig> schedules;
-  std::optional<RetentionConfig> retention;  // nullopt: every backup is kept
+  std::optional<std::uint64_t> scheduled_bandwidth_limit;  // bytes a second
+  std::optional<RetentionConfig> retention;                // nullopt: every backup is kept
   std::vector<DestinationConfig> destinations;
   std::optional<LockConfig> lock;    // nullopt: this warden is alone
   std::optional<DrillConfig> drill;  // how restores are rehearsed

@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::uint64_t kBytesPerSecond = 50'000'000;
 constexpr std::uint64_t kSecondsMax = 25;
+// Well below StreamTimeLimit, and below the time for which other etcd-wardens wait for a claim.
+constexpr std::uint64_t kLimitedSecondsMax = 600;
 constexpr Milliseconds kPauseMin{5};
 // The longest delay that a stream makes up for, so that it does not hurry after a slow disk.
 constexpr Milliseconds kBehindMax{100};
@@ -26,7 +28,8 @@ std::int64_t DatabaseBytesMax(const etcd::MemberStatus& start,
 
 }  // namespace
 
-std::uint64_t GentleRate(std::uint64_t database_bytes) {
+std::uint64_t GentleRate(std::uint64_t database_bytes, std::optional<std::uint64_t> limit) {
+  if (limit) return std::max(*limit, database_bytes / kLimitedSecondsMax);
   return std::max(kBytesPerSecond, database_bytes / kSecondsMax);
 }
 

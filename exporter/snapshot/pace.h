@@ -12,10 +12,10 @@
 
 namespace warden::snapshot {
 
-// 50 MB a second, or as fast as brings the database here in 25 seconds. While a member sends a
-// snapshot, its database grows, because pages that become free cannot be used again. After 30
-// seconds, etcd logs a warning.
-std::uint64_t GentleRate(std::uint64_t database_bytes);
+// Bytes a second. The default is 50 MB, or as much as brings the database here in 25 seconds: after
+// 30 seconds, etcd logs a warning. With a configured `limit`, the stream may take ten minutes.
+std::uint64_t GentleRate(std::uint64_t database_bytes,
+                         std::optional<std::uint64_t> limit = std::nullopt);
 
 // Finds the pauses that keep a stream at a rate.
 class Pace {

@@ -170,7 +170,8 @@ class Brake {
       : tools_(tools),
         source_(source),
         deadline_(deadline),
-        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes)), tools.clock.Steady()),
+        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.bandwidth_limit),
+              tools.clock.Steady()),
         harm_(source.status, tools.quota_bytes),
         checked_(tools.clock.Steady()),
         is_released_(!tools.rest) {}

@@ -83,9 +83,10 @@ struct Tools {
   // Makes the pauses that spare the member and the disk (see pace.h), or returns at once if the
   // snapshot has become urgent. Empty: the snapshot comes at full speed.
   std::function<void(Nanoseconds)> rest;
-  std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
-  etcd::Cluster* voters = nullptr;           // through which they are asked; nullptr: `cluster`
-  mvcc::Progress progress;                   // of the stream; may be empty
+  std::optional<std::uint64_t> bandwidth_limit;  // for `rest`, in bytes a second
+  std::optional<std::uint64_t> quota_bytes;      // of members that do not report their quota
+  etcd::Cluster* voters = nullptr;               // through which they are asked; nullptr: `cluster`
+  mvcc::Progress progress;                       // of the stream; may be empty
 };
 
 // The time that streaming a database of this size may take: a start, and a floor under the rate.

@@ -141,5 +141,17 @@ TEST_F(ClaimsTest, AnotherOneIsWaitedForOnlySoLong) {
   EXPECT_EQ(std::ranges::count(lock_->calls(), "give up"), 0) << "it is not ours to give up";
 }
 
+TEST_F(ClaimsTest, AnUrgentJobDoesNotWaitForTheSlowBackupOfAnotherWarden) {
+  settings_.config.schedules = {{.name = "hourly", .every = std::chrono::hours(1)}};
+  settings_.config.scheduled_bandwidth_limit = 1'000'000;
+  lock_->Say({ClaimVerdict::kHeld});
+  Start();
+  while (lock_->calls().size() < 3) std::this_thread::yield();
+  EXPECT_EQ(Backups(), 0U);
+  const Job job = Await(Request({.kind = TriggerKind::kManual}));
+  EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
+  EXPECT_EQ(Backups(), 2U);
+}
+
 }  // namespace
 }  // namespace warden::backup

@@ -31,6 +31,13 @@ class BadBackupConfigFile : public ConfigFile {
   }
 };
 
+TEST_F(BadBackupConfigFile, HasTooLowALimitForScheduledBackups) {
+  const std::string error =
+      "55: clusters[0].backup.scheduled_bandwidth_limit: must be 1MB or more; write the bytes for "
+      "each second, such as 3MB";
+  ExpectErrors("scheduled_bandwidth_limit", {{"0", {error}}, {"3", {error}}, {"999kB", {error}}});
+}
+
 TEST_F(BadBackupConfigFile, HasBadSchedules) {
   const std::string at = "39: clusters[0].backup.schedules";
   const std::string item = "40: clusters[0].backup.schedules[0]";

@@ -113,6 +113,7 @@ endforeach()
 warden_version_tests(archive "3.4;3.6" WARDEN_HASHER=$<TARGET_FILE:snapshot_hash>)
 warden_version_tests(defragment "3.4;3.7")
 warden_version_tests(space "3.4;3.7")
+warden_version_tests(slow_backup "${every_minor}")
 warden_version_tests(keys_restore "3.4;3.6")
 warden_version_tests(member_replace "3.4;3.7")
 # The large ones for two versions, each of which is started with the next one as well; by themselves

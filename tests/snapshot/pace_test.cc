@@ -16,6 +16,12 @@ TEST(Pace, BringsALargeDatabaseBeforeEtcdComplains) {
   EXPECT_EQ(GentleRate(5'000 * kMegabyte), 200 * kMegabyte);
 }
 
+TEST(Pace, KeepsAConfiguredLimitForUpToTenMinutes) {
+  EXPECT_EQ(GentleRate(1'800 * kMegabyte, 3 * kMegabyte), 3 * kMegabyte);
+  EXPECT_EQ(GentleRate(6'000 * kMegabyte, 3 * kMegabyte), 10 * kMegabyte);
+  EXPECT_EQ(GentleRate(100 * kMegabyte, 500 * kMegabyte), 500 * kMegabyte);
+}
+
 TEST(Pace, PausesForAStreamThatIsAhead) {
   Pace pace(10 * kMegabyte, kStart);
   EXPECT_EQ(pace.After(kMegabyte, kStart), Milliseconds(100));
