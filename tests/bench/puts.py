@@ -20,7 +20,8 @@ from lab.web import request
 
 PUT_PAUSE = 0.003  # of load.cc
 SCHEDULED_RATE = 50_000_000  # of exporter/snapshot/pace.cc
-SCHEDULED_MAX = 1.2
+LIMITED_RATE = "3MB"
+LIMITED_MAX = 1.2
 
 
 class Situation:
@@ -61,7 +62,7 @@ class Situation:
 def run(lab: Laboratory) -> list[Row]:
     subject = Subject(lab, 16 if lab.short else 800)
     rounds = 2 if lab.short else 3
-    return _urgent(subject, rounds) + _scheduled(lab, subject, rounds)
+    return _urgent(subject, rounds) + _scheduled(lab, subject, rounds) + _limited(lab, subject)
 
 
 def _urgent(subject: Subject, rounds: int) -> list[Row]:
@@ -96,11 +97,42 @@ def _scheduled(lab: Laboratory, subject: Subject, rounds: int) -> list[Row]:
         with quiet.measure():
             time.sleep(seconds)
     return [
-        _compare("scheduled backup against no backup", scheduled.puts, quiet.puts, SCHEDULED_MAX),
+        _compare("scheduled backup against no backup", scheduled.puts, quiet.puts),
         _compare("scheduled backup against a discarded stream", scheduled.puts, discarded.puts),
         Row("puts", "garbage collections of etcd: scheduled backup, no backup",
             str(scheduled.collections), str(quiet.collections)),
     ]  # fmt: skip
+
+
+def _limited(lab: Laboratory, subject: Subject) -> list[Row]:
+    """A whole backup takes minutes, in which the latency of the disk drifts by more than the bound.
+    So short parts of backups alternate with equally long times without a backup."""
+    limited, quiet = Situation(subject), Situation(subject)
+    rounds, seconds = (1, 1) if lab.short else (20, 5)
+    directory = subject.directory / "backups"
+    backup = {
+        "directory": str(directory),
+        "schedules": [{"every": "1h"}],
+        "scheduled_bandwidth_limit": LIMITED_RATE,
+    }
+
+    def received() -> int:
+        return sum(file.stat().st_size for file in directory.glob("*Z-*.partial"))
+
+    for number in range(rounds):
+        with lab.part(f"limited-{number}") as own:
+            warden = own.warden([cluster_section(subject.cluster, backup=backup)])
+            # gRPC receives the first megabytes in advance, at full speed.
+            wait_until(lambda: received() > 1_000_000, 60, "a backup is running", [warden])
+            with limited.measure():
+                time.sleep(seconds)
+            if not received():
+                raise LabError("the backup ended during the measurement; use a larger database")
+        shutil.rmtree(directory)
+        with quiet.measure():
+            time.sleep(seconds)
+    figure = f"scheduled backup at {LIMITED_RATE}/s against no backup"
+    return [_compare(figure, limited.puts, quiet.puts, LIMITED_MAX)]
 
 
 def _discard_snapshot(subject: Subject) -> None:

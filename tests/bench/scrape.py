@@ -12,6 +12,7 @@ from lab.waiting import LabError
 
 SEQUENTIAL = 2
 LATENCY_MS = 20
+BARE_CALLS_MAX = 1.7
 
 
 def run(lab: Laboratory) -> list[Row]:
@@ -42,13 +43,16 @@ def run(lab: Laboratory) -> list[Row]:
     )
     faster = ratio(etcdctl, page)
     share = ratio(again, status)
+    overhead = ratio(again, needed)
     return [
         Row("scrape", "page against etcdctl endpoint status --cluster", str(page), str(etcdctl),
             f"{faster:.1f} times faster", ">= 10", faster >= 10),
         Row("scrape", "page against 2 Status calls, no latency", str(again), str(status),
             f"{share:.2f} of their time"),
         Row("scrape", "page against its bare calls", str(again), str(needed),
-            f"{ratio(again, needed):.2f} of their time"),
+            f"{overhead:.2f} of their time", f"<= {BARE_CALLS_MAX:g}", overhead <= BARE_CALLS_MAX),
+        Row("scrape", "the bare calls against 2 Status calls", str(needed), str(status),
+            f"{ratio(needed, status):.2f} of their time"),
         Row("scrape", "of that, HTTP alone (/-/healthy)", str(bare)),
     ]  # fmt: skip
 
