@@ -158,7 +158,9 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
   // Users do not wait for a scheduled backup, but perhaps for the next job.
   if (job.trigger.kind == TriggerKind::kSchedule) {
     attempt.tools.rest = [&](Nanoseconds pause) {
-      if (!is_awaited_()) Pause(pause, stop);
+      if (is_awaited_()) return false;
+      Pause(pause, stop);
+      return true;
     };
     attempt.tools.bandwidth_limit = BandwidthLimitOf(job, settings);
     attempt.tools.quota_bytes = settings.quota_bytes;

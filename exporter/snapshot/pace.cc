@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 
 namespace warden::snapshot {
 namespace {
@@ -13,17 +14,18 @@ constexpr std::uint64_t kLimitedSecondsMax = 600;
 constexpr Milliseconds kPauseMin{5};
 // The longest delay that a stream makes up for, so that it does not hurry after a slow disk.
 constexpr Milliseconds kBehindMax{100};
-// The default quota of etcd, and the largest quota that etcd recommends.
-constexpr std::int64_t kDefaultQuota = 2LL << 30;
-constexpr std::int64_t kLargestQuota = 8LL << 30;
+constexpr std::int64_t kDefaultQuota = 2LL << 30;  // of etcd
+// One missing answer is normal on a busy member, or while a connection is renewed.
+constexpr int kMissesMax = 2;
 
-// A slow stream may use up a quarter of the room between the database and its quota.
+// The file may grow by a quarter of the room between the used pages and the quota. The limit
+// depends on the used pages, because the file keeps the growth of earlier backups.
 std::int64_t DatabaseBytesMax(const etcd::MemberStatus& start,
                               std::optional<std::uint64_t> configured_quota) {
-  std::int64_t quota = start.quota_bytes.value_or(configured_quota.value_or(0));
-  if (quota <= 0) quota = start.db_bytes <= kDefaultQuota ? kDefaultQuota : kLargestQuota;
-  const std::int64_t size = std::max<std::int64_t>(start.db_bytes, 0);
-  return size + std::max<std::int64_t>(quota - size, 0) / 4;
+  const std::int64_t quota = start.quota_bytes.value_or(configured_quota.value_or(kDefaultQuota));
+  if (quota < 0) return std::numeric_limits<std::int64_t>::max();  // the quota is switched off
+  const std::int64_t used = std::clamp<std::int64_t>(start.db_in_use_bytes, 0, quota);
+  return std::max(start.db_bytes, used + (quota - used) / 4);
 }
 
 }  // namespace
@@ -42,10 +44,12 @@ Nanoseconds Pace::After(std::size_t bytes, SteadyTime now) {
 }
 
 HarmCheck::HarmCheck(const etcd::MemberStatus& start, std::optional<std::uint64_t> configured_quota)
-    : database_bytes_max_(DatabaseBytesMax(start, configured_quota)) {}
+    : member_id_(start.member_id), database_bytes_max_(DatabaseBytesMax(start, configured_quota)) {}
 
 std::string_view HarmCheck::Find(const etcd::MemberStatus* now) {
-  if (now == nullptr) return "the member does not report its status";
+  if (now == nullptr) return ++misses_ < kMissesMax ? "" : "the member does not report its status";
+  misses_ = 0;
+  if (now->member_id != member_id_) return {};  // a load balancer has chosen another member
   if (now->db_bytes > database_bytes_max_) return "the database grows towards its quota";
   if (waiting_at_ == now->raft_applied_index) return "the member has stopped applying writes";
   waiting_at_.reset();

@@ -41,11 +41,13 @@ class HarmCheck {
   HarmCheck(const etcd::MemberStatus& start, std::optional<std::uint64_t> configured_quota);
 
   // The harm that the member's newest status shows; empty if there is none. nullptr: the member has
-  // not answered. Call it every few seconds.
+  // not answered. Call it every second or two.
   std::string_view Find(const etcd::MemberStatus* now);
 
  private:
+  const std::uint64_t member_id_;
   const std::int64_t database_bytes_max_;
+  int misses_ = 0;  // in a row
   std::optional<std::uint64_t>
       waiting_at_;  // the last applied index, if newer entries were waiting
 };

@@ -19,8 +19,8 @@ constexpr std::uint64_t kBytesPerSecondMin = 5'000'000;
 // Room for what the database grows by until the stream opens.
 constexpr std::uint64_t kSpareBytes = 16ULL << 20;
 // How often a slow stream asks for the status of its member, and how long it waits for the answer.
-constexpr Seconds kHarmInterval{2};
-constexpr Seconds kHarmTimeout{1};
+constexpr Seconds kHarmInterval{1};
+constexpr Milliseconds kHarmTimeout{1'500};
 
 TakeOutcome Failure(Stage stage, Status status) {
   return {.taken = std::nullopt, .error = {.stage = stage, .status = std::move(status)}};
@@ -173,7 +173,7 @@ class Brake {
         pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.bandwidth_limit),
               tools.clock.Steady()),
         harm_(source.status, tools.quota_bytes),
-        checked_(tools.clock.Steady()),
+        asked_(tools.clock.Steady()),
         is_released_(!tools.rest) {}
 
   // Call it before `bytes` more are appended to the file.
@@ -182,21 +182,27 @@ class Brake {
     const Nanoseconds pause = pace_.After(bytes, tools_.clock.Steady());
     if (pause <= Nanoseconds(0)) return;
     file.StartWriteBack();
-    tools_.rest(pause);
+    is_released_ = !tools_.rest(pause);
     pace_.Resume(tools_.clock.Steady());
-    if (tools_.clock.Steady() - checked_ >= kHarmInterval) ReleaseIfHarmful();
+    if (!is_released_) ReleaseIfHarmful();
   }
 
  private:
+  // Never waits for an answer, so that a hanging member does not hold up the stream.
   void ReleaseIfHarmful() {
-    const auto observation = tools_.cluster.Observe(
-        {.at = tools_.clock.Steady() + kHarmTimeout, .stop = deadline_.stop});
+    const SteadyTime now = tools_.clock.Steady();
+    if (!observation_ && now - asked_ >= kHarmInterval) {
+      observation_ = tools_.cluster.Observe({.at = now + kHarmTimeout, .stop = deadline_.stop});
+      asked_ = now;
+    }
+    if (!observation_ || !observation_->done()) return;
+    const auto observation = std::exchange(observation_, nullptr);
     const etcd::MemberStatus* status = nullptr;
     for (const etcd::EndpointView& each : observation->Wait().endpoints) {
-      if (each.endpoint.url == source_.endpoint.url && each.status.ok())
+      if (each.endpoint.url == source_.endpoint.url && each.status.ok()) {
         status = &*each.status.value;
+      }
     }
-    checked_ = tools_.clock.Steady();
     const std::string_view harm = harm_.Find(status);
     if (harm.empty() || deadline_.stop.stop_requested()) return;
     is_released_ = true;
@@ -209,7 +215,8 @@ class Brake {
   const Deadline& deadline_;
   Pace pace_;
   HarmCheck harm_;
-  SteadyTime checked_;
+  SteadyTime asked_;
+  std::shared_ptr<etcd::Observation> observation_;  // null between two checks
   bool is_released_;
 };
 

@@ -80,9 +80,9 @@ struct Tools {
   std::function<Status(const etcd::MemberStatus& other)> may_follow;
   std::optional<std::int64_t> newest_revision;  // of the newest backup; no member should be behind
   config::AttestPolicy attest = config::AttestPolicy::kFollowers;
-  // Makes the pauses that spare the member and the disk (see pace.h), or returns at once if the
-  // snapshot has become urgent. Empty: the snapshot comes at full speed.
-  std::function<void(Nanoseconds)> rest;
+  // Makes a pause that spares the member and the disk (see pace.h). Returns false if the snapshot
+  // has become urgent, which ends the pauses. Empty: the snapshot comes at full speed.
+  std::function<bool(Nanoseconds)> rest;
   std::optional<std::uint64_t> bandwidth_limit;  // for `rest`, in bytes a second
   std::optional<std::uint64_t> quota_bytes;      // of members that do not report their quota
   etcd::Cluster* voters = nullptr;               // through which they are asked; nullptr: `cluster`

@@ -44,26 +44,44 @@ TEST(Pace, DoesNotMakeUpForALongStall) {
 TEST(HarmCheck, AllowsAQuarterOfTheRoomBelowTheQuota) {
   struct Case {
     std::int64_t size;
+    std::int64_t used;
     std::optional<std::int64_t> reported_quota;
     std::optional<std::uint64_t> configured_quota;
     std::int64_t size_max;
   };
   constexpr std::int64_t kGiB = 1LL << 30;
   const std::vector<Case> cases = {
-      {1000, 5000, 9000, 2000},
-      {1000, std::nullopt, 9000, 3000},
-      {1000, 900, std::nullopt, 1000},
-      {kGiB, std::nullopt, std::nullopt, kGiB + kGiB / 4},  // etcd's default quota
-      {4 * kGiB, std::nullopt, std::nullopt, 5 * kGiB},     // the quota must be larger
-      {4 * kGiB, -1, std::nullopt, 5 * kGiB}};              // the quota is switched off
+      {1000, 1000, 5000, 9000, 2000},
+      {2000, 1000, 5000, 9000, 2000},  // an earlier backup has used up the allowance
+      {3000, 1000, 5000, 9000, 3000},
+      {1000, 1000, std::nullopt, 9000, 3000},
+      {1000, 1000, 900, std::nullopt, 1000},
+      {kGiB, kGiB, std::nullopt, std::nullopt, kGiB + kGiB / 4},  // etcd's default quota
+      {4 * kGiB, 3 * kGiB, std::nullopt, std::nullopt, 4 * kGiB}};
   for (const Case& each : cases) {
-    etcd::MemberStatus status{.db_bytes = each.size, .quota_bytes = each.reported_quota};
+    etcd::MemberStatus status{
+        .db_bytes = each.size, .db_in_use_bytes = each.used, .quota_bytes = each.reported_quota};
     HarmCheck check(status, each.configured_quota);
     status.db_bytes = each.size_max;
     EXPECT_EQ(check.Find(&status), "") << each.size_max;
     ++status.db_bytes;
     EXPECT_EQ(check.Find(&status), "the database grows towards its quota") << each.size_max;
   }
+}
+
+TEST(HarmCheck, IgnoresGrowthWithoutAQuotaAndOfOtherMembers) {
+  const etcd::MemberStatus large{.member_id = 1, .db_bytes = 1LL << 40};
+  EXPECT_EQ(HarmCheck({.member_id = 1, .quota_bytes = -1}, std::nullopt).Find(&large), "");
+  EXPECT_EQ(HarmCheck({.member_id = 2}, std::nullopt).Find(&large), "");
+}
+
+TEST(HarmCheck, ForgivesSingleMissingAnswers) {
+  const etcd::MemberStatus status;
+  HarmCheck check(status, std::nullopt);
+  EXPECT_EQ(check.Find(nullptr), "");
+  EXPECT_EQ(check.Find(&status), "");
+  EXPECT_EQ(check.Find(nullptr), "");
+  EXPECT_EQ(check.Find(nullptr), "the member does not report its status");
 }
 
 TEST(HarmCheck, TellsABlockedMemberFromAnIdleOrBusyMember) {
@@ -77,7 +95,6 @@ TEST(HarmCheck, TellsABlockedMemberFromAnIdleOrBusyMember) {
   EXPECT_EQ(find(11, 10), "") << "a write has just come";
   EXPECT_EQ(find(50, 40), "") << "busy";
   EXPECT_EQ(find(60, 40), "the member has stopped applying writes");
-  EXPECT_EQ(check.Find(nullptr), "the member does not report its status");
 }
 
 }  // namespace

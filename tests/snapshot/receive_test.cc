@@ -83,11 +83,21 @@ TEST_F(ReceiveTest, RestsAsLongAsTheRateDemands) {
   tools.rest = [&](Nanoseconds pause) {
     rested += pause;
     clock_.Advance(pause);
+    return true;
   };
   const TakeOutcome outcome = ReceiveIt(tools);
   ASSERT_TRUE(outcome.taken) << outcome.error.status.message();
   // 50 MB a second; the last pause is too short to be made.
   EXPECT_GE(rested, Milliseconds(35));
+}
+
+TEST_F(ReceiveTest, EndsThePausesOnceTheSnapshotIsUrgent) {
+  cluster_.SetDatabase(MakeEtcdDatabase(500UL * 4096));
+  Tools tools = MakeTools();
+  int pauses = 0;
+  tools.rest = [&](Nanoseconds /*pause*/) { return ++pauses < 2; };
+  ASSERT_TRUE(ReceiveIt(tools).taken);
+  EXPECT_EQ(pauses, 2);
 }
 
 TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
@@ -97,6 +107,7 @@ TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
   tools.rest = [&](Nanoseconds /*pause*/) {
     ++pauses;
     clock_.Advance(Seconds(2));
+    return true;
   };
   ASSERT_TRUE(ReceiveIt(tools).taken);
   EXPECT_GT(pauses, 3);
@@ -108,7 +119,7 @@ TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
   cluster_.SetView(view);
   pauses = 0;
   ASSERT_TRUE(ReceiveIt(tools).taken);
-  EXPECT_EQ(pauses, 1);
+  EXPECT_EQ(pauses, 2);
   EXPECT_TRUE(log_.Contains("the member does not report its status"));
 }
 
