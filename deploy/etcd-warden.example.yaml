@@ -30,7 +30,7 @@ clusters:
       manifest_key_file: secrets/manifest-keys  # signs manifests; make a key with: openssl rand -hex 32
       attest: followers                     # voters that confirm a new snapshot: off, followers, all
       objective: 24h                        # age that the newest verified backup may reach
-      scheduled_bandwidth_limit: 50MB       # each second; with 3MB, clients of etcd hardly notice a scheduled backup
+      scheduled_bandwidth_limit: 3MB        # each second, so that clients of etcd hardly notice a scheduled backup
       schedules:
         - every: 1h
           jitter: 5m                          # longest random delay

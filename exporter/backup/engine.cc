@@ -9,6 +9,7 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/queue.h"
+#include "exporter/backup/schedule.h"
 #include "exporter/base/text.h"
 
 namespace warden::backup {
@@ -155,16 +156,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
                             .log = tools_.log,
                             .attest = settings.config.attest},
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
-  // Users do not wait for a scheduled backup, but perhaps for the next job.
-  if (job.trigger.kind == TriggerKind::kSchedule) {
-    attempt.tools.rest = [&](Nanoseconds pause) {
-      if (is_awaited_()) return false;
-      Pause(pause, stop);
-      return true;
-    };
-    attempt.tools.bandwidth_limit = BandwidthLimitOf(job, settings);
-    attempt.tools.quota_bytes = settings.quota_bytes;
-  }
+  if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
   if (const Manifest* newest = listing->NewestGood()) {
     attempt.tools.cluster_id = newest->cluster_id;
     attempt.tools.newest_revision = newest->revision;
@@ -180,6 +172,24 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
   }
   const bool all = job.order.action == config::RuleAction::kSnapshotAllMembers;
   return all ? BackUpEveryMember(attempt) : BackUpBestMember(attempt);
+}
+
+void Engine::SlowDown(Attempt& attempt) const {
+  snapshot::Tools& tools = attempt.tools;
+  tools.quota_bytes = attempt.settings.quota_bytes;
+  SteadyTime hurry_at = SteadyTime::max();
+  if (const auto limit = BandwidthLimitOf(attempt.job, attempt.settings)) {
+    const Seconds time = SlowBackupTime(attempt.settings.config.schedules, tools_.clock.Now());
+    tools.speed = {.bytes_per_second = *limit, .time_max = time};
+    // The time is for all members that are tried.
+    hurry_at = tools_.clock.Steady() + time;
+  }
+  // Users do not wait for a scheduled backup, but perhaps for the next job.
+  tools.rest = [this, hurry_at, stop = attempt.deadline.stop](Nanoseconds pause) {
+    if (is_awaited_() || tools_.clock.Steady() >= hurry_at) return false;
+    Pause(pause, stop);
+    return true;
+  };
 }
 
 Status Engine::CheckFollows(std::uint64_t newest, const etcd::MemberStatus& other) const {

@@ -84,6 +84,8 @@ class Engine {
                           const std::function<void(const Job&)>& waits,
                           const std::stop_token& stop);
   Failure TryOnce(Job& job, const Settings& settings, const std::stop_token& stop);
+  // Lets the snapshot make pauses that spare etcd.
+  void SlowDown(Attempt& attempt) const;
   Failure BackUpBestMember(Attempt& attempt);
   Failure BackUpEveryMember(Attempt& attempt);
   Failure Keep(Attempt& attempt, const std::string& id, const snapshot::Taken& taken);

@@ -147,4 +147,16 @@ std::optional<WallTime> LatestDue(std::span<const ScheduleConfig> schedules, Wal
   return latest;
 }
 
+Seconds SlowBackupTime(std::span<const ScheduleConfig> schedules, WallTime now) {
+  constexpr Seconds kLeast{25};
+  // Well below StreamTimeLimit, and below the time for which other etcd-wardens wait for a claim.
+  Seconds time{600};
+  for (const ScheduleConfig& schedule : schedules) {
+    const auto next = NamesTicks(schedule) ? TickAfter(schedule, now) : std::nullopt;
+    const auto after = next ? TickAfter(schedule, *next) : std::nullopt;
+    if (after) time = std::min(time, std::chrono::floor<Seconds>(*after - *next) / 2);
+  }
+  return std::max(time, kLeast);
+}
+
 }  // namespace warden::backup

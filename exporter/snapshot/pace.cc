@@ -7,10 +7,6 @@
 namespace warden::snapshot {
 namespace {
 
-constexpr std::uint64_t kBytesPerSecond = 50'000'000;
-constexpr std::uint64_t kSecondsMax = 25;
-// Well below StreamTimeLimit, and below the time for which other etcd-wardens wait for a claim.
-constexpr std::uint64_t kLimitedSecondsMax = 600;
 constexpr Milliseconds kPauseMin{5};
 // The longest delay that a stream makes up for, so that it does not hurry after a slow disk.
 constexpr Milliseconds kBehindMax{100};
@@ -30,9 +26,9 @@ std::int64_t DatabaseBytesMax(const etcd::MemberStatus& start,
 
 }  // namespace
 
-std::uint64_t GentleRate(std::uint64_t database_bytes, std::optional<std::uint64_t> limit) {
-  if (limit) return std::max(*limit, database_bytes / kLimitedSecondsMax);
-  return std::max(kBytesPerSecond, database_bytes / kSecondsMax);
+std::uint64_t GentleRate(std::uint64_t database_bytes, const SpeedLimit& limit) {
+  const auto seconds = static_cast<std::uint64_t>(limit.time_max.count());
+  return std::max(limit.bytes_per_second, database_bytes / seconds);
 }
 
 Nanoseconds Pace::After(std::size_t bytes, SteadyTime now) {

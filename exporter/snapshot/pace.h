@@ -12,10 +12,13 @@
 
 namespace warden::snapshot {
 
-// Bytes a second. The default is 50 MB, or as much as brings the database here in 25 seconds: after
-// 30 seconds, etcd logs a warning. With a configured `limit`, the stream may take ten minutes.
-std::uint64_t GentleRate(std::uint64_t database_bytes,
-                         std::optional<std::uint64_t> limit = std::nullopt);
+// The speed of a slow stream. By default, the stream ends before etcd logs a warning about it,
+// which etcd does after 30 seconds.
+struct SpeedLimit {
+  std::uint64_t bytes_per_second = 50'000'000;
+  Seconds time_max{25};  // a database that needs longer comes faster
+};
+std::uint64_t GentleRate(std::uint64_t database_bytes, const SpeedLimit& limit = {});
 
 // Finds the pauses that keep a stream at a rate.
 class Pace {

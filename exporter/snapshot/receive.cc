@@ -6,7 +6,6 @@
 
 #include "exporter/base/text.h"
 #include "exporter/etcd/errors.h"
-#include "exporter/snapshot/pace.h"
 
 namespace warden::snapshot {
 namespace {
@@ -170,7 +169,7 @@ class Brake {
       : tools_(tools),
         source_(source),
         deadline_(deadline),
-        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.bandwidth_limit),
+        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.speed),
               tools.clock.Steady()),
         harm_(source.status, tools.quota_bytes),
         asked_(tools.clock.Steady()),

@@ -17,6 +17,7 @@
 #include "exporter/etcd/cluster.h"
 #include "exporter/snapshot/attest.h"
 #include "exporter/snapshot/members.h"
+#include "exporter/snapshot/pace.h"
 #include "exporter/snapshot/source.h"
 #include "exporter/snapshot/stream_check.h"
 #include "exporter/snapshot/verify.h"
@@ -83,10 +84,10 @@ struct Tools {
   // Makes a pause that spares the member and the disk (see pace.h). Returns false if the snapshot
   // has become urgent, which ends the pauses. Empty: the snapshot comes at full speed.
   std::function<bool(Nanoseconds)> rest;
-  std::optional<std::uint64_t> bandwidth_limit;  // for `rest`, in bytes a second
-  std::optional<std::uint64_t> quota_bytes;      // of members that do not report their quota
-  etcd::Cluster* voters = nullptr;               // through which they are asked; nullptr: `cluster`
-  mvcc::Progress progress;                       // of the stream; may be empty
+  SpeedLimit speed;                          // of a stream with pauses
+  std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
+  etcd::Cluster* voters = nullptr;           // through which they are asked; nullptr: `cluster`
+  mvcc::Progress progress;                   // of the stream; may be empty
 };
 
 // The time that streaming a database of this size may take: a start, and a floor under the rate.

@@ -271,6 +271,17 @@ TEST(Schedule, SaysHowOldTheNewestBackupMayBe) {
   }
 }
 
+TEST(Schedule, LeavesASlowBackupHalfOfTheShortestGap) {
+  const auto time_for = [](const std::vector<ScheduleConfig>& schedules) {
+    return SlowBackupTime(schedules, At("2026-11-23T10:15:30Z"));
+  };
+  const ScheduleConfig hourly{.every = Seconds(3600)};
+  EXPECT_EQ(time_for({hourly}), Seconds(600));
+  EXPECT_EQ(time_for({hourly, {.every = Seconds(300)}}), Seconds(150));
+  EXPECT_EQ(time_for({OnCron("*/10 * * * *", Seconds(0), "UTC"), hourly}), Seconds(300));
+  EXPECT_EQ(time_for({{.every = Seconds(10)}}), Seconds(25));
+}
+
 TEST(Schedule, FiresOnTheClockOfItsTimeZone) {
   const ScheduleConfig berlin = OnCron("30 2 * * *", Seconds(0), "Europe/Berlin");
   ExpectDue({

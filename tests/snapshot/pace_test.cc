@@ -16,10 +16,10 @@ TEST(Pace, BringsALargeDatabaseBeforeEtcdComplains) {
   EXPECT_EQ(GentleRate(5'000 * kMegabyte), 200 * kMegabyte);
 }
 
-TEST(Pace, KeepsAConfiguredLimitForUpToTenMinutes) {
-  EXPECT_EQ(GentleRate(1'800 * kMegabyte, 3 * kMegabyte), 3 * kMegabyte);
-  EXPECT_EQ(GentleRate(6'000 * kMegabyte, 3 * kMegabyte), 10 * kMegabyte);
-  EXPECT_EQ(GentleRate(100 * kMegabyte, 500 * kMegabyte), 500 * kMegabyte);
+TEST(Pace, KeepsAConfiguredLimitIfTheTimeSuffices) {
+  const SpeedLimit limit{.bytes_per_second = 3 * kMegabyte, .time_max = Seconds(600)};
+  EXPECT_EQ(GentleRate(1'800 * kMegabyte, limit), 3 * kMegabyte);
+  EXPECT_EQ(GentleRate(6'000 * kMegabyte, limit), 10 * kMegabyte);
 }
 
 TEST(Pace, PausesForAStreamThatIsAhead) {
