@@ -107,12 +107,15 @@ Status JobQueue::Admit(const std::string& job_id) {
   return {};
 }
 
-std::optional<Job> JobQueue::Next() const {
+std::optional<Job> JobQueue::Next(bool urgent_first) const {
   MutexLock lock(mutex_);
+  std::optional<Job> oldest;
   for (const Entry& entry : entries_) {
-    if (entry.confirmed && entry.job.state == JobState::kQueued) return entry.job;
+    if (!entry.confirmed || entry.job.state != JobState::kQueued) continue;
+    if (!urgent_first || entry.job.trigger.kind != TriggerKind::kSchedule) return entry.job;
+    if (!oldest) oldest = entry.job;
   }
-  return std::nullopt;
+  return oldest;
 }
 
 void JobQueue::Update(const Job& job) {

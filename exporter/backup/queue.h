@@ -47,8 +47,8 @@ class JobQueue {
   // left as it is.
   Status Enqueue(const std::string& job_id, JobRequest request) WARDEN_EXCLUDES(mutex_);
 
-  // The next to run.
-  std::optional<Job> Next() const WARDEN_EXCLUDES(mutex_);
+  // The next job to run: the oldest, or with `urgent_first` the oldest that no schedule asked for.
+  std::optional<Job> Next(bool urgent_first = false) const WARDEN_EXCLUDES(mutex_);
   // Shows and stores the job's new state.
   void Update(const Job& job) WARDEN_EXCLUDES(mutex_);
   // Of those that have ended, keeps the newest kJobsKept of each kind of trigger.

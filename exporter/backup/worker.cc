@@ -126,7 +126,7 @@ Status Worker::Confirm(const std::string& job_id) {
 
 void Worker::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
-    std::optional<Job> job = queue_.Next();
+    std::optional<Job> job = queue_.Next(settings().config.scheduled_bandwidth_limit.has_value());
     if (job) CarryOut(*job, stop);
     if (job) queue_.ForgetOldJobs();
     if (!job) thread_.Rest(stop);
@@ -189,14 +189,19 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
         job.error = "another etcd-warden, " + claim.holder + ", has taken this backup";
         return false;
       case etcd::ClaimVerdict::kHeld:
-        // An urgent job must not wait for the slow backup of another etcd-warden.
-        if (tools_.clock.Steady() >= patience ||
-            (BandwidthLimitOf(job, settings()) && queue_.HasUrgent())) {
+        if (tools_.clock.Steady() >= patience) {
           job.notes.push_back("the backup was taken, although another etcd-warden, " +
                               claim.holder + ", is taking it too");
           return true;
         }
         Pause(tools_.poll, stop);
+        // An urgent job must not wait for the slow backup of another etcd-warden.
+        if (BandwidthLimitOf(job, settings()) && queue_.HasUrgent()) {
+          job.state = JobState::kQueued;
+          job.started.reset();
+          queue_.Update(job);
+          return false;
+        }
     }
   }
   return false;

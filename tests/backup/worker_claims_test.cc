@@ -141,16 +141,30 @@ TEST_F(ClaimsTest, AnotherOneIsWaitedForOnlySoLong) {
   EXPECT_EQ(std::ranges::count(lock_->calls(), "give up"), 0) << "it is not ours to give up";
 }
 
+TEST(BandwidthLimit, IsOnlyForPlainScheduledBackups) {
+  const Settings settings{.config = {.scheduled_bandwidth_limit = 3'000'000}};
+  Job job;
+  job.trigger.kind = TriggerKind::kSchedule;
+  EXPECT_EQ(BandwidthLimitOf(job, settings), 3'000'000U);
+  job.order.action = config::RuleAction::kFreeSpace;
+  EXPECT_EQ(BandwidthLimitOf(job, settings), std::nullopt);
+  job.order.action = config::RuleAction::kSnapshot;
+  job.trigger.kind = TriggerKind::kWebhook;
+  EXPECT_EQ(BandwidthLimitOf(job, settings), std::nullopt);
+}
+
 TEST_F(ClaimsTest, AnUrgentJobDoesNotWaitForTheSlowBackupOfAnotherWarden) {
   settings_.config.schedules = {{.name = "hourly", .every = std::chrono::hours(1)}};
   settings_.config.scheduled_bandwidth_limit = 1'000'000;
   lock_->Say({ClaimVerdict::kHeld});
   Start();
   while (lock_->calls().size() < 3) std::this_thread::yield();
-  EXPECT_EQ(Backups(), 0U);
+  const std::string scheduled = worker_->History().at(0).id;
   const Job job = Await(Request({.kind = TriggerKind::kManual}));
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
-  EXPECT_EQ(Backups(), 2U);
+  lock_->Say({ClaimVerdict::kDone});
+  EXPECT_EQ(Await(scheduled).state, JobState::kSkipped);
+  EXPECT_EQ(Backups(), 1U);
 }
 
 }  // namespace
