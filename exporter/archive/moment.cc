@@ -197,7 +197,7 @@ Result<FoundMoment> FindFrom(const Archive& archive, const Files::Path& catalogu
   FoundMoment found{.base = base};
   WARDEN_ASSIGN_OR_RETURN(found.position, PositionOf(*snapshot.keys, base.cluster_id, stop));
   found.revision = found.position.revision;
-  found.time = base.created;
+  found.time = base.data_time();
   const Era era = archive.EraOf(base);
   WARDEN_ASSIGN_OR_RETURN(const History history, History::Open(archive.store, archive.eras, era));
   Search search(moment, found);

@@ -309,7 +309,7 @@ Engine::Failure Engine::PinBefore(Job& job) {
   const Result<Listing> listing = catalogue_.List();
   if (!listing.ok()) return snapshot::TakeError{Stage::kWrite, listing.error()};
   const auto found = std::ranges::find_if(listing->backups, [&](const Manifest& backup) {
-    return backup.verified() && backup.created < before;
+    return backup.verified() && backup.data_time() < before;
   });
   if (found == listing->backups.end()) {
     Note(job, "cannot pin a backup: there is no verified backup from before " + FormatTime(before));

@@ -116,6 +116,11 @@ struct Manifest {
   bool failed_drill() const { return quarantined.starts_with("drill"); }
   // The clock of the machine that took the backup, or of this machine, was wrong.
   bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
+  // The backup has no write that is later than this time. A member fixes the data when the stream
+  // opens, which takes seconds; the stream itself can take minutes.
+  WallTime data_time() const {
+    return started == WallTime() ? created : std::min<WallTime>(created, started + Seconds(30));
+  }
   bool pinned(WallTime now) const {
     return std::ranges::any_of(holds, [&](const Hold& hold) { return hold.IsActive(now); });
   }

@@ -18,9 +18,11 @@ class OrdersTest : public WorkerTest {
     return Await(*id);
   }
   // A backup of so long ago.
-  std::string Store(Seconds age, const std::string& quarantined = "", int level = 2) {
+  std::string Store(Seconds age, const std::string& quarantined = "", int level = 2,
+                    Seconds transfer = {}) {
     Manifest manifest = MakeManifest(MakeId(kNow - age, 1), SnapshotFile());
     manifest.created = kNow - age;
+    manifest.started = manifest.created - transfer;
     manifest.verification_level = level;
     manifest.revision = 4000;
     manifest.quarantined = quarantined;
@@ -126,6 +128,15 @@ TEST_F(OrdersTest, PinsTheNewestVerifiedBackupOfBeforeTheAlert) {
   EXPECT_EQ(HoldsOf(good).at(0), expected);
   ASSERT_EQ(job.notes.size(), 1U);
   EXPECT_TRUE(job.notes[0].starts_with("pinned backup " + good)) << job.notes[0];
+}
+
+TEST_F(OrdersTest, PinsASlowBackupThatBeganBeforeTheAlertAndEndedAfterIt) {
+  Store(Seconds(3600));
+  const std::string slow = Store(Seconds(30), "", 2, Seconds(300));
+  Store(Seconds(20), "", 2, Seconds(45));  // its stream may have opened after the alert
+  Start();
+  EXPECT_EQ(Carry(kPin).state, JobState::kSucceeded);
+  for (const std::string& id : Ids()) EXPECT_EQ(HoldsOf(id).size(), id == slow ? 1U : 0U) << id;
 }
 
 TEST_F(OrdersTest, PinsForAsLongAsTheRuleSays) {
