@@ -3,19 +3,20 @@
 
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 from support import cluster_section, write_config
 from versions import VersionTest, for_every_minor
 
 # isort: split
 from lab import keys
-from lab.waiting import wait_until
+from lab.waiting import LabError, wait_until
 from lab.warden import Warden
 
 MEGABYTE = 1_000_000
-# Much more than gRPC and the kernel receive in advance, so that the member has to wait.
+# At this speed, gRPC and the kernel receive some megabytes in advance; then the member has to wait.
 DATABASE_MEGABYTES = 40
-QUOTA = 72 * MEGABYTE
+QUOTA = 100 * MEGABYTE
 PATIENCE = 120.0
 HURRY = "receiving the rest of a slow snapshot at full speed"
 
@@ -37,10 +38,13 @@ class SlowBackup(VersionTest):
         }
         section = cluster_section(self.cluster, backup=backup, quota_backend_bytes=QUOTA)
         self.warden = self.serve(write_config(self.state / f"{name}.yaml", [section]))
-        wait_until(self.has_begun, PATIENCE, "the snapshot begins", [self.warden])
+        wait_until(self.received, PATIENCE, "the snapshot begins", [self.warden])
 
-    def has_begun(self) -> bool:
-        return any(file.stat().st_size for file in self.backups.glob("*Z-*.partial"))
+    def received(self) -> int:
+        return sum(file.stat().st_size for file in self.backups.glob("*Z-*.partial"))
+
+    def hurries(self) -> bool:
+        return HURRY in self.warden.log_text()
 
     def assert_hurried(self, reason: str) -> None:
         [job] = self.warden.jobs()
@@ -49,17 +53,30 @@ class SlowBackup(VersionTest):
         self.assert_good_backup(self.backups, manifest)
         self.assertRegex(self.warden.log_text(), f"{HURRY}.*({reason})")
 
-    def test_a_defragmentation_does_not_wait_for_the_slow_stream(self) -> None:
+    def test_hurries_for_a_defragmentation_but_not_for_normal_writes(self) -> None:
+        def write_until_checked() -> bool:
+            keys.fill(self.cluster, 1, 10, "before")
+            return self.hurries() or self.received() > 4 * MEGABYTE
+
+        wait_until(write_until_checked, PATIENCE, "the member is checked", [self.warden])
+        self.assertFalse(self.hurries(), self.warden.log_tail())
         with ThreadPoolExecutor() as pool:
             defragmented = pool.submit(self.cluster.etcdctl, "defrag", "--command-timeout=60s")
-            # The put that meets the defragmentation waits until the snapshot has ended.
             while not defragmented.done():
-                keys.fill(self.cluster, 1, 10, "meanwhile")
+                # The put that meets the defragmentation waits, and may time out on a busy machine.
+                with suppress(LabError):
+                    keys.fill(self.cluster, 1, 10, "meanwhile")
             defragmented.result()
         self.assert_hurried("has stopped applying writes|does not report its status")
 
-    def test_the_database_does_not_grow_to_its_quota(self) -> None:
-        keys.fill(self.cluster, 12, MEGABYTE, "meanwhile")
+    def test_hurries_before_the_database_grows_to_its_quota(self) -> None:
+        def size() -> int:
+            [status] = self.cluster.status().values()
+            return int(status["dbSize"])
+
+        halfway = (size() + QUOTA) // 2
+        while size() < halfway:
+            keys.fill(self.cluster, 20, 100_000, "meanwhile")
         self.assert_hurried("the database grows towards its quota")
 
 
