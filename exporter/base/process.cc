@@ -69,7 +69,7 @@ Result<Pipe> MakePipe(bool we_write) {
   return pipe;
 }
 
-// An open file that the caller keeps; a negative number stands for /dev/null.
+// An open file that the caller keeps; a negative number means /dev/null.
 Result<Descriptor> DuplicateForProgram(int fd) {
   const Descriptor null(fd < 0 ? ::open("/dev/null", O_RDWR | O_CLOEXEC) : -1);
   Descriptor descriptor = Duplicate(fd < 0 ? null.get() : fd);

@@ -31,9 +31,9 @@ RpcOutcome<T> Success(T value, SteadyTime started, SteadyTime finished) {
   return outcome;
 }
 
-// What holds for the calls that did not come back.
+// The error and the times for calls that got no answer.
 struct Closing {
-  RpcError missing;  // why they did not
+  RpcError missing;
   SteadyTime started;
   SteadyTime now;
 };
@@ -45,7 +45,8 @@ bool MayList(const RpcOutcome<MemberStatus>& status) {
 }
 
 // Completes the endpoint's view, and takes out the member list that was asked for too early: of a
-// learner, or beside a Status that failed. `early` says that it was asked for along with Status.
+// learner, or of an endpoint whose Status failed. `early` says that it was asked for along with
+// Status.
 void CloseEndpoint(EndpointView& endpoint, const Closing& closing, bool early) {
   auto& status = endpoint.status;
   auto& list = endpoint.member_list;

@@ -6,7 +6,7 @@ target_link_libraries(warden_test_retention PUBLIC warden_backup PRIVATE warden_
 add_executable(retain campaign.cc)
 target_link_libraries(retain PRIVATE warden_test_retention warden_options)
 
-# Says that the campaign works; its size is of no use but to be quick. In the default run,
+# This short run only proves that the campaign works. In the default run,
 # RetentionProperties checks as many histories.
 add_test(NAME retention.short
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})
