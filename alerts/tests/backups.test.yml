@@ -67,6 +67,9 @@ tests:
       # The run at the half hour has had time to succeed after 60 minutes.
       - series: 'etcdwarden_backup_due_timestamp_seconds{etcd_cluster="prod",instance="a"}'
         values: '0x59 1800x15'
+      # Another etcd-warden has a rarer schedule.
+      - series: 'etcdwarden_backup_due_timestamp_seconds{etcd_cluster="prod",instance="b"}'
+        values: '0x75'
     alert_rule_test:
       - {eval_time: 64m, alertname: EtcdBackupTooOld, exp_alerts: []}
       - eval_time: 65m

@@ -11,7 +11,7 @@ NO_VALUE = "only whether there is a series counts"
 REASONS: dict[tuple[str, str], str] = {
     ("etcd_cluster_member_id:etcdwarden_member_quota_used:ratio", "0 -> 1"): "no quota is a byte",
     ("EtcdBackupCopyTooOld", "max -> min at column 103"): "what is multiplied by nothing",
-    ("EtcdBackupTooOld", "max -> min at column 71"): "what is multiplied by nothing",
+    ("EtcdBackupTooOld", "max -> min at column 10 of line 5"): "the value is multiplied by 0",
     ("EtcdBackupTooOld", "0 -> 1 at column 86"): NO_SUCH_TIME,
     ("EtcdClusterNotWatched", "max -> min"): NO_VALUE,
     ("EtcdWardenConfigReloadFailed", "min -> max"): ONE_SERIES,

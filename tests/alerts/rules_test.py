@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from equivalent import reason_why_nothing_changes
+from equivalent import REASONS, reason_why_nothing_changes
 from mutations import RULE_FILES, Suite, load
 
 ROOT = Path(__file__).resolve().parent.parent.parent
@@ -152,6 +152,12 @@ class PromtoolTests(unittest.TestCase):
         for file in TESTS:
             for rule_file in load(file)["rule_files"]:
                 self.assertIn(rule_file, [f"../{name}" for name in RULE_FILES], file.name)
+
+    def test_excuse_only_changes_that_exist(self) -> None:
+        mutants = Suite(ALERTS).mutants()
+        for name, change in REASONS:
+            with self.subTest(f"{name}: {change}"):
+                self.assertTrue(any(m.name == name and m.change.startswith(change) for m in mutants))
 
     def test_notice_small_changes(self) -> None:
         suite = Suite(ALERTS)
