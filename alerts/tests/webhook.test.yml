@@ -114,6 +114,55 @@ tests:
     alert_rule_test:
       - {eval_time: 25m, alertname: EtcdWardenHeartbeatMissing, exp_alerts: []}
 
+  - name: another program has a start time and no receiver
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="node",instance="a"}', values: '10x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: EtcdWardenHeartbeatMissing, exp_alerts: []}
+
+  - name: the heartbeat of one replica counts for the other for fifteen minutes
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="a"}'
+        values: '60x9 600x20'
+      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="b"}'
+        values: '60x30'
+      - {series: 'etcdwarden_up{job="warden",instance="a",etcd_cluster="prod"}', values: '1x30'}
+      - {series: 'etcdwarden_up{job="warden",instance="b",etcd_cluster="prod"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: EtcdWardenHeartbeatMissing, exp_alerts: []}
+
+  - name: the heartbeat of one replica does not count for the other ten seconds later
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="a"}'
+        values: '60x9 590x20'
+      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="b"}'
+        values: '60x30'
+      - {series: 'etcdwarden_up{job="warden",instance="a",etcd_cluster="prod"}', values: '1x30'}
+      - {series: 'etcdwarden_up{job="warden",instance="b",etcd_cluster="prod"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: EtcdWardenHeartbeatMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: warden, instance: a}
+            exp_annotations:
+              summary: etcd-warden at a has received no heartbeat for 20m 10s
+              description: >-
+                The heartbeat is an alert that always fires. The heartbeat does not get from
+                Prometheus through Alertmanager to the webhook of etcd-warden. Other alerts do not
+                get there either, so no alert leads to a backup now.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
+          - exp_labels: {severity: warning, job: warden, instance: b}
+            exp_annotations:
+              summary: etcd-warden at b has received no heartbeat for 29m 0s
+              description: >-
+                The heartbeat is an alert that always fires. The heartbeat does not get from
+                Prometheus through Alertmanager to the webhook of etcd-warden. Other alerts do not
+                get there either, so no alert leads to a backup now.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
+
   - name: three replicas behind one address, of which the third never gets the heartbeat
     interval: 1m
     input_series:
