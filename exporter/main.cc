@@ -4,6 +4,7 @@
 #include <exception>
 #include <iostream>
 
+#include "exporter/base/openssl_lifetime.h"
 #include "exporter/base/static_program.h"
 #include "exporter/base/terminal.h"
 #include "exporter/cli/console.h"
@@ -22,6 +23,7 @@ int main(int argc, char** argv) {
   // memory of the largest page many times over.
   mallopt(M_ARENA_MAX, 1);
   warden::AvoidNamePlugins();
+  warden::KeepOpenSslAtExit();
   if (const warden::Status kernel = warden::CheckKernel(); !kernel.ok()) {
     err << "etcd-warden: " << kernel.message() << "\n";
     return warden::cli::kFailed;

@@ -81,7 +81,7 @@ warden_test(base_test
   SOURCES base/act_as_owner_test.cc base/background_test.cc base/base64_test.cc base/crc32c_test.cc
           base/files_test.cc base/finding_test.cc base/interruption_test.cc
           base/ip_address_test.cc base/json_test.cc base/keyed_digest_test.cc base/log_test.cc base/number_test.cc
-          base/process_test.cc base/prompt_test.cc base/record_store_test.cc base/record_test.cc
+          base/openssl_lifetime_test.cc base/process_test.cc base/prompt_test.cc base/record_store_test.cc base/record_test.cc
           base/redact_test.cc base/tree_test.cc
           base/resolver_test.cc base/service_manager_test.cc base/sha256_test.cc base/tcp_probe_test.cc
           base/text_file_test.cc base/text_test.cc base/visible_test.cc base/wording_test.cc base/x509_chain_test.cc
