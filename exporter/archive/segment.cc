@@ -21,6 +21,8 @@ constexpr std::size_t kHeaderBytes = kMagic.size() + 16 + kLinkBytes;
 constexpr std::size_t kFrameHeadBytes = 8;
 constexpr std::size_t kTimeBytes = 8;
 constexpr std::uint64_t kLate = std::uint64_t{1} << 63;
+// In the year 2255. Much later times do not fit into WallTime.
+constexpr std::uint64_t kMicrosecondsMax = 9'000'000'000'000'000;
 constexpr std::size_t kKeyedDigestBytes = 64;
 constexpr std::size_t kFooterBytes = 4 + 8 + kSha256Bytes + kKeyedDigestBytes;
 constexpr std::size_t kRevisionHeadBytes = 12;
@@ -141,8 +143,9 @@ std::optional<Segment::Frame> Segment::FrameAt(std::size_t& at) const {
   const std::size_t length = At<std::uint32_t>(rest, 0);
   if (length < kTimeBytes || rest.size() - kFrameHeadBytes < length) return std::nullopt;
   const std::string_view body = rest.substr(kFrameHeadBytes, length);
-  at += kFrameHeadBytes + length;
   const auto time = At<std::uint64_t>(body, 0);
+  if ((time & ~kLate) > kMicrosecondsMax) return std::nullopt;
+  at += kFrameHeadBytes + length;
   return Frame{.time = WallTime(microseconds(time & ~kLate)),
                .is_late = (time & kLate) != 0,
                .content = body.substr(kTimeBytes)};

@@ -94,8 +94,10 @@ bool ReadValue(const ParsedJson& json, Nanoseconds& value) {
   return true;
 }
 bool ReadValue(const ParsedJson& json, Seconds& value) {
+  // The longest duration of ParseDuration. Much more would overflow when it is added to a time.
+  constexpr std::int64_t kSecondsMax = 100LL * 365 * 24 * 3600;
   std::int64_t count = 0;
-  if (!ReadWhole(json, count)) return false;
+  if (!ReadWhole(json, count) || count < -kSecondsMax || count > kSecondsMax) return false;
   value = Seconds(count);
   return true;
 }

@@ -81,6 +81,13 @@ TEST(Segment, RefusesEveryChangedByte) {
   }
 }
 
+TEST(Segment, EndsBeforeATimeThatNoClockHas) {
+  const auto segment =
+      Segment::ParseUnfinished(OpenSegment() + EncodeFrame(WallTime::max(), ContentOf(8)));
+  ASSERT_TRUE(segment.ok());
+  EXPECT_EQ(segment->last(), 7);
+}
+
 TEST(Segment, IsProvenByTheKeyThatItWasWrittenWith) {
   const testing::TempDir directory;
   const auto ours = DigestKeys::Read(directory.Write("ours", "a key that is long enough\n"));

@@ -101,6 +101,7 @@ TEST(Record, NamesTheFirstFieldThatIsMissingOrWrong) {
                                                            {"/times/age", 1e308},
                                                            {"/times/pause", 1.5},
                                                            {"/times/pause", UINT64_MAX},
+                                                           {"/times/pause", INT64_MAX},
                                                            {"/wheels", nullptr},
                                                            {"/wheels/1", 7},
                                                            {"/wheels/1/spokes", 1L << 40},

@@ -38,6 +38,7 @@ TEST(DaemonCheck, MissesTheHeartbeat) {
   EXPECT_EQ(never.severity, Severity::kWarning);
   EXPECT_EQ(never.found,
             "no heartbeat has arrived from Alertmanager since the start of the daemon, 20 min ago");
+  EXPECT_EQ(JudgeWebhook(Metrics("1e300\n", At(Seconds(1200))), kAsked), never);
   EXPECT_TRUE(never.advice.ends_with("EtcdWardenHeartbeatMissing")) << never.advice;
 }
 

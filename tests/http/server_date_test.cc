@@ -84,7 +84,8 @@ TEST(ServerDateFormat, IsThatOfHttp) {
                             std::chrono::minutes(55) + Seconds(3)));
   EXPECT_EQ(FindDate("HTTP/1.1 200 OK\r\n").status().code(), Code::kNotFound);
   for (const char* head :
-       {"Date: yesterday\r\n", "Date:", "Date: Fri, 31 Feb 2026 14:55:03 GMT\r\n"}) {
+       {"Date: yesterday\r\n", "Date:", "Date: Fri, 31 Feb 2026 14:55:03 GMT\r\n",
+        "Date: Fri, 31 Dec 9999 23:59:59 GMT\r\n"}) {
     EXPECT_EQ(FindDate(head).status().code(), Code::kInvalidArgument) << head;
   }
   EXPECT_EQ(FormatDate(*date + Milliseconds(999)), "Fri, 18 Dec 2026 14:55:03 GMT");
