@@ -19,6 +19,22 @@ namespace {
 
 constexpr std::string_view kRootPath = "top level";
 
+// yaml-cpp turns the escapes \N and \_ into the bytes 0x85 and 0xa0, without the first byte of
+// their UTF-8 form. No other byte can be invalid, because the whole text was checked.
+std::string RepairEscapes(std::string_view value) {
+  constexpr std::string_view kReplacement = "\uFFFD";
+  const std::string valid = ToValidUtf8(value);
+  std::string repaired;
+  std::size_t at = 0;
+  for (const char byte : value) {
+    const bool is_valid = valid[at] == byte;
+    if (!is_valid) repaired += '\xc2';
+    repaired += byte;
+    at += is_valid ? 1 : kReplacement.size();
+  }
+  return repaired;
+}
+
 Position ToPosition(const YAML::Mark& mark) {
   return {std::max(mark.line, 0) + 1, std::max(mark.column, 0) + 1};
 }
@@ -53,7 +69,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     TreeNode node = MakeNode(Kind::kText, mark, tag);
-    node.text = value;
+    node.text = RepairEscapes(value);
     node.is_quoted = tag == "!";
     Add(std::move(node), anchor, mark);
   }

@@ -20,6 +20,13 @@ std::string Repeat(std::string_view text, int times) {
   return all;
 }
 
+TEST(Yaml, ReadsEveryEscapeAsUtf8) {
+  Problems problems;
+  const auto root = ReadYaml(R"(a: "\N\u00e4\_\_\L\P\xa0\uFFFDz")", problems);
+  ASSERT_TRUE(problems.empty());
+  EXPECT_EQ(root->Find("a")->text, "\u0085\u00e4\u00a0\u00a0\u2028\u2029\u00a0\uFFFDz");
+}
+
 TEST(Yaml, KeepsPositionsAndPaths) {
   Problems problems;
   const auto root = ReadYaml("a:\n  - x\n  - {b: 'y', c: }\n", problems);

@@ -1,0 +1,2 @@
+clusters:
+  - {name: a, endpoints: ["https://e:1"], auth: {username: "a\Nb\_c", password_file: p}}
