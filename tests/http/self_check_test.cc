@@ -37,9 +37,12 @@ class SelfCheck : public WebServer {
 
 TEST_F(SelfCheck, SucceedsWhereAServerTakesConnectionsUp) {
   Start({.listen_addresses = {":0"}});
-  for (const char* address : {":0", "127.0.0.1:0", "0.0.0.0:0", "localhost:0"}) {
+  for (const char* address : {":0", "127.0.0.1:0", "0.0.0.0:0"}) {
     EXPECT_EQ(Check(address).message(), "") << address;
   }
+#ifndef __SANITIZE_THREAD__  // the sanitizer crashes in the thread that glibc starts for a look-up
+  EXPECT_EQ(Check("localhost:0").message(), "");
+#endif
 }
 
 TEST_F(SelfCheck, NeedsNeitherTlsNorACertificate) {
