@@ -153,8 +153,7 @@ Seconds SlowBackupTime(std::span<const ScheduleConfig> schedules, WallTime now) 
   Seconds time{600};
   for (const ScheduleConfig& schedule : schedules) {
     const auto next = NamesTicks(schedule) ? TickAfter(schedule, now) : std::nullopt;
-    const auto after = next ? TickAfter(schedule, *next) : std::nullopt;
-    if (after) time = std::min(time, std::chrono::floor<Seconds>(*after - *next) / 2);
+    if (next) time = std::min(time, std::chrono::floor<Seconds>(*next - now) / 2);
   }
   return std::max(time, kLeast);
 }

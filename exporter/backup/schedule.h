@@ -68,8 +68,8 @@ std::optional<WallTime> NextRun(const config::ScheduleConfig& schedule, std::str
 // at most, plus the jitter. nullopt if there was no such tick.
 std::optional<WallTime> LatestDue(std::span<const config::ScheduleConfig> schedules, WallTime now);
 
-// The time that a backup with a bandwidth limit may take: half of the shortest gap between the next
-// two ticks of a schedule, within 25 seconds and ten minutes.
+// The time that a backup with a bandwidth limit may take: half of the time until the next tick of
+// any schedule, but at least 25 seconds and at most ten minutes.
 Seconds SlowBackupTime(std::span<const config::ScheduleConfig> schedules, WallTime now);
 
 }  // namespace warden::backup

@@ -271,15 +271,18 @@ TEST(Schedule, SaysHowOldTheNewestBackupMayBe) {
   }
 }
 
-TEST(Schedule, LeavesASlowBackupHalfOfTheShortestGap) {
-  const auto time_for = [](const std::vector<ScheduleConfig>& schedules) {
-    return SlowBackupTime(schedules, At("2026-11-23T10:15:30Z"));
+TEST(Schedule, LeavesASlowBackupHalfOfTheTimeUntilTheNextTick) {
+  const auto time_for = [](const std::vector<ScheduleConfig>& schedules, const std::string& now) {
+    return SlowBackupTime(schedules, At("2026-11-23T" + now + "Z"));
   };
   const ScheduleConfig hourly{.every = Seconds(3600)};
-  EXPECT_EQ(time_for({hourly}), Seconds(600));
-  EXPECT_EQ(time_for({hourly, {.every = Seconds(300)}}), Seconds(150));
-  EXPECT_EQ(time_for({OnCron("*/10 * * * *", Seconds(0), "UTC"), hourly}), Seconds(300));
-  EXPECT_EQ(time_for({{.every = Seconds(10)}}), Seconds(25));
+  const ScheduleConfig uneven = OnCron("0,5 * * * *", Seconds(0), "UTC");
+  EXPECT_EQ(time_for({hourly}, "10:00:00"), Seconds(600));
+  EXPECT_EQ(time_for({hourly}, "10:56:00"), Seconds(120)) << "a late start";
+  EXPECT_EQ(time_for({hourly, {.every = Seconds(300)}}, "10:00:00"), Seconds(150));
+  EXPECT_EQ(time_for({uneven}, "10:00:00"), Seconds(150));
+  EXPECT_EQ(time_for({uneven}, "10:05:00"), Seconds(600));
+  EXPECT_EQ(time_for({{.every = Seconds(10)}}, "10:00:00"), Seconds(25));
 }
 
 TEST(Schedule, FiresOnTheClockOfItsTimeZone) {

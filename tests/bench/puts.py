@@ -112,7 +112,7 @@ def _limited(lab: Laboratory, subject: Subject) -> list[Row]:
     directory = subject.directory / "backups"
     backup = {
         "directory": str(directory),
-        "schedules": [{"every": "1h"}],
+        "schedules": [{"every": "365d"}],  # a backup hurries if the next one is due soon
         "scheduled_bandwidth_limit": LIMITED_RATE,
     }
 
