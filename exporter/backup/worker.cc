@@ -189,19 +189,23 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
         job.error = "another etcd-warden, " + claim.holder + ", has taken this backup";
         return false;
       case etcd::ClaimVerdict::kHeld:
-        if (tools_.clock.Steady() >= patience) {
-          job.notes.push_back("the backup was taken, although another etcd-warden, " +
-                              claim.holder + ", is taking it too");
-          return true;
-        }
-        Pause(tools_.poll, stop);
-        // An urgent job must not wait for the slow backup of another etcd-warden.
-        if (BandwidthLimitOf(job, settings()) && queue_.HasUrgent()) {
-          job.state = JobState::kQueued;
-          job.started.reset();
-          queue_.Update(job);
-          return false;
-        }
+        break;
+    }
+    // An urgent job must not wait for the slow backup of another etcd-warden. A job that makes way
+    // starts its patience anew, so its age counts as well.
+    const bool is_in_the_way = BandwidthLimitOf(job, settings()) && queue_.HasUrgent();
+    if (tools_.clock.Steady() >= patience ||
+        (is_in_the_way && tools_.clock.Now() - job.created >= kHeldMax)) {
+      job.notes.push_back("the backup was taken, although another etcd-warden, " + claim.holder +
+                          ", is taking it too");
+      return true;
+    }
+    Pause(tools_.poll, stop);
+    if (is_in_the_way) {
+      job.state = JobState::kQueued;
+      job.started.reset();
+      queue_.Update(job);
+      return false;
     }
   }
   return false;
