@@ -172,7 +172,7 @@ class Brake {
         pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.speed),
               tools.clock.Steady()),
         harm_(source.status, tools.quota_bytes),
-        asked_(tools.clock.Steady()),
+        checked_(tools.clock.Steady()),
         is_released_(!tools.rest) {}
 
   // Call it before `bytes` more are appended to the file.
@@ -190,11 +190,11 @@ class Brake {
   // Never waits for an answer, so that a hanging member does not hold up the stream.
   void ReleaseIfHarmful() {
     const SteadyTime now = tools_.clock.Steady();
-    if (!observation_ && now - asked_ >= kHarmInterval) {
+    if (!observation_ && now - checked_ >= kHarmInterval) {
       observation_ = tools_.cluster.Observe({.at = now + kHarmTimeout, .stop = deadline_.stop});
-      asked_ = now;
     }
     if (!observation_ || !observation_->done()) return;
+    checked_ = now;
     const auto observation = std::exchange(observation_, nullptr);
     const etcd::MemberStatus* status = nullptr;
     for (const etcd::EndpointView& each : observation->Wait().endpoints) {
@@ -214,7 +214,7 @@ class Brake {
   const Deadline& deadline_;
   Pace pace_;
   HarmCheck harm_;
-  SteadyTime asked_;
+  SteadyTime checked_;
   std::shared_ptr<etcd::Observation> observation_;  // null between two checks
   bool is_released_;
 };
