@@ -17,7 +17,8 @@ from lab.warden import Warden
 MEGABYTE = 1_000_000
 # At this speed, gRPC and the kernel receive some megabytes in advance; then the member has to wait.
 DATABASE_MEGABYTES = 40
-QUOTA = 100 * MEGABYTE
+SMALL_QUOTA = 100 * MEGABYTE
+LARGE_QUOTA = 2000 * MEGABYTE
 PATIENCE = 120.0
 HURRY = "receiving the rest of a slow snapshot at full speed"
 
@@ -25,19 +26,20 @@ HURRY = "receiving the rest of a slow snapshot at full speed"
 class SlowBackup(VersionTest):
     warden: Warden
 
-    def setUp(self) -> None:
+    def start(self, quota: int) -> None:
         """Starts one member, and a scheduled backup that would take 40 seconds."""
         name = self._testMethodName
-        flags = [f"--quota-backend-bytes={QUOTA}"]
+        flags = [f"--quota-backend-bytes={quota}"]
         self.cluster = self.start_cluster(name, 1, flags=flags, release=self.release)
         keys.fill(self.cluster, DATABASE_MEGABYTES, MEGABYTE)
+        self.cluster.etcdctl("defrag", "--command-timeout=60s")  # filling leaves many free pages
         self.backups = self.state / f"{name}-backups"
         backup = {
             "directory": str(self.backups),
             "schedules": [{"every": "365d"}],
             "scheduled_bandwidth_limit": "1MB",
         }
-        section = cluster_section(self.cluster, backup=backup, quota_backend_bytes=QUOTA)
+        section = cluster_section(self.cluster, backup=backup, quota_backend_bytes=quota)
         self.warden = self.serve(write_config(self.state / f"{name}.yaml", [section]))
         wait_until(self.received, PATIENCE, "the snapshot begins", [self.warden])
 
@@ -57,6 +59,7 @@ class SlowBackup(VersionTest):
         self.assertRegex(self.warden.log_text(), f"{HURRY}.*({reason})")
 
     def test_hurries_for_a_defragmentation_but_not_for_normal_writes(self) -> None:
+        self.start(LARGE_QUOTA)
         longest_write = 0.0
 
         def write_until_checked() -> bool:
@@ -84,7 +87,8 @@ class SlowBackup(VersionTest):
             [status] = self.cluster.status().values()
             return int(status["dbSize"])
 
-        halfway = (size() + QUOTA) // 2
+        self.start(SMALL_QUOTA)
+        halfway = (size() + SMALL_QUOTA) // 2
         while size() < halfway:
             keys.fill(self.cluster, 20, 100_000, "meanwhile")
         self.assert_hurried("the database grows towards its quota")
