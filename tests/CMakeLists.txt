@@ -292,4 +292,5 @@ set_tests_properties(released PROPERTIES
   LABELS slow
   COST 100
   TIMEOUT 600
-  ENVIRONMENT "WARDEN=${warden_program};RULES=${PROJECT_SOURCE_DIR}/alerts")
+  # The other tests claim ports from 23000 on.
+  ENVIRONMENT "PORT=22379;WARDEN=${warden_program};RULES=${PROJECT_SOURCE_DIR}/alerts")
