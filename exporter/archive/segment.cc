@@ -21,8 +21,7 @@ constexpr std::size_t kHeaderBytes = kMagic.size() + 16 + kLinkBytes;
 constexpr std::size_t kFrameHeadBytes = 8;
 constexpr std::size_t kTimeBytes = 8;
 constexpr std::uint64_t kLate = std::uint64_t{1} << 63;
-// In the year 2255. Much later times do not fit into WallTime.
-constexpr std::uint64_t kMicrosecondsMax = 9'000'000'000'000'000;
+constexpr std::uint64_t kMicrosecondsMax = std::chrono::microseconds(kUnixSecondsMax).count();
 constexpr std::size_t kKeyedDigestBytes = 64;
 constexpr std::size_t kFooterBytes = 4 + 8 + kSha256Bytes + kKeyedDigestBytes;
 constexpr std::size_t kRevisionHeadBytes = 12;

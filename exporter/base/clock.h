@@ -12,6 +12,9 @@ using Seconds = std::chrono::seconds;
 using WallTime = std::chrono::sys_time<std::chrono::nanoseconds>;
 using SteadyTime = std::chrono::steady_clock::time_point;
 
+// A Unix time in the year 2255. Times up to this limit fit into WallTime, which overflows in 2262.
+inline constexpr Seconds kUnixSecondsMax{9'000'000'000};
+
 // The only source of time. Thread-safe.
 class Clock {
  public:

@@ -43,9 +43,8 @@ std::map<std::string, double> SumBy(std::string_view metrics, std::string_view n
 }
 
 WallTime TimeOf(std::string_view metrics, std::string_view name) {
-  constexpr double kSecondsMax = 9e9;  // much later times do not fit into WallTime
   const double seconds = SumBy(metrics, name, "")[""];
-  if (!(seconds > 0 && seconds < kSecondsMax)) return {};
+  if (!(seconds > 0 && seconds < ToSeconds(kUnixSecondsMax))) return {};
   return WallTime(Seconds(static_cast<std::int64_t>(seconds)));
 }
 

@@ -40,8 +40,8 @@ Result<WallTime> ParseDate(std::string_view text) {
   const std::chrono::year_month_day day{std::chrono::year(parts.tm_year + 1900),
                                         std::chrono::month(static_cast<unsigned>(parts.tm_mon + 1)),
                                         std::chrono::day(static_cast<unsigned>(parts.tm_mday))};
-  // Much later years do not fit into WallTime.
-  const bool fits = day.year() >= std::chrono::year(1970) && day.year() <= std::chrono::year(2261);
+  const Seconds midnight = std::chrono::sys_days(day).time_since_epoch();
+  const bool fits = midnight >= Seconds(0) && midnight < kUnixSecondsMax;
   if (stream.fail() || !day.ok() || !fits) {
     return Status(Code::kInvalidArgument,
                   "not a time in the format of HTTP: " + ToSingleLine(text, 64));
