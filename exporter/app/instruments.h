@@ -15,7 +15,7 @@ class DaemonInstruments : public metrics::Instruments {
 
   // Adding a cluster again keeps its counts.
   void AddCluster(std::string_view cluster, bool has_backup) {
-    DeclareCluster(cluster, has_backup);
+    DeclareCluster(cluster, has_backup ? "" : backup::kEventPrefix);
     webhook::DeclareDecisions(*this, cluster);
     if (has_backup) backup::DeclareBackupEvents(*this, cluster);
   }

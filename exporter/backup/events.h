@@ -11,6 +11,9 @@
 
 namespace warden::backup {
 
+// The common prefix of the families that this header counts.
+inline constexpr std::string_view kEventPrefix = "etcdwarden_backup_";
+
 // The parts of a backup that take time.
 enum class TimedStage { kStream, kVerify, kCompress, kEncrypt, kUpload, kPrune };
 

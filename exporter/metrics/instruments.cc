@@ -91,8 +91,8 @@ struct Instruments::State {
                    "Time from the arrival of a request to its answer, by route.");
 
   Mutex mutex;
-  // What is configured, and whether it has a backup.
-  std::map<std::string, bool, std::less<>> clusters WARDEN_GUARDED_BY(mutex);
+  // The configured clusters, each with the prefix of its hidden families; empty: none is hidden.
+  std::map<std::string, std::string, std::less<>> clusters WARDEN_GUARDED_BY(mutex);
   // Their series are left out rather than removed: somebody may be about to count in one.
   std::set<std::string, std::less<>> forgotten WARDEN_GUARDED_BY(mutex);
   // By cluster and endpoint. Not in the registry, which could not let go of endpoints.
@@ -126,8 +126,8 @@ struct Instruments::State {
   bool Hides(const std::string& family, const std::string& cluster) const WARDEN_REQUIRES(mutex) {
     if (forgotten.contains(cluster)) return true;
     const auto declared = clusters.find(cluster);
-    return family.starts_with("etcdwarden_backup_") && declared != clusters.end() &&
-           !declared->second;
+    return declared != clusters.end() && !declared->second.empty() &&
+           family.starts_with(declared->second);
   }
 };
 
@@ -143,11 +143,11 @@ Instruments::Instruments() : state_(std::make_unique<State>()) {
 
 Instruments::~Instruments() = default;
 
-void Instruments::DeclareCluster(std::string_view cluster, bool has_backup) {
+void Instruments::DeclareCluster(std::string_view cluster, std::string_view hidden_prefix) {
   {
     MutexLock lock(state_->mutex);
-    bool& known_backup = state_->clusters.try_emplace(std::string(cluster), false).first->second;
-    known_backup = known_backup || has_backup;
+    const auto declared = state_->clusters.try_emplace(std::string(cluster), hidden_prefix).first;
+    if (hidden_prefix.empty()) declared->second.clear();
     if (const auto found = state_->forgotten.find(cluster); found != state_->forgotten.end()) {
       state_->forgotten.erase(found);
     }

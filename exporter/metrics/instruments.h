@@ -44,11 +44,11 @@ class Instruments {
   ~Instruments();
 
   // Creates the cluster's counters with value 0, so that the first event is an increase and not a
-  // new series. Declaring a cluster again changes nothing.
-  void DeclareCluster(std::string_view cluster, bool has_backup);
-  // The cluster is configured no more: its series are gone from the next Collect on, until it is
-  // declared again, when they go on counting where they were; those of backups only if it has them
-  // then.
+  // new series. Families whose name starts with `hidden_prefix` show no series of the cluster.
+  // A second declaration keeps the counts; an empty prefix then shows all families.
+  void DeclareCluster(std::string_view cluster, std::string_view hidden_prefix);
+  // The cluster is no longer configured: Collect leaves out its series until the cluster is
+  // declared again. The series then continue with their old counts.
   void ForgetCluster(std::string_view cluster);
   bool IsDeclared(std::string_view cluster) const;
 
