@@ -117,7 +117,7 @@ warden_module(collector
   DEPENDS warden_base warden_config warden_etcd warden_metrics)
 
 warden_module(snapshot
-  SOURCES attest.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
+  SOURCES attest.cc brake.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
           take.cc verify.cc
   DEPENDS warden_etcd warden_mvcc)
 

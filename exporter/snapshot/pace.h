@@ -51,8 +51,8 @@ class HarmCheck {
   const std::uint64_t member_id_;
   const std::int64_t database_bytes_max_;
   int misses_ = 0;  // in a row
-  std::optional<std::uint64_t>
-      waiting_at_;  // the last applied index, if newer entries were waiting
+  // The last applied index, if newer entries were waiting.
+  std::optional<std::uint64_t> waiting_at_;
 };
 
 }  // namespace warden::snapshot

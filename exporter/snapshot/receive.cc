@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/etcd/errors.h"
+#include "exporter/snapshot/brake.h"
 
 namespace warden::snapshot {
 namespace {
@@ -17,9 +18,6 @@ constexpr Seconds kStreamTimeMin{15 * 60};
 constexpr std::uint64_t kBytesPerSecondMin = 5'000'000;
 // Room for what the database grows by until the stream opens.
 constexpr std::uint64_t kSpareBytes = 16ULL << 20;
-// How often a slow stream asks for the status of its member, and how long it waits for the answer.
-constexpr Seconds kHarmInterval{1};
-constexpr Milliseconds kHarmTimeout{1'500};
 
 TakeOutcome Failure(Stage stage, Status status) {
   return {.taken = std::nullopt, .error = {.stage = stage, .status = std::move(status)}};
@@ -160,64 +158,6 @@ Deadline BeginStream(const Tools& tools, const Source& source, const Deadline& d
   return {.at = std::min<SteadyTime>(deadline.at, tools.clock.Steady() + StreamTimeLimit(bytes)),
           .stop = deadline.stop};
 }
-
-// Makes the pauses of a snapshot that can wait, until the pauses harm the member.
-class Brake {
- public:
-  // The arguments outlive the object.
-  Brake(const Tools& tools, const Source& source, const Deadline& deadline)
-      : tools_(tools),
-        source_(source),
-        deadline_(deadline),
-        pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.speed),
-              tools.clock.Steady()),
-        harm_(source.status, tools.quota_bytes),
-        checked_(tools.clock.Steady()),
-        is_released_(!tools.rest) {}
-
-  // Call it before `bytes` more are appended to the file.
-  void Apply(std::size_t bytes, WritableFile& file) {
-    if (is_released_) return;
-    const Nanoseconds pause = pace_.After(bytes, tools_.clock.Steady());
-    if (pause <= Nanoseconds(0)) return;
-    file.StartWriteBack();
-    is_released_ = !tools_.rest(pause);
-    pace_.Resume(tools_.clock.Steady());
-    if (!is_released_) ReleaseIfHarmful();
-  }
-
- private:
-  // Never waits for an answer, so that a hanging member does not hold up the stream.
-  void ReleaseIfHarmful() {
-    const SteadyTime now = tools_.clock.Steady();
-    if (!observation_ && now - checked_ >= kHarmInterval) {
-      observation_ = tools_.cluster.Observe({.at = now + kHarmTimeout, .stop = deadline_.stop});
-    }
-    if (!observation_ || !observation_->done()) return;
-    checked_ = now;
-    const auto observation = std::exchange(observation_, nullptr);
-    const etcd::MemberStatus* status = nullptr;
-    for (const etcd::EndpointView& each : observation->Wait().endpoints) {
-      if (each.endpoint.url == source_.endpoint.url && each.status.ok()) {
-        status = &*each.status.value;
-      }
-    }
-    const std::string_view harm = harm_.Find(status);
-    if (harm.empty() || deadline_.stop.stop_requested()) return;
-    is_released_ = true;
-    tools_.log.Log(LogLevel::kInfo, "receiving the rest of a slow snapshot at full speed",
-                   {{"etcd_endpoint", source_.endpoint.url}, {"reason", std::string(harm)}});
-  }
-
-  const Tools& tools_;
-  const Source& source_;
-  const Deadline& deadline_;
-  Pace pace_;
-  HarmCheck harm_;
-  SteadyTime checked_;
-  std::shared_ptr<etcd::Observation> observation_;  // null between two checks
-  bool is_released_;
-};
 
 Status SyncAndClose(WritableFile& file) {
   WARDEN_RETURN_IF_ERROR(file.Sync());
