@@ -66,8 +66,8 @@ const std::vector<Ban> kProgramBans = {
      .pattern = R"(\bcatch \()",
      .example = "} catch (...) {",
      // Around http/tls.cc are the frames of a C library.
-     .homes = {"exporter/config/yaml.cc", "exporter/http/service.cc", "exporter/http/tls.cc",
-               "exporter/cli/program.cc", "exporter/main.cc"}},
+     .homes = {"exporter/base/resolver.cc", "exporter/config/yaml.cc", "exporter/http/service.cc",
+               "exporter/http/tls.cc", "exporter/cli/program.cc", "exporter/main.cc"}},
     {.what = "the environment",
      .pattern = R"(\b(secure_)?getenv\b|\bsetenv\b|\benviron\b)",
      .example = "const char* home = std::getenv(name);",
@@ -141,7 +141,12 @@ const std::vector<Ban> kProgramBans = {
      .pattern = R"(<(csignal|signal\.h)>)",
      .example = "#include <csignal>",
      .homes = {"exporter/app/serve.cc", "exporter/base/interruption.cc",
-               "exporter/base/process.cc"}},
+               "exporter/base/no_signals.h", "exporter/base/process.cc"}},
+    {.what = "a detached thread",
+     .pattern = R"(\bdetach\()",
+     .example = "thread.detach();",
+     // A name look-up cannot be interrupted, and its thread owns all data that the thread uses.
+     .homes = {"exporter/base/resolver.cc"}},
     {.what = "md4c",
      .pattern = R"(<md4c\.h>|\bMD_)",
      .example = "#include <md4c.h>",
@@ -154,7 +159,6 @@ const std::vector<Ban> kProgramBans = {
 
 // Spellings that have no home at all.
 const std::vector<Ban> kBans = {
-    {.what = "a detached thread", .pattern = R"(\bdetach\()", .example = "thread.detach();"},
     {.what = "a shell",
      .pattern = R"((^|[^\w.>])(system|popen)\()",
      .example = "std::system(command);"},
@@ -216,12 +220,13 @@ std::string ReadFile(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// Every file of the repository, from its root; what is built and git's own data are not part of it.
+// Every file of the repository, from its root, without the build, git's data and linters' caches.
 std::set<std::string> AllPaths() {
   std::set<std::string> paths;
   for (auto entry = fs::recursive_directory_iterator(Root()); entry != end(entry); ++entry) {
     const std::string name = entry->path().filename().string();
-    if (entry.depth() == 0 && (name == "build" || name == ".git")) {
+    const bool is_cache = name == ".ruff_cache" || name == ".mypy_cache";
+    if (is_cache || (entry.depth() == 0 && (name == "build" || name == ".git"))) {
       entry.disable_recursion_pending();
     } else if (entry->is_regular_file() && name != ".git") {
       paths.insert(entry->path().lexically_relative(Root()).string());

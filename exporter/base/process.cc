@@ -20,6 +20,7 @@
 #include <system_error>
 #include <utility>
 
+#include "exporter/base/no_signals.h"
 #include "exporter/base/posix_file.h"
 #include "exporter/base/redact.h"
 #include "exporter/base/result.h"
@@ -167,21 +168,6 @@ bool BecomeOneUser(bool as_caller) {
   ::_exit(EXIT_FAILURE);
 }
 
-// While it lives, no signal reaches this thread, or a child of it before it is the program: one of
-// our handlers there would act for us.
-class NoSignals {
- public:
-  NoSignals() {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before_);
-  }
-  ~NoSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-
- private:
-  sigset_t before_{};
-};
-
 // 0, or the errno that the new process has left; waits until it is the program.
 int FailureOf(int pipe) {
   int error = 0;
@@ -211,6 +197,7 @@ Result<pid_t> Spawn(const std::filesystem::path& program, const Command& command
                     .as_caller = command.as_caller};
   pid_t pid = -1;
   {
+    // A handler of this program must not run in the child.
     const NoSignals guard;
     pid = ::fork();
     if (pid == 0) Become(start);

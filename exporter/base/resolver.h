@@ -1,7 +1,8 @@
 // Host names to addresses, within a time limit.
 #pragma once
 
-#include <memory>
+#include <functional>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -21,23 +22,25 @@ class Resolver {
 };
 
 // The machine's own resolver (files, DNS, whatever nsswitch.conf says). Thread-safe. A look-up that
-// did not end in time goes on in the C library, which has no way to interrupt it; while kPendingMax
-// of them do, further ones are kResourceExhausted.
+// did not end in time continues in its thread, because the C library cannot interrupt it. While
+// kPendingMax such look-ups run, Resolve returns kResourceExhausted.
 class SystemResolver final : public Resolver {
  public:
+  using LookUp = std::function<Result<std::vector<IpAddress>>(const std::string& host)>;
   explicit SystemResolver(const Clock& clock);
-  ~SystemResolver() override;
+  // For tests: `look_up` replaces the C library, and may block.
+  SystemResolver(const Clock& clock, LookUp look_up);
   Result<std::vector<IpAddress>> Resolve(const std::string& host, SteadyTime deadline) override;
   static constexpr std::size_t kPendingMax = 32;
 
  private:
-  struct Lookup;
   // Makes room for one more, or fails.
   Status Reap() WARDEN_EXCLUDES(mutex_);
 
   const Clock& clock_;
+  const LookUp look_up_;
   Mutex mutex_;
-  std::vector<std::unique_ptr<Lookup>> abandoned_ WARDEN_GUARDED_BY(mutex_);
+  std::vector<std::future<Result<std::vector<IpAddress>>>> abandoned_ WARDEN_GUARDED_BY(mutex_);
 };
 
 }  // namespace warden

@@ -1,20 +1,14 @@
 #include "exporter/base/resolver.h"
 
 #include <gtest/gtest.h>
+#include <pthread.h>
+
+#include <thread>
 
 namespace warden {
 namespace {
 
-class SystemResolverTest : public ::testing::Test {
- protected:
-  void SetUp() override {
-#if defined(__SANITIZE_THREAD__)
-    GTEST_SKIP() << "glibc starts a look-up's thread behind the thread sanitizer's back";
-#endif
-  }
-};
-
-TEST_F(SystemResolverTest, LooksUpNamesAndAddresses) {
+TEST(SystemResolverTest, LooksUpNamesAndAddresses) {
   const SystemClock clock;
   SystemResolver resolver(clock);
   const SteadyTime deadline = clock.Steady() + Seconds(30);
@@ -29,7 +23,7 @@ TEST_F(SystemResolverTest, LooksUpNamesAndAddresses) {
   EXPECT_EQ(FormatIpAddress(literal->at(0)), "::1");
 }
 
-TEST_F(SystemResolverTest, SaysWhichNameItCouldNotFind) {
+TEST(SystemResolverTest, SaysWhichNameItCouldNotFind) {
   const SystemClock clock;
   SystemResolver resolver(clock);
   const auto nobody = resolver.Resolve("no-such-host.invalid", clock.Steady() + Seconds(30));
@@ -37,11 +31,41 @@ TEST_F(SystemResolverTest, SaysWhichNameItCouldNotFind) {
   EXPECT_TRUE(nobody.error().message().starts_with("look up no-such-host.invalid: "));
 }
 
-TEST_F(SystemResolverTest, GivesUpAtTheDeadline) {
+TEST(SystemResolverTest, GivesUpAtTheDeadlineAndLimitsTheLookUpsThatHang) {
+  const SystemClock clock;
+  std::promise<void> server_is_back;
+  SystemResolver resolver(clock, [back = server_is_back.get_future().share()](const std::string&) {
+    back.wait();
+    return std::vector<IpAddress>{*ParseIpAddress("127.0.0.1")};
+  });
+  for (std::size_t i = 0; i < SystemResolver::kPendingMax; ++i) {
+    EXPECT_EQ(resolver.Resolve("member", clock.Steady()).status().code(), Code::kDeadlineExceeded);
+  }
+  const auto resolve = [&] { return resolver.Resolve("member", clock.Steady() + Seconds(10)); };
+  EXPECT_EQ(resolve().status().message(),
+            "look up member: too many look-ups of host names have no answer yet");
+  server_is_back.set_value();
+  const SteadyTime patience = clock.Steady() + Seconds(30);
+  while (!resolve().ok() && clock.Steady() < patience) std::this_thread::yield();
+  EXPECT_TRUE(resolve().ok());
+}
+
+TEST(SystemResolverTest, SaysThatNoThreadCanStart) {
   const SystemClock clock;
   SystemResolver resolver(clock);
-  const auto late = resolver.Resolve("no-such-host.invalid", clock.Steady());
-  EXPECT_FALSE(late.ok());
+  pthread_attr_t usual;
+  pthread_attr_t impossible;
+  ASSERT_EQ(pthread_getattr_default_np(&usual), 0);
+  pthread_attr_init(&impossible);
+  pthread_attr_setstacksize(&impossible, std::size_t{1} << 60);  // more than the address space
+  ASSERT_EQ(pthread_setattr_default_np(&impossible), 0);
+  const Status failed = resolver.Resolve("localhost", clock.Steady() + Seconds(30)).status();
+  pthread_setattr_default_np(&usual);
+  pthread_attr_destroy(&impossible);
+  pthread_attr_destroy(&usual);
+  EXPECT_EQ(failed.code(), Code::kUnavailable);
+  EXPECT_TRUE(failed.message().starts_with("look up localhost: no thread can start: "))
+      << failed.message();
 }
 
 }  // namespace
