@@ -26,7 +26,7 @@ Nanoseconds Supervision::CheckIfDue() {
 void Supervision::Check(SteadyTime until) {
   Common& common = host_.common();
   const Deadline deadline{.at = until, .stop = common.stop.get_token()};
-  const Status answers = http::CheckAnswers(common.resolver, listen_address_, port_, deadline);
+  const Status answers = http::CheckAnswers(resolver_, listen_address_, port_, deadline);
   if (!answers.ok()) {
     common.env.log.Log(LogLevel::kError, "the daemon does not answer requests to its own address",
                        {{"error", answers}});

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "exporter/app/host.h"
+#include "exporter/base/resolver.h"
 #include "exporter/base/service_manager.h"
 #include "exporter/http/server.h"
 
@@ -50,6 +51,8 @@ class Supervision {
   const std::string listen_address_;
   const int port_;
   const std::string status_;
+  // Not the resolver of probes, whose hanging look-ups would starve the watchdog.
+  SystemResolver resolver_{host_.common().env.clock};
   SteadyTime next_{};  // of the checks
 };
 

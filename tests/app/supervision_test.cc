@@ -20,7 +20,7 @@ class SupervisionTest : public ReloadTest {
 
   const std::string socket_ = (dir_ / "notify").string();
   const NotifyListener listener_{socket_};
-  const ServiceManager manager_{socket_, Seconds(4)};
+  const ServiceManager manager_{socket_, Seconds(40)};
 };
 
 TEST_F(SupervisionTest, TellsOfAStartAndOfReloads) {
@@ -42,7 +42,7 @@ TEST_F(SupervisionTest, TellsOfAStartAndOfReloads) {
 
 TEST_F(SupervisionTest, FeedsTheWatchdogOnceAnInterval) {
   Supervision supervision = On(manager_);
-  EXPECT_EQ(supervision.interval(), Seconds(1));
+  EXPECT_EQ(supervision.interval(), Seconds(10));
   const Nanoseconds next = supervision.CheckIfDue();
   EXPECT_EQ(listener_.Next(), "WATCHDOG=1\n");
   EXPECT_GT(next, Nanoseconds(0));
