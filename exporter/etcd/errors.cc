@@ -121,6 +121,13 @@ std::optional<Plain> ExplainTransport(std::string_view text, bool tls) {
   return std::nullopt;
 }
 
+// The server gets the deadline of a call, too. If the server's timer ends first, etcd passes on the
+// error of Go's library with the code UNKNOWN.
+bool SaysServerTimedOut(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNKNOWN &&
+         status.error_message() == "context deadline exceeded";
+}
+
 // In words, if the text comes from libgrpc and not from etcd.
 std::optional<Plain> ExplainLibrary(const grpc::Status& status, bool tls) {
   const std::string& text = status.error_message();
@@ -180,6 +187,11 @@ std::string AddressIn(std::string_view text) {
 
 RpcError Classify(const grpc::Status& status, const config::Endpoint& endpoint) {
   const std::string text = ToSingleLine(status.error_message());
+  if (SaysServerTimedOut(status)) {
+    RpcError late = NoAnswerInTime();
+    late.detail = text;
+    return late;
+  }
   const auto code = static_cast<Code>(status.error_code());
   const bool is_etcds = std::ranges::any_of(
       kEtcdTexts, [&](const Rule& rule) { return Has(status.error_message(), rule.text); });

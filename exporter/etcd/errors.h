@@ -13,8 +13,8 @@ namespace warden::etcd {
 
 // The only place that reads the texts of libgrpc: it names their cause in plain words, with the
 // address if the endpoint has only a host name, and keeps the text as the detail for the log. The
-// texts of etcd stay as they are. They are matched before the codes, since 3.4 and 3.5 answer some
-// refusals with UNKNOWN and their learners with UNAVAILABLE.
+// texts of etcd stay as they are, except "context deadline exceeded". They are matched before the
+// codes, since 3.4 and 3.5 answer some refusals with UNKNOWN and their learners with UNAVAILABLE.
 RpcError Classify(const grpc::Status& status, const config::Endpoint& endpoint);
 
 // For a call that was given up because the time was over.

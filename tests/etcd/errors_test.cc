@@ -127,6 +127,14 @@ TEST(Classify, NamesTimeOutsAndCancellationsByTheirCode) {
   EXPECT_EQ(stopped.message, "cancelled");
 }
 
+TEST(Classify, KnowsATimeOutThatTheServerNoticedFirst) {
+  const RpcError late =
+      Classify(grpc::Status(StatusCode::UNKNOWN, "context deadline exceeded"), At("etcd-1", false));
+  EXPECT_EQ(late.reason, Reason::kTimeout);
+  EXPECT_EQ(late.code, Code::kDeadlineExceeded);
+  EXPECT_EQ(Detailed(late), "no answer in time (context deadline exceeded)");
+}
+
 TEST(Reasons, HaveEachRemedyOnce) {
   Reasons reasons;
   reasons.Add("http://a:2379", NoAnswerInTime());
