@@ -40,7 +40,9 @@ std::string MountPointOf(const config::DestinationConfig& destination, Files& fi
   if (!device.ok()) return "";
   while (point.has_relative_path()) {
     const Result<std::uint64_t> above = files.Device(point.parent_path());
-    if (!above.ok() || *above != *device) break;
+    // Without the parent's device, the mount point is unknown. A wrong one would stop later copies.
+    if (!above.ok()) return "";
+    if (*above != *device) break;
     point = point.parent_path();
   }
   return point.string();
@@ -80,8 +82,14 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   if (entries.status().code() == Code::kNotFound) {
     return LostCopies(destination, copies.size(), "is missing now");
   }
-  // The mount points are ancestors of the same directory, so the shorter one is further up.
   const std::string mounted = MountPointOf(destination, files);
+  if (mounted.empty() && Files::Path(known.mount_point).has_relative_path()) {
+    return {Code::kUnavailable, destination.remote + ": the check whether a disk is mounted at " +
+                                    known.mount_point +
+                                    " failed; check that `stat` works for the destination and "
+                                    "the directories above it"};
+  }
+  // The mount points are ancestors of the same directory, so the shorter one is further up.
   if (!mounted.empty() && mounted.size() < known.mount_point.size()) {
     return {Code::kUnavailable, destination.remote + ": the disk that was mounted at " +
                                     known.mount_point + " has " + CountCopies(copies.size()) +

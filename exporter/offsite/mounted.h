@@ -32,7 +32,7 @@ Status LostCopies(const config::DestinationConfig& destination, std::size_t coun
                   const std::string& now);
 
 // Returns kUnavailable if the destination is a local directory, `store` lists copies there, and
-//   - the disk that had the copies is not mounted, or
+//   - the disk that had the copies is not mounted, or its mount point cannot be found now, or
 //   - the directory has none of the copies or, on the disk that had them, no copy at all. With
 //     `put_only`, an empty directory is accepted: something
 //     else may remove the copies there.

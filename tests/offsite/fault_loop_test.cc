@@ -55,7 +55,8 @@ TEST_F(CopyFaults, OfAnyFileOperationOrTheEndOfTheProcessThere) {
       ExpectNoLie(when + " " + status.message());
       ExpectAllIsWell({IdOfBackup(3 - 1000)}, when);
       Store(4);
-      EXPECT_TRUE(Copy().ok()) << when;
+      const Status next = Copy();
+      EXPECT_TRUE(next.ok()) << when << ": " << next.message();
       EXPECT_EQ(NamesIn(source_.directory / "spool/far"), Ids()) << when;
       Clear();
       if (failed) continue;

@@ -32,6 +32,20 @@ TEST_F(MountedTest, CopiesNothingWhileTheDiskIsNotMounted) {
   EXPECT_TRUE(TheStore().State().up());
 }
 
+TEST_F(MountedTest, DoesNotTakeAFailedLookAtAParentForAMountPoint) {
+  const std::string first = Store(1).id;
+  files_.FailWhere([this](testing::FileOperation operation, const Files::Path& path) {
+    return operation == testing::FileOperation::kStat && path == dir_.path().parent_path();
+  });
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(files_.failed());
+  files_.FailNever();
+  const std::string second = Store(2).id;
+  const Status copied = Copy();
+  ASSERT_TRUE(copied.ok()) << copied.message();
+  EXPECT_EQ(WholeCopies(), (Ids{second, first}));
+}
+
 TEST_F(MountedTest, AcceptsAnEmptyDirectoryThatOthersEmpty) {
   destination_.put_only = true;
   const std::string first = Store(1).id;
@@ -67,6 +81,26 @@ TEST_F(MountedTest, AHiddenCopyDoesNotStandForTheDisk) {
   ASSERT_TRUE(Rebuild({.forget_all = true}).ok());
   const Status copied = Copy();
   EXPECT_TRUE(copied.ok()) << copied.message();
+}
+
+TEST_F(MountedTest, AFailedLookAtAParentDoesNotStandForTheDisk) {
+  destination_.put_only = true;
+  const testing::TempDir disk("/dev/shm");
+  std::filesystem::create_symlink(disk.path(), dir_ / "far");
+  Store(1);
+  ASSERT_TRUE(Copy().ok());
+  std::filesystem::remove(dir_ / "far");
+  std::filesystem::create_directory(dir_ / "far");
+
+  Store(2);
+  files_.FailWhere([this](testing::FileOperation operation, const Files::Path& path) {
+    return operation == testing::FileOperation::kStat && path == dir_.path().parent_path();
+  });
+  const Status refused = Copy();
+  EXPECT_NE(refused.message().find("whether a disk is mounted"), std::string::npos)
+      << refused.message();
+  EXPECT_EQ(NamesIn(dir_ / "far"), Ids());
+  EXPECT_EQ(TheStore().State().mount_point, (dir_ / "far").string());
 }
 
 // Two machines copy to one directory, and the retention of the other machine deleted the copy.
