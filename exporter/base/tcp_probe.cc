@@ -47,10 +47,13 @@ Result<TcpAnswer> Finish(int fd, const Deadline& deadline) {
   while (true) {
     if (deadline.stop.stop_requested()) return Status(Code::kCancelled, "stopped");
     const auto left = deadline.at - std::chrono::steady_clock::now();
-    if (left <= Nanoseconds::zero()) return TcpAnswer::kSilent;
     pollfd wanted{.fd = fd, .events = POLLOUT, .revents = 0};
-    const auto wait = std::min(kLook, std::chrono::ceil<Milliseconds>(left));
-    if (::poll(&wanted, 1, static_cast<int>(wait.count())) <= 0) continue;
+    const auto wait = std::clamp(std::chrono::ceil<Milliseconds>(left), Milliseconds(0), kLook);
+    // Look once more after the deadline: the answer may have come while this thread did not run.
+    if (::poll(&wanted, 1, static_cast<int>(wait.count())) <= 0) {
+      if (left <= Nanoseconds::zero()) return TcpAnswer::kSilent;
+      continue;
+    }
     int error = 0;
     socklen_t size = sizeof(error);
     if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0) error = errno;

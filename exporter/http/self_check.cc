@@ -55,11 +55,12 @@ Status Await(const Socket& socket, short events, const Deadline& deadline) {
   while (true) {
     if (deadline.stop.stop_requested()) return {Code::kCancelled, "stopped"};
     const auto left = deadline.at - SystemClock().Steady();
+    pollfd wanted{.fd = socket.get(), .events = events, .revents = 0};
+    const auto wait = std::clamp(std::chrono::ceil<Milliseconds>(left), Milliseconds(0), kLook);
+    // Look once more after the deadline: the answer may have come while this thread did not run.
+    if (poll(&wanted, 1, static_cast<int>(wait.count())) > 0) return {};
     if (left <= Nanoseconds::zero())
       return {Code::kDeadlineExceeded, "the daemon did not accept the connection in time"};
-    pollfd wanted{.fd = socket.get(), .events = events, .revents = 0};
-    const auto wait = std::min(kLook, std::chrono::ceil<Milliseconds>(left));
-    if (poll(&wanted, 1, static_cast<int>(wait.count())) > 0) return {};
   }
 }
 

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/support/tries.h"
+
 namespace warden {
 namespace {
 
@@ -67,6 +69,15 @@ TEST_F(TcpProbe, TellsAListenerFromAPortWithoutOne) {
     EXPECT_EQ(*AskTcp(resolver_, host, port.number(), In(Seconds(5))), TcpAnswer::kAccepted)
         << host;
   }
+}
+
+// On loopback, the answer is there when connect() returns.
+TEST_F(TcpProbe, TakesAnAnswerThatIsThereAtTheDeadline) {
+  const Port port;
+  port.Listen();
+  EXPECT_TRUE(testing::PassesOnce([&] {
+    return *AskTcp(resolver_, "127.0.0.1", port.number(), In(Seconds(0))) == TcpAnswer::kAccepted;
+  }));
 }
 
 // Nobody but the machine itself says that nobody listens.

@@ -8,6 +8,7 @@
 
 #include "tests/http/web_server.h"
 #include "tests/support/tcp_port.h"
+#include "tests/support/tries.h"
 
 namespace warden::http {
 namespace {
@@ -37,12 +38,9 @@ class SelfCheck : public WebServer {
 
 TEST_F(SelfCheck, SucceedsWhereAServerTakesConnectionsUp) {
   Start({.listen_addresses = {":0"}});
-  for (const char* address : {":0", "127.0.0.1:0", "0.0.0.0:0"}) {
+  for (const char* address : {":0", "127.0.0.1:0", "0.0.0.0:0", "localhost:0"}) {
     EXPECT_EQ(Check(address).message(), "") << address;
   }
-#ifndef __SANITIZE_THREAD__  // the sanitizer crashes in the thread that glibc starts for a look-up
-  EXPECT_EQ(Check("localhost:0").message(), "");
-#endif
 }
 
 TEST_F(SelfCheck, NeedsNeitherTlsNorACertificate) {
@@ -60,7 +58,13 @@ TEST_F(SelfCheck, IsNoRequest) {
 
 TEST_F(SelfCheck, FailsWhereNobodyListens) {
   const TcpPort refusing(TcpPort::Kind::kRefuses);
-  EXPECT_EQ(Check(refusing).code(), Code::kUnavailable);
+  EXPECT_EQ(Check(refusing, Seconds(10)).code(), Code::kUnavailable);
+}
+
+TEST_F(SelfCheck, TakesAnAnswerThatIsThereAtTheDeadline) {
+  const TcpPort refusing(TcpPort::Kind::kRefuses);
+  EXPECT_TRUE(testing::PassesOnce(
+      [&] { return Check(refusing, Seconds(0)).code() == Code::kUnavailable; }));
 }
 
 TEST_F(SelfCheck, FailsWhereConnectionsAreLeftWaiting) {
