@@ -22,6 +22,11 @@ int main(int argc, char** argv) {
   // Each scrape runs on another thread, and with an arena for each of those glibc would keep the
   // memory of the largest page many times over.
   mallopt(M_ARENA_MAX, 1);
+  // The buffers of a snapshot stream come and go in bursts. By default, glibc would return them to
+  // the kernel after each burst, and the page faults would make a snapshot a tenth slower.
+  // Setting one threshold stops glibc from adapting the other, so both are set.
+  mallopt(M_TRIM_THRESHOLD, 16 << 20);
+  mallopt(M_MMAP_THRESHOLD, 4 << 20);
   warden::AvoidNamePlugins();
   warden::KeepOpenSslAtExit();
   if (const warden::Status kernel = warden::CheckKernel(); !kernel.ok()) {
