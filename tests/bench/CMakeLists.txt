@@ -35,7 +35,8 @@ if(WARDEN_TESTS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
   add_test(NAME soak.short
            COMMAND ${PROJECT_SOURCE_DIR}/tests/soak --short --build-dir=${CMAKE_BINARY_DIR})
   # A burst is one of threads that all get their turn; the soak judges how late an answer is.
-  set_tests_properties(bench.short soak.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON)
+  set_tests_properties(bench.short soak.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON
+                       ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:)
 else()
   set_target_properties(fleet fleet_calls status_calls load PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

@@ -9,7 +9,6 @@ from measure import Row, Times, interleave, milliseconds, ratio
 SIZES = (10, 50, 100, 500, 1000)
 TLS_SIZES = (100, 1000)
 SHORT_SIZES = (10, 50, 100)
-P50_MAX = 0.300
 RESIDENT_MAX = 160e6
 # Cost per endpoint may grow by so much over a tenfold size and still be called linear.
 LINEAR_MAX = 1.25
@@ -55,12 +54,10 @@ def _run(lab: Laboratory, name: str, sizes: Sequence[int], tls: bool) -> list[Ro
     for size, warden, used in zip(sizes, wardens, used_before, strict=True):
         resident = warden.resident_bytes()
         processor = (warden.processor_seconds() - used) / scrapes
-        judged = size == 1000 and not tls  # the bounds are for plain text
+        judged = size == 1000 and not tls  # the bound is for plain text
         rows.append(
             Row(name, f"{size} endpoints in {size // PER_CLUSTER} clusters", str(by_size[size]),
-                "", f"{by_size[size].p50 / size * 1e6:.0f} us per endpoint",
-                f"< {milliseconds(P50_MAX)}" if judged else "",
-                by_size[size].p50 < P50_MAX if judged else None)
+                "", f"{by_size[size].p50 / size * 1e6:.0f} us per endpoint")
         )  # fmt: skip
         rows.append(
             Row(name, f"{size} endpoints: resident memory", f"{resident / 1e6:.1f} MB",

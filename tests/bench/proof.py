@@ -108,8 +108,9 @@ class Subject:
 def run(lab: Laboratory) -> list[Row]:
     """Each size in turn, so that no two large databases are on the disk together."""
     rows: list[Row] = []
-    # A database has free pages, so fewer megabytes than it will have are written.
-    plan = {16: 2} if lab.short else {50: 7, 800: 5, 3200: 3}
+    # Megabytes to write, and rounds. A database becomes larger, because it has free pages.
+    # On a virtual machine, equal runs differ by a third, so a median needs seven rounds or more.
+    plan = {16: 2} if lab.short else {50: 21, 800: 9, 3200: 7}
     middle = list(plan)[len(plan) // 2]
     for megabytes, rounds in plan.items():
         with Laboratory(lab.state, lab.short) as own:
