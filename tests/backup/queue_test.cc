@@ -84,6 +84,21 @@ TEST_F(QueueTest, RefusesEverythingOnceItIsClosed) {
   EXPECT_EQ(Open()->History().size(), 1U) << "what was stored stays";
 }
 
+TEST_F(QueueTest, RefusesAJobThatIsStoredWhileTheQueueCloses) {
+  const auto queue = Open();
+  const Result<std::string> id = queue->Reserve({});
+  ASSERT_TRUE(id.ok());
+  files_.FailWhere([&](testing::FileOperation operation, const Files::Path&) {
+    // The sync of the directory is the last step of storing the job.
+    if (operation == testing::FileOperation::kSyncDirectory) queue->Close();
+    return false;
+  });
+  EXPECT_EQ(queue->Confirm(*id).code(), Code::kUnavailable);
+  files_.FailNever();
+  EXPECT_EQ(queue->Find(*id), std::nullopt);
+  EXPECT_TRUE(disk_.List(kJobs)->empty()) << "the next worker must not run the job";
+}
+
 TEST_F(QueueTest, WhatCannotBeStoredIsNotQueued) {
   const auto queue = Open();
   files_.FailWhere([](testing::FileOperation operation, const Files::Path&) {

@@ -56,6 +56,16 @@ class ClaimsTest : public WorkerTest {
   ClaimsTest() { settings_.lock = lock_; }
   using Calls = std::vector<std::string>;
 
+  // Returns the id of a scheduled job with a bandwidth limit, whose lock another etcd-warden holds.
+  std::string StartLimitedBackupThatWaits() {
+    settings_.config.schedules = {{.name = "hourly", .every = std::chrono::hours(1)}};
+    settings_.config.scheduled_bandwidth_limit = 1'000'000;
+    lock_->Say({ClaimVerdict::kHeld});
+    Start();
+    while (lock_->calls().size() < 3) std::this_thread::yield();
+    return worker_->History().at(0).id;
+  }
+
   const std::shared_ptr<FakeLock> lock_ = std::make_shared<FakeLock>();
   const std::string claim_ = "claim prod/alert/f1/2026-11-23T10:14:00Z";
 };
@@ -154,17 +164,23 @@ TEST(BandwidthLimit, IsOnlyForPlainScheduledBackups) {
 }
 
 TEST_F(ClaimsTest, AnUrgentJobDoesNotWaitForTheSlowBackupOfAnotherWarden) {
-  settings_.config.schedules = {{.name = "hourly", .every = std::chrono::hours(1)}};
-  settings_.config.scheduled_bandwidth_limit = 1'000'000;
-  lock_->Say({ClaimVerdict::kHeld});
-  Start();
-  while (lock_->calls().size() < 3) std::this_thread::yield();
-  const std::string scheduled = worker_->History().at(0).id;
+  const std::string scheduled = StartLimitedBackupThatWaits();
   const Job job = Await(Request({.kind = TriggerKind::kManual}));
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
   lock_->Say({ClaimVerdict::kDone});
   EXPECT_EQ(Await(scheduled).state, JobState::kSkipped);
   EXPECT_EQ(Backups(), 1U);
+}
+
+TEST_F(ClaimsTest, AScheduledBackupMakesWayForUrgentJobsOnlyWhileItIsYoung) {
+  const std::string scheduled = StartLimitedBackupThatWaits();
+  // Only the wall clock advances: the job is old, but its wait for the lock has not timed out.
+  clock_.StepWall(std::chrono::minutes(20));
+  EXPECT_EQ(Await(Request({.kind = TriggerKind::kManual})).state, JobState::kSucceeded);
+  const Job job = worker_->Find(scheduled).value();
+  EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
+  EXPECT_EQ(job.notes,
+            Calls{"the backup was taken, although another etcd-warden, host2, is taking it too"});
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -79,6 +80,17 @@ class WorkerTest : public ::testing::Test {
       if (job->ended() && stored) return *job;
       std::this_thread::yield();
     }
+  }
+  // Waits until the intake thread has begun `looks` more rounds, and ends any FailWhere.
+  // A job can end before the round that queued it has stored the tick or removed the request.
+  void AwaitLooks(int looks) {
+    std::atomic<int> count = 0;
+    files_.FailWhere([&](FileOperation operation, const Files::Path& path) {
+      if (operation == FileOperation::kList && path == kDirectory / kRequestsName) ++count;
+      return false;
+    });
+    while (count < looks) std::this_thread::yield();
+    files_.FailNever();
   }
   void HangStreams() { cluster_.SetScript({MakeStream(MakeEtcdDatabase(64 * 1024)), {}, true}); }
   // What every member answers to HashKV at the revision of MakeEtcdDatabase.

@@ -22,16 +22,6 @@ class RequestsTest : public WorkerTest {
     while (!worker_->Find(id)) std::this_thread::yield();
     return Await(id);
   }
-  // Returns when the worker has looked for requests so many more times.
-  void AwaitLooks(int looks) {
-    std::atomic<int> count = 0;
-    files_.FailWhere([&](FileOperation operation, const Files::Path& path) {
-      if (operation == FileOperation::kList && path == kRequests) ++count;
-      return false;
-    });
-    while (count < looks) std::this_thread::yield();
-    files_.FailNever();
-  }
   std::size_t Lines(const std::string& text) const {
     const std::vector<std::string> lines = log_.lines();
     return static_cast<std::size_t>(std::ranges::count_if(
@@ -48,6 +38,7 @@ TEST_F(RequestsTest, AreCarriedOutOnce) {
   const Manifest manifest = worker_->List()->backups.at(0);
   EXPECT_EQ(manifest.backup_class, "audit");
   EXPECT_EQ(manifest.holds.at(0).by, "manual");
+  AwaitLooks(1);
   EXPECT_TRUE(disk_.List(kRequests)->empty());
   // Left there by a crash between the two files.
   worker_.reset();
@@ -67,14 +58,15 @@ TEST_F(RequestsTest, WaitForTheNextStart) {
 }
 
 TEST_F(RequestsTest, ThatCannotBeReadAreToldOnceAndHoldNothingUp) {
-  Start();
+  ASSERT_TRUE(disk_.MakeDirectories(kRequests).ok());
   ASSERT_TRUE(WriteAtomically(disk_, kRequests / (IdOfBackup(1) + ".json"), "{").ok());
+  Start();
   AwaitLooks(20);
   EXPECT_EQ(Lines("cannot read the file of a job"), 1U);
   EXPECT_EQ(AwaitRequest(Drop(2)).state, JobState::kSucceeded);
   AwaitLooks(20);
-  EXPECT_LE(Lines("cannot read the file of a job"), 3U)
-      << "with the coming and the going of the other";
+  EXPECT_LE(Lines("cannot read the file of a job"), 4U)
+      << "once more when the other request is begun, renamed and removed";
   EXPECT_TRUE(disk_.Stat(kRequests / (IdOfBackup(1) + ".json")).ok()) << "left alone";
 }
 

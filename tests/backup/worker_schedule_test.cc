@@ -23,10 +23,11 @@ config::ScheduleConfig AtCron(const std::string& expression) {
 // The clock starts at 10:15:00.
 class ScheduleTest : public WorkerTest {
  protected:
-  // The jobs once there are so many and all have ended, oldest first.
+  // Waits until `count` jobs exist and have ended. Returns the jobs, oldest first.
   std::vector<Job> AwaitJobs(std::size_t count) {
     while (worker_->History().size() < count) std::this_thread::yield();
     for (const Job& job : worker_->History()) Await(job.id);
+    AwaitLooks(1);
     return worker_->History();
   }
   // "10:00 11:00", as far as the jobs are of schedules.
@@ -68,6 +69,25 @@ TEST_F(ScheduleTest, EveryRunsAtOnceAndThenOnItsTicks) {
   EXPECT_EQ(Ticks(), "10:00 11:00 12:00");
   EXPECT_TRUE(PageHas(R"(backup_attempts_total{etcd_cluster="prod",trigger="schedule"} 3)"));
   EXPECT_TRUE(Skipped(0));
+}
+
+// With its pauses, this backup would take hours.
+TEST_F(ScheduleTest, ALimitedBackupHurriesOnceItsTimeIsOver) {
+  Schedule({.name = "hourly", .every = std::chrono::hours(1)});
+  settings_.config.scheduled_bandwidth_limit = 1;
+  etcd::ClusterView view = testing::MakeView();
+  for (etcd::EndpointView& endpoint : view.endpoints) endpoint.status.value->db_bytes = 600;
+  cluster_.SetView(view);
+  files_.FailWhere([this](FileOperation operation, const Files::Path& path) {
+    const bool starts =
+        operation == FileOperation::kCreate && path.string().ends_with(".db.partial");
+    if (starts) clock_.Advance(std::chrono::minutes(10));
+    return false;
+  });
+  Start();
+  const Job job = AwaitJobs(1).at(0);
+  EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
+  EXPECT_EQ(Backups(), 1U);
 }
 
 TEST_F(ScheduleTest, CronWaitsForItsFirstTick) {
@@ -254,6 +274,7 @@ TEST_F(ScheduleTest, WhatCannotBeStoredIsTriedAgainAndToldOnce) {
   Start();
   while (!log_.Contains("cannot queue a scheduled backup")) std::this_thread::yield();
   files_.FailNever();
+  AwaitLooks(1);  // a try that has just failed is in the history until its round ends
   AwaitJobs(1);
   EXPECT_EQ(Ticks(), "10:00");
 }

@@ -321,21 +321,15 @@ TEST_F(WorkerTest, TheNextBackupComesOverTheNewConnections) {
 TEST_F(WorkerTest, ANewTryComesOverTheNewConnections) {
   etcd::ClusterView outage = testing::MakeView();
   for (etcd::EndpointView& endpoint : outage.endpoints) testing::FailStatus(endpoint);
-  cluster_.SetView(outage);
   FakeCluster other;
-  auto worker = Worker::Open("prod", kDirectory, {.cluster = Borrow(cluster_)},
-                             {files_, clock_, log_, instruments_, Milliseconds(1)});
-  ASSERT_TRUE(worker.ok());
-  worker_ = *std::move(worker);
-  worker_->Start({});
-  const std::string job = Request();
-  while (!log_.Contains("trying again")) std::this_thread::yield();
-  worker_->Use({.cluster = Borrow(other)});
-  while (!worker_->Find(job)->ended()) {
-    clock_.Advance(Milliseconds(1));
-    std::this_thread::yield();
-  }
-  EXPECT_EQ(Await(job).state, JobState::kSucceeded);
+  cluster_.OnObserve([&](const Deadline& deadline) {
+    worker_->Use({.cluster = Borrow(other)});  // a reload during the first try
+    return std::make_shared<testing::FinishedObservation>(outage, deadline.at);
+  });
+  Start();
+  EXPECT_EQ(Await(Request()).state, JobState::kSucceeded);
+  EXPECT_TRUE(log_.Contains("trying again"));
+  EXPECT_EQ(other.asked().size(), 1U);
   worker_.reset();
 }
 
@@ -356,20 +350,6 @@ TEST_F(WorkerTest, ARetiredWorkerLeavesItsJobsToTheNext) {
   EXPECT_EQ(Await(running).state, JobState::kSucceeded);
   EXPECT_EQ(Await(queued).state, JobState::kSucceeded);
   EXPECT_EQ(worker_->History().size(), 2U);
-}
-
-TEST_F(WorkerTest, AJobThatIsStoredWhileTheWorkerRetiresIsRefused) {
-  Start();
-  const std::string id = Reserve();
-  files_.FailWhere([&](FileOperation operation, const Files::Path&) {
-    // The last step of storing it; the worker's thread, which waits for work, ends here.
-    if (operation == FileOperation::kSyncDirectory) worker_->Retire();
-    return false;
-  });
-  EXPECT_EQ(worker_->Confirm(id).code(), Code::kUnavailable);
-  files_.FailNever();
-  EXPECT_EQ(worker_->Find(id), std::nullopt);
-  EXPECT_TRUE(disk_.List(kJobs)->empty()) << "the next worker must not run it";
 }
 
 }  // namespace

@@ -17,7 +17,8 @@ namespace warden::testing {
 // Thread-safe. A refused operation does nothing, but for a write, which leaves half of its bytes.
 class FaultyFiles final : public Files {
  public:
-  // True for an operation that fails; called for one after the other.
+  // Returns true for an operation that fails. All other operations wait while the judge runs, so
+  // the judge must not wait for a thread that uses these files.
   using Judge = std::function<bool(FileOperation, const Path&)>;
   // kUnknown, which stands for EIO, or kResourceExhausted, for ENOSPC.
   explicit FaultyFiles(Files& files, Code code = Code::kResourceExhausted)
