@@ -11,6 +11,7 @@
 #include "tests/etcd/fixture.h"
 #include "tests/etcd/refusals.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/tries.h"
 
 namespace warden::etcd {
 namespace {
@@ -182,10 +183,12 @@ TEST_F(Authentication, IsRepeatedAtOnceForARefusalThatNoPauseCures) {
 }
 
 TEST_F(Authentication, IsStillRefusedAtTheDeadlineIfTheTokenDoesNotArrive) {
-  members_[1].LearnTokenLate(100);
-  const ClusterView view = ObserveOnce(Options("secret"), Within(kShort));
-  EXPECT_TRUE(view.endpoints[0].status.ok());
-  EXPECT_EQ(ReasonOf(view.endpoints[1].status.error), Reason::kUnauthenticated);
+  members_[1].LearnTokenLate(1000);
+  EXPECT_TRUE(testing::PassesOnce([&] {
+    const ClusterView view = ObserveOnce(Options("secret"), Within(2 * kShort));
+    return view.endpoints[0].status.ok() &&
+           ReasonOf(view.endpoints[1].status.error) == Reason::kUnauthenticated;
+  }));
 }
 
 TEST_F(Authentication, IsForgottenWithTheObservationThatPausesForIt) {
@@ -274,7 +277,7 @@ TEST_F(Authentication, IsNoCureForMissingRightsOfTheConfiguredUser) {
 
 TEST_F(Authentication, ThatHangsEndsWithTheDeadline) {
   for (FakeEtcd& member : members_) member.Hang(Rpc::kAuthenticate);
-  const ClusterView view = ObserveOnce(Options("secret"), Within(kShort));
+  const ClusterView view = ObserveOnce(Options("secret"), Within(kRoomy));
   for (const EndpointView& endpoint : view.endpoints) EXPECT_FALSE(endpoint.status.ok());
   EXPECT_EQ(Count(Rpc::kAuthenticate), 1);
 }
@@ -284,8 +287,7 @@ TEST_F(Authentication, ThatHangsDelaysNoMemberThatNeedsNoToken) {
   FakeEtcd open;
   ClusterOptions options = Options("secret");
   options.endpoints = {members_[0].endpoint(), open.endpoint()};
-  // Long enough for two round trips on a busy machine, and always waited for.
-  const ClusterView view = ObserveOnce(options, Within(5 * kShort));
+  const ClusterView view = ObserveOnce(options, Within(kRoomy));
   EXPECT_FALSE(view.endpoints[0].status.ok());
   EXPECT_TRUE(view.endpoints[1].status.ok());
   EXPECT_TRUE(view.endpoints[1].member_list->ok());

@@ -107,7 +107,7 @@ TEST_F(Credentials, BeginAnewAfterATokenMadeEveryMemberHang) {
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
   // As after a restore from a snapshot.
   member_.Hang(Rpc::kStatus);
-  EXPECT_EQ(ReasonOf(Observe(kShort).endpoints.at(0).status.error), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Observe(kRoomy).endpoints.at(0).status.error), Reason::kTimeout);
   member_.Release();
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
   EXPECT_EQ(member_.Tokens(Rpc::kStatus), (Strings{"", "first", "first", "", "first"}));
@@ -117,7 +117,7 @@ TEST_F(Credentials, BeginAnewAfterATokenMadeEveryMemberHang) {
 TEST_F(Credentials, OfBackupsBeginAnewAfterATokenMadeAHashHang) {
   EXPECT_TRUE(Hash().ok());
   member_.Hang(Rpc::kHashKv);
-  EXPECT_EQ(ReasonOf(Hash(kShort).error), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Hash(kRoomy).error), Reason::kTimeout);
   member_.Release();
   EXPECT_TRUE(Hash().ok());
   EXPECT_EQ(member_.Tokens(Rpc::kHashKv), (Strings{"", "keeper's", "keeper's", "", "keeper's"}));
@@ -127,7 +127,7 @@ TEST_F(Credentials, OfBackupsBeginAnewAfterATokenMadeAHashHang) {
 TEST_F(Credentials, OfBackupsBeginAnewAfterATokenMadeASnapshotHang) {
   EXPECT_FALSE(Snapshot(kPlenty));
   member_.Hang(Rpc::kSnapshot);
-  EXPECT_EQ(ReasonOf(Snapshot(kShort)), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Snapshot(kRoomy)), Reason::kTimeout);
   member_.Release();
   EXPECT_FALSE(Snapshot(kPlenty));
   EXPECT_EQ(member_.Tokens(Rpc::kSnapshot), (Strings{"", "keeper's", "keeper's", "", "keeper's"}));
@@ -137,8 +137,8 @@ TEST_F(Credentials, OfBackupsBeginAnewAfterATokenMadeASnapshotHang) {
 TEST_F(Credentials, OfBackupsOutliveASnapshotThatStallsLater) {
   member_.SetSnapshot(
       {{.remaining_bytes = 9, .blob = "abc"}, {.kind = testing::SnapshotStep::Kind::kHang}});
-  EXPECT_EQ(ReasonOf(Snapshot(kShort)), Reason::kTimeout);
-  EXPECT_EQ(ReasonOf(Snapshot(kShort)), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Snapshot(kRoomy)), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Snapshot(kRoomy)), Reason::kTimeout);
   EXPECT_EQ(member_.Tokens(Rpc::kSnapshot), (Strings{"", "keeper's", "keeper's"}));
 }
 
@@ -158,10 +158,15 @@ TEST_F(Credentials, OutliveAMemberThatHangsWhileAnotherDeniesItsRights) {
   options_.endpoints.push_back(other.endpoint());
   other.RequireToken("first", "secret", kNoToken);
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
+  // The first call to `other` may already have had the token.
+  Strings tokens = other.Tokens(Rpc::kStatus);
   other.Fail(Rpc::kStatus, kNoRight);
   member_.Hang(Rpc::kStatus);
-  for (int round = 0; round < 2; ++round) Observe(kShort);
-  EXPECT_EQ(other.Tokens(Rpc::kStatus), (Strings{"", "first", "first", "first"}));
+  for (int round = 0; round < 2; ++round) {
+    Observe(kRoomy);
+    tokens.emplace_back("first");
+  }
+  EXPECT_EQ(other.Tokens(Rpc::kStatus), tokens);
   EXPECT_EQ(other.Count(Rpc::kAuthenticate) + member_.Count(Rpc::kAuthenticate), 1);
 }
 
@@ -170,7 +175,7 @@ TEST_F(Credentials, OutliveAMemberThatHangsWhileAnotherAnswers) {
   options_.endpoints.push_back(other.endpoint());
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
   member_.Hang(Rpc::kStatus);
-  Observe(kShort);
+  Observe(kRoomy);
   member_.Release();
   Observe();
   EXPECT_EQ(member_.Tokens(Rpc::kStatus), (Strings{"", "first", "first", "first"}));
@@ -220,7 +225,7 @@ TEST_F(CredentialsAndAStray, BeginAnewThoughTheStrayAnswersWhileATokenHangs) {
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
   stray_.Fail(Rpc::kStatus, grpc::Status::OK);
   member_.Hang(Rpc::kStatus);
-  Observe(kShort);
+  Observe(kRoomy);
   member_.Release();
   EXPECT_TRUE(Observe().endpoints.at(0).status.ok());
   EXPECT_EQ(member_.Tokens(Rpc::kStatus), (Strings{"", "first", "first", "", "first"}));

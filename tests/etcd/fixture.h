@@ -13,8 +13,10 @@ namespace warden::etcd {
 
 // For whatever ends by itself: it is never waited out.
 inline constexpr Seconds kPlenty{30};
-// For what a test wants to see run out.
+// For a test that only wants to see the time run out.
 inline constexpr Milliseconds kShort{300};
+// For a test in which the time runs out, but some calls must arrive or succeed before.
+inline constexpr Milliseconds kRoomy{2'500};
 
 inline const Clock& TestClock() {
   static const SystemClock clock;

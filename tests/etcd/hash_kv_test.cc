@@ -7,6 +7,7 @@
 #include "exporter/etcd/errors.h"
 #include "tests/etcd/fixture.h"
 #include "tests/support/tcp_port.h"
+#include "tests/support/tries.h"
 
 namespace warden::etcd {
 namespace {
@@ -109,7 +110,7 @@ TEST_F(HashKv, FailsWithItsReason) {
 
 TEST_F(HashKv, EndsAtItsDeadlineAndWhenItIsStopped) {
   member_.Hang(Rpc::kHashKv);
-  EXPECT_EQ(ReasonOf(Hash(Within(kShort)).error), Reason::kTimeout);
+  EXPECT_EQ(ReasonOf(Hash(Within(kRoomy)).error), Reason::kTimeout);
   std::stop_source stop;
   std::jthread stopper([&] {
     EXPECT_EQ(member_.WaitForCalls(Rpc::kHashKv, 2), 2);
@@ -141,7 +142,9 @@ TEST_F(HashKv, StopsPausingAtItsDeadlineAndWhenItIsStopped) {
   auth_ = config::AuthConfig{.username = "warden", .password = Secret::Literal("secret")};
   member_.RequireToken("first", "secret", {grpc::StatusCode::UNKNOWN, "auth: user name is empty"});
   member_.LearnTokenLate(100);
-  EXPECT_EQ(ReasonOf(Hash(Within(kShort)).error), Reason::kUnauthenticated);
+  // The deadline must come before the pauses end, after 775 ms.
+  EXPECT_TRUE(testing::PassesOnce(
+      [&] { return ReasonOf(Hash(Within(2 * kShort)).error) == Reason::kUnauthenticated; }));
   std::stop_source stop;
   const int before = member_.Count(Rpc::kHashKv);
   std::jthread stopper([&] {

@@ -70,7 +70,7 @@ TEST_F(Health, IsReadAgainWhenTheLeaderHasChanged) {
 TEST_F(Health, IsDeniedToMembersThatFailOrHang) {
   members_[0].Fail(Rpc::kRange, {grpc::StatusCode::UNAVAILABLE, "etcdserver: request timed out"});
   members_[1].Hang(Rpc::kRange);
-  const auto answers = Check(Within(kShort));
+  const auto answers = Check(Within(kRoomy));
   EXPECT_EQ(ReasonOf(answers[0].error), Reason::kTimeout);
   EXPECT_EQ(answers[0].error->message, "etcdserver: request timed out");
   EXPECT_EQ(ReasonOf(answers[1].error), Reason::kTimeout);

@@ -9,6 +9,7 @@
 #include <optional>
 #include <ostream>
 #include <string>
+#include <thread>
 
 #include "exporter/etcd/lock.h"
 #include "tests/etcd/fixture.h"
@@ -51,6 +52,15 @@ class Lock : public ::testing::Test {
   }
 
   int Count(testing::Rpc rpc) const { return first_.Count(rpc) + second_.Count(rpc); }
+
+  // Whether the members together get `count` calls. A slow answer moves a lock to the other member.
+  bool GetsCalls(testing::Rpc rpc, int count) const {
+    const Deadline patience = Within(kPlenty);
+    while (Count(rpc) < count && TestClock().Steady() < patience.at) {
+      std::this_thread::sleep_for(Milliseconds(5));
+    }
+    return Count(rpc) >= count;
+  }
 
   void FailBoth(testing::Rpc rpc, const grpc::Status& status) {
     first_.Fail(rpc, status);

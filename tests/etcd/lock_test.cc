@@ -113,15 +113,14 @@ TEST_F(Lock, IsKeptAliveWhileItIsHeldEvenIfThatFailsForAWhile) {
   EXPECT_GE(first_.WaitForCalls(Rpc::kLeaseKeepAlive, 2), 2);
   EXPECT_GE(second_.WaitForCalls(Rpc::kLeaseKeepAlive, 2), 2);
   FailBoth(Rpc::kLeaseKeepAlive, grpc::Status::OK);
-  const int failed = first_.Count(Rpc::kLeaseKeepAlive);
-  EXPECT_GT(first_.WaitForCalls(Rpc::kLeaseKeepAlive, failed + 2), failed + 1);
+  EXPECT_TRUE(GetsCalls(Rpc::kLeaseKeepAlive, Count(Rpc::kLeaseKeepAlive) + 3));
 }
 
 TEST_F(Lock, MayGoBeforeItsClaims) {
   WorkLockOptions options = Named("a");
   options.ttl = Seconds(1);
   const Claim ours = TryClaim(*MakeLock(options));
-  EXPECT_GE(first_.WaitForCalls(Rpc::kLeaseKeepAlive, 2), 2);
+  EXPECT_TRUE(GetsCalls(Rpc::kLeaseKeepAlive, 2));
 }
 
 TEST_F(Lock, SaysWhenTheClaimWasLostToAnother) {

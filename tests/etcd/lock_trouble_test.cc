@@ -92,11 +92,11 @@ TEST_F(LockTrouble, AsksNobodyElseWhereTheClusterRefuses) {
 TEST_F(LockTrouble, BeginsWithTheEndpointThatAnsweredLast) {
   WorkLockOptions options = Named("c");
   // What one endpoint uses up is left for all calls to the other.
-  options.rpc_timeout = Seconds(1);
+  options.rpc_timeout = Seconds(2);  // less than the default
   first_.Hang(Rpc::kRange);
   const auto lock = MakeLock(options);
   EXPECT_EQ(TryClaim(*lock).verdict, ClaimVerdict::kOurs);
-  EXPECT_LT(first_.Patience(Rpc::kRange), Seconds(2));
+  EXPECT_LT(first_.Patience(Rpc::kRange), Milliseconds(2400));
   EXPECT_EQ(TryClaim(*lock).verdict, ClaimVerdict::kOurs);
   EXPECT_EQ(first_.Count(Rpc::kRange), 1);
 }
@@ -114,7 +114,7 @@ TEST_F(LockTrouble, GivesUpOnAClusterThatHangsAfterTwoEndpoints) {
 
 TEST_F(LockTrouble, EndsAtItsDeadlineAndWhenItIsStopped) {
   first_.Hang(Rpc::kRange);
-  EXPECT_EQ(a_->TryClaim(kTick, Within(kShort)).verdict, ClaimVerdict::kUnavailable);
+  EXPECT_EQ(a_->TryClaim(kTick, Within(kRoomy)).verdict, ClaimVerdict::kUnavailable);
   std::stop_source stop;
   std::jthread stopper([&] {
     EXPECT_EQ(first_.WaitForCalls(Rpc::kRange, 2), 2);

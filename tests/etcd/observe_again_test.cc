@@ -163,7 +163,7 @@ TEST_F(ObserveAgain, ProvesTheQuorumWithoutTheMemberThatItAskedFirst) {
   EXPECT_LT(view.duration, kPlenty);
   members_[1].Hang(Rpc::kMemberList);
   members_[1].Hang(Rpc::kStatus);
-  view = See(kShort);
+  view = See(kRoomy);
   EXPECT_EQ(view.quorum_read, true);
   EXPECT_FALSE(view.endpoints[1].member_list);
 }

@@ -90,7 +90,7 @@ TEST_F(Observe, AsksALearnerForItsStatusOnly) {
 TEST_F(Observe, ReportsAMemberThatHangsWithTheValuesOfTheOthers) {
   members_[1].Hang(Rpc::kStatus);
 
-  const ClusterView view = ObserveOnce(Options(), Within(kShort));
+  const ClusterView view = ObserveOnce(Options(), Within(kRoomy));
 
   EXPECT_TRUE(view.endpoints[0].status.ok());
   EXPECT_TRUE(view.endpoints[2].status.ok());
@@ -103,7 +103,7 @@ TEST_F(Observe, ReportsAMemberThatHangsWithTheValuesOfTheOthers) {
 TEST_F(Observe, ReportsAMemberListThatHangsBesideTheStatus) {
   members_[1].Hang(Rpc::kMemberList);
 
-  const ClusterView view = ObserveOnce(Options(), Within(kShort));
+  const ClusterView view = ObserveOnce(Options(), Within(kRoomy));
 
   ASSERT_TRUE(view.endpoints[1].status.ok());
   ASSERT_TRUE(view.endpoints[1].member_list);

@@ -88,7 +88,7 @@ TEST_F(Quorum, IsLostIfEveryReadHangsOrFails) {
   members_[1].Fail(Rpc::kQuorumRead, {grpc::StatusCode::UNAVAILABLE, "etcdserver: no leader"});
   EXPECT_EQ(See().quorum_read, false);
   members_[0].Hang(Rpc::kQuorumRead);
-  const ClusterView view = See(kShort);
+  const ClusterView view = See(kRoomy);
   EXPECT_EQ(view.quorum_read, false);
   EXPECT_TRUE(view.endpoints[0].member_list->ok());
 }

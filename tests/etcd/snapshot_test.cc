@@ -148,7 +148,7 @@ TEST_F(Snapshot, LetsTheSinkEndAStreamOfEmptyMessages) {
 
 TEST_F(Snapshot, StallsWhenNothingArrives) {
   member_.SetSnapshot({{.remaining_bytes = 9, .blob = "abc"}, {.kind = Kind::kHang}});
-  const Status status = Stream(Within(kPlenty), kShort);
+  const Status status = Stream(Within(kPlenty), kRoomy);
   EXPECT_EQ(status.code(), Code::kDeadlineExceeded);
   EXPECT_EQ(reason_, Reason::kTimeout);
   EXPECT_NE(status.message().find("stalled"), std::string::npos) << status.message();
@@ -205,22 +205,31 @@ TEST_F(Snapshot, WaitsTenSecondsForTheFirstMessageAndLongerForTheOthers) {
 }
 
 TEST_F(Snapshot, DoesNotStallWhileMessagesArrive) {
-  // Longer in all than the idle time-out, which is for each message.
+  // The stream takes longer than the idle time-out, which applies to each message.
   std::vector<SnapshotStep> steps;
   for (std::uint64_t left = 6; left-- > 0;) {
     steps.push_back({.remaining_bytes = left, .blob = "x"});
     steps.push_back({.kind = Kind::kHang});
   }
   member_.SetSnapshot(steps);
-  std::jthread releaser([this](const std::stop_token& stop) {
+  const std::jthread releaser([this](const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-      std::this_thread::sleep_for(Milliseconds(200));
+      std::this_thread::sleep_for(Milliseconds(200));  // the client reads the clock every 100 ms
       member_.Release();
     }
   });
-  const Status status = Stream(Within(kPlenty), Milliseconds(1'000));
+  SkippingClock clock;
+  int messages = 0;
+  const Status status =
+      AsStatus(MakeCluster(OptionsFor({member_.endpoint()}), clock)
+                   ->Snapshot(member_.endpoint(), std::chrono::hours(1),
+                              clock.Within(std::chrono::hours(24)), [&](const SnapshotChunk&) {
+                                ++messages;
+                                clock.Skip(std::chrono::minutes(20));
+                                return Status();
+                              }));
   EXPECT_TRUE(status.ok()) << status.message();
-  EXPECT_EQ(received_.size(), 6U);
+  EXPECT_EQ(messages, 6);
 }
 
 TEST_F(Snapshot, ReportsTheServersFailureInMidStream) {
@@ -250,7 +259,7 @@ TEST_F(Snapshot, ReportsALearnerThatRefuses) {
 
 TEST_F(Snapshot, EndsAtItsDeadline) {
   member_.SetSnapshot({{.kind = Kind::kEmptyForever, .remaining_bytes = 9}});
-  const Status status = Stream(Within(kShort));
+  const Status status = Stream(Within(kRoomy));
   EXPECT_EQ(status.code(), Code::kDeadlineExceeded) << status.message();
   EXPECT_EQ(member_.Abandoned(1), 1);
 }
