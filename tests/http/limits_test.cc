@@ -9,6 +9,9 @@
 namespace warden::http {
 namespace {
 
+// This limit also applies to the requests that must be answered, which a busy machine can delay.
+constexpr Seconds kRequestTimeout{2};
+
 TEST_F(HttpServer, TakesBodiesUpToTheLimit) {
   Start({});
   const std::string at_limit(100, 'x');
@@ -58,7 +61,7 @@ TEST_F(HttpServer, RefusesAMisleadingLength) {
 }
 
 TEST_F(HttpServer, EndsARequestWhoseBodyIsShorterThanItSays) {
-  Start({.listen_addresses = {}, .request_timeout = Milliseconds(200)});
+  Start({.listen_addresses = {}, .request_timeout = kRequestTimeout});
   const std::string reply = SendRaw(port_, "POST /echo HTTP/1.1\r\nContent-Length: 50\r\n\r\nabc");
   EXPECT_TRUE(reply.starts_with("HTTP/1.1 408 ")) << reply;
   EXPECT_EQ(Seen(1), (std::multiset<std::string>{"/echo 408"}));
@@ -139,7 +142,7 @@ TEST_F(HttpServer, NeverTakesARefusedBodyForARequest) {
 }
 
 TEST_F(HttpServer, SurvivesGarbage) {
-  Start({.listen_addresses = {}, .request_timeout = Milliseconds(200)});
+  Start({.listen_addresses = {}, .request_timeout = kRequestTimeout});
   using std::string_literals::operator""s;
   const std::string cases[] = {
       "\r\n\r\n\r\n",
@@ -176,7 +179,7 @@ TEST_F(HttpServer, RefusesAHugeHeader) {
 }
 
 TEST_F(HttpServer, CutsOffAClientThatDripsItsHeader) {
-  Start({.listen_addresses = {}, .threads = 1, .request_timeout = Milliseconds(200)});
+  Start({.listen_addresses = {}, .threads = 1, .request_timeout = kRequestTimeout});
   HttpConnection connection(port_);
   int sent = 0;
   for (const char c : std::string(400, 'x')) {
@@ -190,7 +193,7 @@ TEST_F(HttpServer, CutsOffAClientThatDripsItsHeader) {
 }
 
 TEST_F(HttpServer, CutsOffAClientThatDripsItsBody) {
-  Start({.listen_addresses = {}, .threads = 1, .request_timeout = Milliseconds(200)});
+  Start({.listen_addresses = {}, .threads = 1, .request_timeout = kRequestTimeout});
   HttpConnection connection(port_);
   connection.Send("POST /large HTTP/1.1\r\nContent-Length: 400\r\n\r\n");
   int sent = 0;

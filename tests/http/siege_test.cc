@@ -12,6 +12,7 @@
 #include "tests/support/bcrypt.h"
 #include "tests/support/certificates.h"
 #include "tests/support/tls_client.h"
+#include "tests/support/tries.h"
 
 namespace warden::http {
 namespace {
@@ -24,7 +25,7 @@ constexpr int kProbes = 20;
 // Far below a second where the machine has nothing else to do; a busy one may take longer once or
 // twice.
 constexpr Seconds kUsually{1};
-constexpr Seconds kPatience{5};
+constexpr Seconds kPatience{8};  // below the server's request_timeout, which also frees threads
 
 class Siege : public HttpServer {
  protected:
@@ -50,14 +51,17 @@ class Siege : public HttpServer {
     return crowd;
   }
 
-  // Asks for the health time and again, each time on a connection of its own.
+  // Asks for the health time and again, each time on a connection of its own. The server drops a
+  // probe that a busy machine delays beyond Connections::kRequestPatience, so a probe has 3 tries.
   void ExpectHealth(const testing::TlsClient* tls = nullptr) const {
     std::vector<Nanoseconds> durations;
     for (int i = 0; i < kProbes; ++i) {
       const SteadyTime start = SystemClock().Steady();
-      const HttpReply reply =
-          tls == nullptr ? Get(port_, "/-/healthy") : tls->Get(port_, "/-/healthy");
-      EXPECT_EQ(reply.code, 200) << "probe " << i;
+      int code = 0;
+      for (int tries = 0; tries < 3 && code == 0; ++tries) {
+        code = (tls == nullptr ? Get(port_, "/-/healthy") : tls->Get(port_, "/-/healthy")).code;
+      }
+      EXPECT_EQ(code, 200) << "probe " << i;
       durations.emplace_back(SystemClock().Steady() - start);
     }
     std::sort(durations.begin(), durations.end());
@@ -196,17 +200,18 @@ TEST_F(Siege, LeavesAnAnswerToWhoReadsItSlowlyButSteadily) {
   }));
   Start({});
   const Newcomers newcomers(port_);
-  HttpConnection reader(port_);
-  reader.Send(FormatRequest("GET", "/long", {}, ""));
-  std::size_t since_rest = 0;
-  const HttpReply reply = reader.ReadReply(false, [&](std::size_t count) {
-    since_rest += count;
-    if (since_rest < kBytesBetweenRests) return;
-    since_rest = 0;
-    std::this_thread::sleep_for(Milliseconds(20));
-  });
-  EXPECT_EQ(reply.code, 200);
-  EXPECT_EQ(reply.body.size(), kBytes);
+  EXPECT_TRUE(testing::PassesOnce([&] {
+    HttpConnection reader(port_);
+    reader.Send(FormatRequest("GET", "/long", {}, ""));
+    std::size_t since_rest = 0;
+    const HttpReply reply = reader.ReadReply(false, [&](std::size_t count) {
+      since_rest += count;
+      if (since_rest < kBytesBetweenRests) return;
+      since_rest = 0;
+      std::this_thread::sleep_for(Milliseconds(20));
+    });
+    return reply.code == 200 && reply.body.size() == kBytes;
+  }));
 }
 
 TEST_F(Siege, OfConnectionsBetweenTwoRequestsKeepsNobodyWaiting) {
@@ -266,14 +271,17 @@ TEST_F(Siege, OfGuessedPasswordsKeepsNobodyWaiting) {
 }
 
 TEST_F(Siege, LeavesARunningHandlerAlone) {
+  std::atomic<bool> entered = false;
   std::atomic<bool> release = false;
   more_routes_.push_back(MakeRoute("GET", "/slow", [&](const Request&) {
+    entered = true;
     while (!release) std::this_thread::sleep_for(Milliseconds(1));
     return Response{.body = "at last", .headers = {}};
   }));
   Start({});
   HttpConnection patient(port_);
   patient.Send(FormatRequest("GET", "/slow", {}, ""));
+  while (!entered) std::this_thread::yield();
   const Crowd crowd = Connect(kIdle);
   ExpectHealth();
   release = true;

@@ -50,12 +50,11 @@ TEST(ProcessStats, ReadMemoryInBytes) {
 }
 
 TEST(ProcessStats, ReadTheSoftLimitOfOpenFiles) {
-  constexpr std::string_view kHead = "Limit                     Soft Limit  Hard Limit  Units\n";
-  EXPECT_EQ(ParseMaxFds(std::string(kHead) + "Max open files            1024    4096    files\n"),
-            1024);
+  const std::string head = "Limit                     Soft Limit  Hard Limit  Units\n";
+  EXPECT_EQ(ParseMaxFds(head + "Max open files            1024    4096    files\n"), 1024);
   EXPECT_EQ(ParseMaxFds("Max open files            unlimited    unlimited    files\n"),
             std::numeric_limits<double>::infinity());
-  EXPECT_EQ(ParseMaxFds(kHead), std::nullopt);
+  EXPECT_EQ(ParseMaxFds(head), std::nullopt);
   EXPECT_EQ(ParseMaxFds("Max open files\n"), std::nullopt);
 }
 

@@ -78,21 +78,21 @@ class ReplaceTest : public ::testing::Test {
   const SystemClock clock_;
   collector::HashCheck hashes_{.outcome = collector::HashCheck::Outcome::kCompared, .compared = 3};
   int saved_ = 0;
-  const ReplaceTools tools_{.cluster = cluster_,
-                            .upkeep = upkeep_,
-                            .files = files_,
-                            .clock = clock_,
-                            .node = machine_,
-                            .save_snapshot =
-                                [this](const Files::Path& /*file*/) {
-                                  ++saved_;
-                                  return Status();
-                                },
-                            .compare_hashes = [this] { return hashes_; },
-                            .say = [](const std::string& /*line*/) {},
-                            .stop = {},
-                            .timeout = Milliseconds(500),
-                            .pause = Milliseconds(1)};
+  ReplaceTools tools_{.cluster = cluster_,
+                      .upkeep = upkeep_,
+                      .files = files_,
+                      .clock = clock_,
+                      .node = machine_,
+                      .save_snapshot =
+                          [this](const Files::Path& /*file*/) {
+                            ++saved_;
+                            return Status();
+                          },
+                      .compare_hashes = [this] { return hashes_; },
+                      .say = [](const std::string& /*line*/) {},
+                      .stop = {},
+                      .timeout = Seconds(60),
+                      .pause = Milliseconds(1)};
   ReplaceJournal journal_ = BeginJournal(
       {.member = "m2", .old_id = testing::MakeMember(kLost).id, .peer_urls = {UrlOf(kLost)}},
       {.name = "m2", .data_dir = kData}, clock_.Now(), 7);
@@ -197,6 +197,7 @@ TEST_F(ReplaceTest, RemovesNothingIfAnotherMemberHasFailedMeanwhile) {
 
 TEST_F(ReplaceTest, AContinuedRunLooksAtTheOthersBeforeTheRemoval) {
   journal_.step = ReplaceStep::kRemoving;
+  tools_.timeout = Milliseconds(100);
   ASSERT_TRUE(machine_.Stop().ok());
   upkeep_.Change([](etcd::ClusterView& view) { testing::FailStatus(view.endpoints.at(2)); });
   const Status done = Run();

@@ -184,7 +184,7 @@ TEST_F(DrillTest, BlamesNoBackupForWhatIsNotItsFault) {
        [](DrillTest&, Lies&, config::DrillConfig& drill) { drill.probe = {"no-such-program"}; }},
       {"probe", "did not finish",
        [&](DrillTest&, Lies&, config::DrillConfig& drill) {
-         drill.timeout = Seconds(2);
+         drill.timeout = Seconds(8);  // the limit also covers the steps before the probe
          drill.probe = {Script("slow", "exec sleep 60")};
        }},
   };

@@ -34,11 +34,11 @@ TEST_F(DrillEtcdTest, IsStartedWithNothingOfOurs) {
   setenv("ETCD_DATA_DIR", "/of/the/live/cluster", 1);
   const auto etcd =
       StartEtcd(With("pwd; env; for a; do echo \"$a\"; done; exit 7"), In(Seconds(60)));
-  unsetenv("ETCD_DATA_DIR");
   ASSERT_TRUE(etcd.ok()) << etcd.status().message();
   const std::string socket = (*etcd)->endpoint().url.substr(std::string("unix://").size());
   EXPECT_TRUE(std::filesystem::equivalent(Files::Path(socket).parent_path(), dir_.path()));
   const Status ready = (*etcd)->WaitUntilReady(In(Seconds(60)));
+  unsetenv("ETCD_DATA_DIR");  // another thread reads the environment until etcd has started
   EXPECT_EQ(ready.code(), Code::kUnknown);
   EXPECT_EQ(ready.message(), "etcd exited with 7");
   const std::string log = (*etcd)->Log();

@@ -36,20 +36,28 @@ TEST(DrillPrograms, AreAskedForTheirVersion) {
                                "echo 'etcd Version: 3.4.23'"),
                         dir / "missing", Script(dir, "other", "echo hello"),
                         Script(dir, "broken", "echo 'no such flag' >&2; exit 2"),
-                        Script(dir, "talker", "yes 'etcd version'"),
                         Script(dir, "future", "echo 'etcd Version: 3.9.0'")},
-                       {.at = SystemClock().Steady() + Seconds(2), .stop = {}});
+                       {.at = SystemClock().Steady() + Seconds(60), .stop = {}});
   unsetenv("ETCD_NAME");
   ASSERT_EQ(programs.found.size(), 1U);
   EXPECT_EQ(programs.found[0].path, dir / "good");
   EXPECT_EQ(programs.found[0].version, "3.4.23");
   EXPECT_EQ(programs.found[0].target, Target::k34);
-  ASSERT_EQ(programs.complaints.size(), 5U);
+  ASSERT_EQ(programs.complaints.size(), 4U);
   EXPECT_EQ(programs.complaints[0],
             (dir / "missing").string() + ": is not installed, or not in PATH");
   EXPECT_NE(programs.complaints[1].find("is not an etcd"), std::string::npos);
   EXPECT_NE(programs.complaints[2].find("no such flag"), std::string::npos);
-  EXPECT_NE(programs.complaints[3].find("did not finish in time"), std::string::npos);
+  EXPECT_NE(programs.complaints[3].find("3.9.0"), std::string::npos) << programs.complaints[3];
+}
+
+TEST(DrillPrograms, ThatNeverEndAreStoppedAtTheDeadline) {
+  const testing::TempDir dir;
+  const EtcdPrograms programs =
+      FindEtcdPrograms({Script(dir, "talker", "yes 'etcd version'")},
+                       {.at = SystemClock().Steady() + Milliseconds(500), .stop = {}});
+  ASSERT_EQ(programs.complaints.size(), 1U);
+  EXPECT_NE(programs.complaints[0].find("did not finish in time"), std::string::npos);
 }
 
 TEST(DrillPrograms, AreChosenByTheOldestThatIsNotTooOld) {

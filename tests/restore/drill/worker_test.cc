@@ -29,6 +29,8 @@ TEST_F(DrillWorkerTest, AnExpressionWaitsForItsTime) {
   StoreBackup();
   Cron("30 * * * *");
   Start();
+  // The schedule counts from the worker's first look, so the clock must not move before.
+  while (!disk_.Stat(kDirectory / "drills/schedule.json").ok()) std::this_thread::yield();
   LetItLook();
   EXPECT_EQ(drills_.count(), 0U);
   EXPECT_EQ(worker_->NextRun(), backup::kNow + std::chrono::minutes(15));

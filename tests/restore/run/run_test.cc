@@ -247,6 +247,12 @@ TEST_F(RunTest, LeavesTheOldDataAloneWhateverFailsBeforeTheSwap) {
       Journal newest = FindJournals(disk_, kDataDir)->front();
       ASSERT_TRUE(Undo(newest, Tools(disk_)).ok());
     }
+    // Each old journal costs the next run a read, so `n` would never reach the last operation.
+    const std::vector<Journal> journals = *FindJournals(disk_, kDataDir);
+    for (const Journal& old : journals) {
+      if (!old.is_over()) continue;
+      ASSERT_TRUE(disk_.Remove(JournalPath(old)).ok());
+    }
     clock_.Advance(Milliseconds(1));
   }
   FAIL() << "more operations than expected";
