@@ -211,8 +211,8 @@ class KilledDaemon(TroubleTest):
         self.assertIn("--bwlimit=1073741824B", places["the argument vector"])
         self.network.cut()
         self.wait_for_state(warden, "far", up=0)
+        wait_until(lambda: "cannot copy backups" in warden.log_text(), 30, "the failure is logged")
         places["the log"] = warden.log_text()
-        self.assertIn("cannot copy backups", places["the log"])
         for secret in (*self.server.secrets, self.key.secret):
             for place, text in places.items():
                 self.assertNotIn(secret, text, place)
@@ -360,7 +360,7 @@ class ThisMachine(TroubleTest):
         manifest = self.take(config)
         self.wait_for_state(warden, "far", up=0, pending=1)
         self.assert_good_backup(self.directory / "backups", manifest)
-        self.assertIn("rclone", warden.log_text())
+        wait_until(lambda: "rclone" in warden.log_text(), 30, "the log names rclone")
         done = self.backup("copy", config, command=Command(binary))
         self.fail_with("rclone is not installed", done)
 

@@ -38,6 +38,7 @@ class Complete(DoctorTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.cluster = cls.start_tls_cluster()
+        (cls.state / "nas").mkdir()  # doctor can come before the first copy
         backup = {
             "directory": str(cls.state / "backups"),
             "schedules": [{"every": "1h"}],

@@ -229,6 +229,12 @@ class Kubeadm(RestoreTest):
         before = sha256_of(damaged)
         second.install("false")  # its image is broken, say
         others = [self.begin(node, plan, TIMEOUT) for node in nodes.all if node is not second]
+        # The short timeout also limits the wait until the other members have stopped.
+        wait_until(
+            lambda: not any("etcd.yaml" in n.contents() for n in nodes.all if n is not second),
+            60,
+            "the other nodes stop etcd",
+        )
         output = self.run_on(second, plan, "--timeout=6s", code=1)
         self.assertIn("all changes were undone", output)
         self.assertIn("does not listen", output)

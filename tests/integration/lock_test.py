@@ -20,7 +20,7 @@ from lab.waiting import LabError, wait_until
 CLAIMER = Path(
     os.environ.get("WARDEN_CLAIMER", BINARY.parent / "tests" / "integration" / "lock_claimer")
 ).resolve()
-TTL = 2  # etcd's least, with the election timeout that it has by default
+TTL = 4  # a claimer that does not run for two thirds of this time loses its lease
 RACES = 100
 PREFIX = "/etcd-warden/"
 ABORTED = 10
@@ -121,7 +121,7 @@ class Lock(LockTest):
         self.assertEqual("ours", self.a.claim("done"))
         self.assertEqual("held", self.b.claim("done"))
         self.assertEqual(0, self.a.done("done"))
-        time.sleep(2 * TTL + 2)  # etcd looks for leases that ran out every half second
+        time.sleep(TTL + 3)  # etcd looks for leases that ran out every half second
         answer = self.b.ask("claim", "done")
         self.assertEqual(("done", "a", "the result"), tuple(answer.values())[:3])
 
@@ -132,7 +132,7 @@ class Lock(LockTest):
 
     def test_a_claim_outlives_its_ttl_but_not_its_holder(self) -> None:
         self.assertEqual("ours", self.a.claim("long"))
-        deadline = time.monotonic() + 4 * TTL
+        deadline = time.monotonic() + 2 * TTL
         while time.monotonic() < deadline:
             self.assertEqual("held", self.b.claim("long"))
             time.sleep(0.5)
@@ -164,7 +164,7 @@ class Lock(LockTest):
         leader.kill()
         try:
             wait_until(lambda: self.b.claim("leader") != "unavailable", 30, "there is a leader")
-            deadline = time.monotonic() + 3 * TTL
+            deadline = time.monotonic() + 2 * TTL
             while time.monotonic() < deadline:
                 self.assertIn(self.b.claim("leader"), ("held", "unavailable"))
                 time.sleep(0.5)
@@ -257,7 +257,7 @@ class Auth(LockTest):
         self.assertEqual("unavailable", answer["verdict"])
         self.assertIn("user name is empty", answer["reason"])
         # Whoever holds a claim may keep it alive, too.
-        time.sleep(2 * TTL + 2)
+        time.sleep(TTL + 3)
         self.assertEqual("done", warden.claim("work"))
         self.assertEqual("held", root.claim("other"))
         self.assertEqual(0, warden.ask("give-up", "other")["code"])

@@ -117,11 +117,16 @@ class MemberReplace(VersionTest):
         node = nodes.all[0]
         before = self.id_of(nodes, node)
         self.lose_data(node)
+        said = ""
         for words in STEPS:
-            self.assertIn(words, self.kill_at(words, self.flags(nodes, node)))
-        done = self.command.run(*self.flags(nodes, node), timeout=120)
-        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        self.assertIn("continue the replacement", done.stdout)
+            if words not in said:  # a late kill lets the command finish the next step too
+                said = self.kill_at(words, self.flags(nodes, node))
+            self.assertIn(words, said)
+            said = said.partition(words)[2]
+        if json.loads(Path(f"{node.member.data}.replace.json").read_text())["step"] != "done":
+            done = self.command.run(*self.flags(nodes, node), timeout=120)
+            self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+            self.assertIn("continue the replacement", done.stdout)
         self.assert_replaced(nodes, node, before)
 
     def kill_at(self, words: str, arguments: Sequence[str]) -> str:

@@ -18,7 +18,7 @@ from lab.web import Response, basic_auth, request
 
 USER, PASSWORD = "prometheus", "correct horse"
 PASSWORD_HASH = "$2y$10$At5ffdEld5NokqrmHcyRy.7SLH/T4LIHGFUHRzzwuHWJtlg3Uv.z2"  # htpasswd -nB
-TIMEOUT = 30.0
+TIMEOUT = 60.0
 # The member behind a native target, from what discovery tells of it.
 NATIVE_LABELS = ("cluster", "member_id", "member_name", "member_role", "member_version")
 
@@ -132,7 +132,7 @@ class Scraped(ProtectedTest):
             return {"http_sd_configs": [sources]}
 
         return {
-            "global": {"scrape_interval": "1s", "scrape_timeout": "1s"},
+            "global": {"scrape_interval": "4s", "scrape_timeout": "4s"},
             "scrape_configs": [
                 {"job_name": "metrics"} | warden | access,
                 {"job_name": "probes", "scheme": "https"} | discovered("/sd") | access,
@@ -154,8 +154,9 @@ class Scraped(ProtectedTest):
     @classmethod
     def all_scraped(cls) -> bool:
         """Each of: the page, two probes, four members, and the three that must fail."""
-        health = cls.prometheus.scrape_health()
-        return len(health) == 10 and "unknown" not in health
+        # Prometheus shows the health of a target before it stores the samples, so ask for these.
+        ups = sorted(sample.value for sample in cls.prometheus.query("up"))
+        return ups == [0] * 3 + [1] * 7
 
     def value_by(self, label: str, expression: str) -> dict[str, float]:
         """The result's values by one label; each has another."""
@@ -222,7 +223,7 @@ class Scraped(ProtectedTest):
         for job in ("metrics", "probes"):
             budget = f'etcdwarden_scrape_timeout_seconds{{job="{job}"}}'
             budgets = self.value_by("etcd_cluster", budget)
-            self.assertEqual({"lab": 0.5, "plain": 0.5}, budgets, job)
+            self.assertEqual({"lab": 3.5, "plain": 3.5}, budgets, job)
 
 
 if __name__ == "__main__":

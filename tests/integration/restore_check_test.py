@@ -2,20 +2,21 @@
 """Does `restore check` know a cluster that is what was restored from one that is not?"""
 
 import json
-import time
+import subprocess
 import unittest
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 from restores import RestoreTest, place_flags, read_all, start_flag
 from stages import PASSWORD, put
+from support import BINARY
 from versions import for_every_minor
 
 from lab import ports
 from lab.etcd import Ports
 from lab.keys import Gateway
+from lab.process import environment
 
 KEYS, LEASES, BUMP = 60, 3, 1_000_000
 NAMES = [
@@ -123,6 +124,7 @@ class RestoreCheck(RestoreTest):
         self.start()
         self.cluster.etcdctl("put", "lab/000", "changed")
         self.cluster.etcdctl("del", "lab/001")
+        self.cluster.wait_healthy()  # a follower can lack the last writes
         code, checks, _ = self.look(self.snapshot)
         self.assert_results(checks)
         self.assertEqual(0, code)
@@ -155,6 +157,7 @@ class RestoreCheck(RestoreTest):
         self.assertEqual(1, code)
         # The same number of revisions, and other values.
         self.cluster.etcdctl("put", "lab/later", "2")
+        self.cluster.wait_healthy()  # a follower can lack the last writes
         code, checks, _ = self.look(self.later)
         self.assert_results(checks, snapshot_hash="failed")
         self.assertEqual(1, code)
@@ -167,15 +170,17 @@ class RestoreCheck(RestoreTest):
         self.assertEqual(1, code)
         self.assertEqual("failed", checks["members"]["result"])
         self.assertIn(late.name, checks["members"]["found"])
-        # Started by this thread: a member does not outlive the one that started it.
-        with ThreadPoolExecutor(1) as elsewhere:
-            checking = elsewhere.submit(self.look, self.snapshot, "1m")
-            time.sleep(3)
+        argv = [str(BINARY), "restore", "check", f"--snapshot={self.snapshot}", "--wait=1m"]
+        argv += ["-w", "json", *self.cluster.client_flags()]
+        with subprocess.Popen(
+            argv, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment()
+        ) as checking:
+            assert checking.stderr
+            self.assertTrue(any("waiting: members: 2 of 3 answer" in x for x in checking.stderr))
             late.start()
-            code, checks, said = checking.result()
-        self.assert_results(checks)
-        self.assertEqual(0, code)
-        self.assertIn("waiting: members: 2 of 3 answer", said)
+            output, _ = checking.communicate()
+        self.assert_results({check["name"]: check for check in json.loads(output)})
+        self.assertEqual(0, checking.returncode)
 
     def test_users_that_the_snapshot_does_not_have(self) -> None:
         self.start()

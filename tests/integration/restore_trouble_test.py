@@ -283,8 +283,17 @@ class Interrupted(MisuseTest):
 
     def kill_at(self, word: str, number: signal.Signals = signal.SIGKILL) -> Tree:
         """A run of the large snapshot, ended when it says the word; the old data."""
-        self.plan(self.large)
-        old = tree_of(self.data)
+        for _ in range(5):
+            self.plan(self.large)
+            old = tree_of(self.data)
+            later = self.run_until(word, number)
+            if word == "renaming" or "renaming" not in later:
+                return old
+            self.begin_anew()  # on a busy machine, the signal can come a step too late
+        self.fail(f"the restore went on after the signal at {word}")
+
+    def run_until(self, word: str, number: signal.Signals) -> list[str]:
+        """Sends the signal after the line with the word; the first words of the later lines."""
         argv = [str(BINARY), "restore", "run", f"--plan={self.file}", "--member=etcd-1"]
         with subprocess.Popen(
             argv, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=environment()
@@ -294,7 +303,7 @@ class Interrupted(MisuseTest):
             if word == "writing":
                 wait_until(lambda: any(self.unfinished()), 30, "it writes", interval=0.001)
             running.send_signal(number)
-        return old
+            return [line.partition(" ")[0] for line in running.stdout]
 
     def test_while_it_writes(self) -> None:
         for word in ("writing", "verifying"):

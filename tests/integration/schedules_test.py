@@ -45,6 +45,10 @@ class ScheduledTest(LabTest):
         backup |= {"directory": str(self.backups)}
         if schedules:
             backup["schedules"] = list(schedules)
+        # The full hour would add a job in the middle of the test.
+        until_the_hour = -time.time() % 3600
+        if until_the_hour < PATIENCE and any(each.get("every") == "1h" for each in schedules):
+            time.sleep(until_the_hour)
         templates.write_token(self.state / "token")
         section = cluster_section(self.cluster, backup=backup)
         return write_config(self.config, [section], api={"bearer_token_file": "token"})
@@ -102,9 +106,10 @@ class Ticks(ScheduledTest):
         warden = self.serve(self.configure({"name": "often", "every": f"{every}s"}))
         self.first_jobs(warden, 1)
         warden.kill()
-        last = json.loads((self.backups / "schedules.json").read_text())
-        before = datetime.fromisoformat(last["schedules"]["often"]["last_tick"])
-        known = {file.stem for file in (self.backups / "jobs").glob("*.json")}
+        # The kill can come before schedules.json has the tick of the newest job.
+        files = list((self.backups / "jobs").glob("*.json"))
+        before = max(tick_of(json.loads(file.read_text())) for file in files)
+        known = {file.stem for file in files}
         time.sleep(3 * every)
         warden.start()
         warden.wait_ready()
@@ -116,10 +121,14 @@ class Ticks(ScheduledTest):
         caught_up = tick_of(runs[-1])
         between = (caught_up - before) / timedelta(seconds=every) - 1
         self.assertGreaterEqual(between, 1)
-        # The run is seen a moment before what it stands for is counted.
         self.assertEqual("succeeded", wait_for_end(warden, runs[-1]["id"])["state"])
-        skipped = warden.page().value("backup_runs_skipped_total", etcd_cluster="lab")
-        self.assertEqual(between, skipped)
+
+        def counts_the_ticks_without_a_job() -> bool:
+            later = [tick for tick in map(tick_of, warden.jobs()) if tick > before]
+            missed = (max(later) - before) / timedelta(seconds=every) - len(later)
+            return warden.page().value("backup_runs_skipped_total", etcd_cluster="lab") == missed
+
+        wait_until(counts_the_ticks_without_a_job, PATIENCE, "the skipped runs are counted")
         ticks = [tick_of(job) for job in warden.jobs()]
         self.assertEqual(len(set(ticks)), len(ticks), "a tick was run twice")
 

@@ -16,7 +16,8 @@ from lab.etcd import EtcdMember
 from lab.exposition import Page
 from lab.waiting import wait_until
 
-BUDGET = 2.0
+BUDGET = 5.0
+SCRAPE = {"timeout_offset": "2500ms"}  # the default of 500 ms is too little on a busy machine
 RETURN_TIMEOUT = 10.0  # gRPC waits between its attempts to connect
 GARBAGE = b"SSH-2.0-OpenSSH_9.2p1 Debian\r\n" * 50
 
@@ -27,7 +28,7 @@ class ScrapeTest(WatchedTest):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.watch(cls.start_tls_cluster())
+        cls.watch(cls.start_tls_cluster(), scrape=SCRAPE)
 
     def scrape_within_budget(self) -> Page:
         """A page that came within the time that the scrape said it had."""
@@ -151,7 +152,9 @@ class StrangeEndpoints(LabTest):
         }
         endpoints = [*cluster.endpoints, *foreign.endpoints, *strange]
         config = write_config(
-            self.state / "warden.yaml", [cluster_section(cluster, endpoints=endpoints)]
+            self.state / "warden.yaml",
+            [cluster_section(cluster, endpoints=endpoints)],
+            scrape=SCRAPE,
         )
         warden = self.start_warden(config)
 

@@ -52,6 +52,7 @@ class SmallDatabase(SnapshotTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         keys.fill(cls.cluster, SMALL_KEYS, SMALL_BYTES)
+        cls.cluster.wait_healthy()  # a follower can lack the last writes
 
     def test_only_its_owner_may_read_it(self) -> None:
         self.save()
@@ -132,6 +133,7 @@ class SmallDatabase(SnapshotTest):
 class LargeDatabase(SnapshotTest):
     def test_every_key_comes_back(self) -> None:
         hashes = keys.fill(self.cluster, LARGE_KEYS, LARGE_BYTES)
+        self.cluster.wait_healthy()  # a follower can lack the last writes
         self.save()
         self.cluster.stop()
         status = SnapshotStatus.of(self.file)

@@ -59,6 +59,7 @@ class Attested(SavedTest):
         super().setUpClass()
         cls.cluster = cls.start_tls_cluster(cls.release)
         keys.fill(cls.cluster, 200, 1_000)
+        cls.cluster.wait_healthy()  # a follower can lack the last writes
 
     def test_the_policy_says_who_is_asked(self) -> None:
         for policy, level, verdict, agreed, reason in (
@@ -94,9 +95,12 @@ class Attested(SavedTest):
         """Saves one after the other, none of which is a mismatch; how many were attested."""
         saves = []
         with self.load(pause):
-            for number in range(SAVES):
+            for number in range(20 * SAVES):
                 policy = ("followers", "all")[number % 2]
                 saves.append(self.save(f"{name}-{number}", f"--attest={policy}"))
+                compactions = {saved["contents"]["compact_revision"] for saved in saves}
+                if len(saves) >= SAVES and len(compactions) > 1:
+                    break
         for what in ("revision", "compact_revision"):  # something did happen in between
             self.assertGreater(len({saved["contents"][what] for saved in saves}), 1, what)
         verdicts = [saved["attestation"] for saved in saves]
@@ -115,7 +119,7 @@ class Attested(SavedTest):
         newest = [1]
 
         def write(gateway: Gateway) -> None:
-            while not stop.is_set():
+            while not stop.wait(0.005):
                 key = f"busy/{random.randrange(50)}"
                 newest[0] = gateway.txn([put(key.encode(), random.randbytes(200))])
 
@@ -151,6 +155,7 @@ class LastResort(SavedTest):
     def test_every_member_that_is_left_is_saved(self) -> None:
         self.cluster = self.start_tls_cluster(self.release)
         hashes = keys.fill(self.cluster, 50, 1_000)
+        self.cluster.wait_healthy()  # a follower can lack the last writes
         alive = list(self.cluster.members)
         for lost in range(3):
             with self.subTest(lost=lost):

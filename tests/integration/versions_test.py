@@ -107,12 +107,15 @@ class Healthy(VersionTest):
         self.assertTrue(started - 1 <= fetched <= time.time() + 1, fetched)
 
     def test_a_scrape_writes_no_raft_entry(self) -> None:
-        _, before = self.settled()
-        for _ in range(5):
-            self.warden.page()
-        after = self.cluster.status()
-        for name, status in before.items():
-            self.assertEqual(status["raftIndex"], after[name]["raftIndex"])
+        def scrapes_leave_the_index() -> bool:
+            _, before = self.settled()
+            for _ in range(5):
+                self.warden.page()
+            after = self.cluster.status()
+            return all(before[name]["raftIndex"] == after[name]["raftIndex"] for name in before)
+
+        # etcd itself writes an entry after an election and after a cancelled downgrade.
+        self.assertTrue(any(scrapes_leave_the_index() for _ in range(3)))
 
     def test_the_tools_of_this_version_accept_a_snapshot(self) -> None:
         ours, theirs = self.state / "ours.db", self.state / "theirs.db"

@@ -38,13 +38,18 @@ class WatchedTest(LabTest):
 
     @classmethod
     def watch(
-        cls, cluster: EtcdCluster, endpoints: Sequence[str] | None = None, **sections: Any
+        cls,
+        cluster: EtcdCluster,
+        endpoints: Sequence[str] | None = None,
+        scrape: dict[str, str] | None = None,
+        **sections: Any,
     ) -> None:
         """Starts a daemon for the cluster, whose entry in the configuration has these sections."""
         cls.cluster = cluster
         cls.ids = {name: member_id(status) for name, status in cluster.status().items()}
         section = cluster_section(cluster, endpoints=endpoints, **sections)
-        cls.warden = cls.start_warden(write_config(cls.state / "warden.yaml", [section]))
+        config = write_config(cls.state / "warden.yaml", [section], scrape=scrape or {})
+        cls.warden = cls.start_warden(config)
         cls.warden.page()  # the first scrape also connects
 
     def settled(self) -> tuple[Page, Statuses]:

@@ -1,6 +1,7 @@
 """etcd clusters on loopback."""
 
 import json
+import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,9 +10,11 @@ from typing import Any, Self
 from lab.certificates import Certificates
 from lab.process import Process
 from lab.release import INSTALLED, Release
-from lab.waiting import LabError, wait_until
+from lab.waiting import wait_until
 
 START_TIMEOUT = 60.0
+# Flags for every member; the flags of a cluster override them. tests/run sets the variable.
+COMMON_FLAGS = os.environ.get("LAB_ETCD_FLAGS", "").split()
 
 
 @dataclass(frozen=True)
@@ -47,6 +50,7 @@ class EtcdMember(Process):
             "--log-outputs=stderr",
             "--bcrypt-cost=4",  # throw-away passwords; the default makes each login slow
             *(_tls_flags(cluster.certificates) if cluster.certificates else []),
+            *COMMON_FLAGS,
             *flags,
         ]
 
@@ -180,10 +184,15 @@ class EtcdCluster:
         return statuses
 
     def leader(self) -> EtcdMember:
-        for name, status in self.status().items():
-            if status["leader"] == status["header"]["member_id"]:
-                return next(member for member in self.members if member.name == name)
-        raise LabError("no member says that it is the leader")
+        """The leader; waits for the end of an election."""
+
+        def find() -> EtcdMember | None:
+            for name, status in self.status().items():
+                if status["leader"] == status["header"]["member_id"]:
+                    return next(member for member in self.members if member.name == name)
+            return None
+
+        return wait_until(find, START_TIMEOUT, "a member says that it is the leader")
 
     def follower(self) -> EtcdMember:
         leader = self.leader()
