@@ -14,7 +14,7 @@ from writers import Writer
 from lab.waiting import LabError, wait_until
 
 VALUE = b"x" * 100_000
-QUOTA = 32 * 1024 * 1024
+QUOTA = 64 * 1024 * 1024
 
 
 class Defragment(VersionTest):
@@ -77,7 +77,7 @@ class Defragment(VersionTest):
         self.assertIn("NOSPACE", self.alarms())
 
     def test_a_full_database_with_history(self) -> None:
-        self.fill_up(keys=5, quota=QUOTA // 2)
+        self.fill_up(keys=5, quota=QUOTA // 4)
         done = self.defragment("--compact-after=1s")
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertIn("the alarm NOSPACE has ended", done.stdout)
@@ -85,7 +85,7 @@ class Defragment(VersionTest):
         self.cluster.etcdctl("put", "again", "x")
 
     def test_a_full_database_without_history(self) -> None:
-        # With a smaller quota, the megabyte that defragmentation frees would end the alarm.
+        # With a smaller quota, the up to 4 MB that defragmentation frees would end the alarm.
         self.fill_up(keys=100_000, quota=QUOTA)
         done = self.defragment("--compact-after=1s", "--min-free=0")
         self.assertIn("delete keys or raise the quota", done.stdout + done.stderr)

@@ -25,9 +25,10 @@ RULE = {"match": ['alertname=~"EtcdAlarmNoSpace|EtcdQuota.*"'], "action": "free-
 class Space(VersionTest):
     warden: Warden
 
-    def start(self, name: str, **space: Any) -> None:
+    def start(self, name: str, quota: int = QUOTA, **space: Any) -> None:
         """A cluster with a small quota, and a daemon that may free its space."""
-        flags = [f"--quota-backend-bytes={QUOTA}"]
+        self.quota = quota
+        flags = [f"--quota-backend-bytes={quota}"]
         self.cluster = self.start_cluster(name, 3, flags=flags, release=self.release)
         self.client = Client(self.cluster, self.cluster.members[0])
         self.addCleanup(self.client.close)
@@ -43,7 +44,7 @@ class Space(VersionTest):
     def fill_up(self, objects: int) -> None:
         """Writes as an API server does, again and again, until etcd refuses writes."""
         with self.assertRaisesRegex(LabError, "space exceeded"):
-            for number in range(2 * QUOTA // len(EVENT)):
+            for number in range(2 * self.quota // len(EVENT)):
                 self.client.write(f"/registry/events/default/{number % objects}", EVENT)
                 self.client.write("/registry/leases/kube-system/scheduler", LEASE)
         self.assertIn("NOSPACE", self.alarms())
@@ -89,17 +90,19 @@ class Space(VersionTest):
         self.assertIn("/registry/events/", self.config.with_suffix(".log").read_text())
 
     def test_a_cluster_whose_keys_need_the_space_is_left_alone(self) -> None:
-        self.start("needed", keep_history="1s")
+        # Defragmentation frees up to 4 MB, which would end the alarm of a smaller quota.
+        self.start("needed", quota=2 * QUOTA, keep_history="1s")
         self.warden = self.serve(self.config)
         self.fill_up(objects=100_000)
-        events, sizes, leader = self.events(), self.sizes(), self.cluster.leader()
+        events, sizes = self.events(), self.sizes()
         job = self.job_for("EtcdQuotaCritical")
         self.assertEqual(("failed", "space"), (job["state"], job["stage"]), job)
         self.assertIn("delete keys or raise the quota", job["error"])
         self.assertEqual(events, self.events())
         for before, after in zip(sizes, self.sizes(), strict=True):
             self.assertGreaterEqual(after, before)  # the last writes can still be on their way
-        self.assertIs(leader, self.cluster.leader())
+        for member in self.cluster.members:
+            self.assertNotIn("leadership transfer", member.log_text())
         self.assertIn("NOSPACE", self.alarms())
         self.cluster.etcdctl("get", "/registry/events/default/0", "--rev=3")  # was not compacted
         self.assertEqual(0, self.value("space_last_run_success"))
