@@ -29,7 +29,9 @@ from lab.warden import Warden
 
 HASHER = Path(os.environ.get("WARDEN_HASHER", ROOT / "build/dev/tests/integration/snapshot_hash"))
 MOMENTS = 200 if THOROUGH else 25
+ASK_PAUSE = 0 if THOROUGH else 0.15  # between two requests for a hash
 KEYS = 80
+HISTORY = 50  # revisions that a compaction keeps
 # Elections within a fraction of a second: nothing here is about time.
 FLAGS = ("--heartbeat-interval=50", "--election-timeout=500")
 Answer = tuple[int, int, int]  # revision, hash, and the compaction of the member
@@ -62,7 +64,7 @@ class Writer(threading.Thread):
         chance = self._random
         leases = [gateway.grant_lease(600), gateway.grant_lease(2), *["0"] * 6]
         for _ in range(100):
-            if self._enough.wait(0.002):
+            if self._enough.wait(0.005):
                 return
             names = [b"lab/%02d" % number for number in chance.sample(range(KEYS), 4)]
             operations = [put(names.pop(), b"%d" % chance.randrange(1_000), chance.choice(leases))]
@@ -128,6 +130,8 @@ class Moments(ArchiveTest):
             if "hash_revision" in found:
                 return found["hash_revision"], found["hash"], found.get("compact_revision", 0)
             revision = found["header"]["revision"] - 1
+            if revision < 1:  # a follower that has not applied a write yet
+                return None
             flags = ["endpoint", "hashkv", f"--rev={revision}", "-w", "json"]
             [each] = json.loads(self.cluster.etcdctl(*flags, endpoints=endpoint))
             return revision, each["HashKV"]["hash"], each["HashKV"].get("compact_revision", 0)
@@ -138,6 +142,8 @@ class Moments(ArchiveTest):
         writer = Writer(self.cluster, int(self.minor[-1]))
         writer.start()
         try:
+            # The test hashes and compacts earlier revisions, so these revisions must exist.
+            wait_until(lambda: writer.revision > HISTORY, 60, "the cluster has a history")
             yield writer
         finally:
             writer.stop()
@@ -145,7 +151,7 @@ class Moments(ArchiveTest):
     def trouble(self, warden: Warden, writer: Writer) -> Iterator[Warden]:
         """What happens to the cluster and to its etcd-warden, one after the other."""
         yield warden
-        self.compact(writer.revision - 50)
+        self.compact(writer.revision - HISTORY)
         yield warden
         leader = self.cluster.leader()
         leader.kill()
@@ -157,7 +163,7 @@ class Moments(ArchiveTest):
         yield warden
         self.command.output("backup", "take", f"--config.file={warden.config}")
         yield warden
-        self.compact(writer.revision - 50)
+        self.compact(writer.revision - HISTORY)
         follower = self.cluster.follower()
         follower.kill()
         yield warden
@@ -188,6 +194,7 @@ class Moments(ArchiveTest):
                 end = time.monotonic() + (8 if THOROUGH else 2)
                 while time.monotonic() < end:
                     ask_once_more()
+                    time.sleep(ASK_PAUSE)
             wait_until(ask_once_more, 120, "the members have answered with enough hashes")
         warden.wait_ready()
         self.newest_is_archived(warden, writer.revision)

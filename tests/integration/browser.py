@@ -21,7 +21,7 @@ import support  # noqa: F401  (it says where the laboratory is)
 from lab.process import environment
 from lab.waiting import LabError
 
-PATIENCE = 30.0
+PATIENCE = 120.0  # on a busy machine, axe-core needs more than 30 s for the page of a fleet
 PROGRAMS = ("chromium", "chromium-browser", "google-chrome")
 FLAGS = (
     "--headless",
@@ -33,6 +33,9 @@ FLAGS = (
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
+    # No test needs these features. The address bar alone costs a second for each tab.
+    "--disable-features=PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,"
+    "WebUIReloadButton,SpareRendererForSitePerProcess,OptimizationHints,MediaRouter,Translate",
     "--hide-scrollbars",
     "--remote-debugging-pipe",
 )
@@ -157,6 +160,10 @@ class Page:
 
     def call(self, method: str, **params: Any) -> dict[str, Any]:
         return self.browser.call(method, self._session, **params)
+
+    def close(self) -> None:
+        """Closes this tab and the other tabs of its profile."""
+        self.browser.call("Target.disposeBrowserContext", browserContextId=self.context)
 
     def begin(self) -> None:
         for domain in ("Page", "Network", "Runtime", "Log"):

@@ -76,6 +76,8 @@ class Estate:
             "retention": {"rules": [{"keep_last": 24}]},
             "destinations": [{"name": "shelf", "remote": str(self._state / "shelf" / name)}],
         }
+        if name == "prod":
+            backup["archive"] = {}
         if name == "billing":
             server = shutil.which(cluster.release.server) or cluster.release.server
             probe = ["test", "-e", str(self._complete)]

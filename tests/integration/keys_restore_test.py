@@ -5,7 +5,7 @@ import json
 import signal
 import subprocess
 import unittest
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +26,7 @@ class Controller(BackgroundWriter):
     """Writes some of the keys again and again, as a controller does."""
 
     def __init__(self, client: Client, names: list[str]) -> None:
-        super().__init__(pause=0.001)
+        super().__init__(pause=0.005)
         self._client = client
         self._names = names
         self.written: dict[str, str] = {}
@@ -71,7 +71,9 @@ class KeysTest(VersionTest):
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment(),
         )  # fmt: skip
         self.addCleanup(process.kill)
-        wait_until(lambda: self.names(f"{name}/"), 30, "the first key is back")
+        # On a busy machine, two starts of etcdctl would take as long as the restore.
+        with closing(Client(self.cluster, self.cluster.members[0])) as client:
+            wait_until(lambda: client.get(f"{name}/{0:06}"), 30, "the first key is back")
         return process, receipt
 
 

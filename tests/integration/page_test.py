@@ -54,7 +54,7 @@ def axe() -> str:
 
 def add_history(directory: Path) -> None:
     """Backups of three months, like the newest one as twins; some are out of the ordinary."""
-    [first] = [file for file in directory.glob("*.json") if file.name.startswith("2")]
+    first = min(file for file in directory.glob("*.json") if file.name.startswith("2"))
     manifest = json.loads(first.read_text())
     hours = [*range(1, 24), *range(30, 24 * 7, 24), *range(24 * 8, 24 * 90, 24 * 7)]
     for number, age in enumerate(hours):
@@ -120,6 +120,7 @@ class PageTest(LabTest):
 
     def open(self, url: str, scripts: bool = True) -> Page:
         page = self.browser.open()
+        self.addCleanup(page.close)  # an open page keeps updating itself
         if not scripts:
             page.disable_scripts()
         page.goto(url)

@@ -5,12 +5,14 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from pathlib import Path
 
 from support import cluster_section, write_config
 from versions import VersionTest, for_every_minor
 
 # isort: split
-from lab import keys
+from lab import keys, ports
+from lab.etcd import EtcdCluster, Ports
 from lab.waiting import LabError, wait_until
 from lab.warden import Warden
 
@@ -25,14 +27,27 @@ HURRY = "receiving the rest of a slow snapshot at full speed"
 
 class SlowBackup(VersionTest):
     warden: Warden
+    data: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        """Builds the database once; each test gets a copy."""
+        super().setUpClass()
+        cls.data = cls.state / "data.db"
+        source = cls.start_cluster("source", 1, release=cls.release)
+        keys.fill(source, DATABASE_MEGABYTES, MEGABYTE)
+        source.etcdctl("defrag", "--command-timeout=60s")  # filling leaves many free pages
+        source.etcdctl("snapshot", "save", str(cls.data))
+        source.stop()
 
     def start(self, quota: int) -> None:
         """Starts one member, and a scheduled backup that would take 40 seconds."""
         name = self._testMethodName
         flags = [f"--quota-backend-bytes={quota}"]
-        self.cluster = self.start_cluster(name, 1, flags=flags, release=self.release)
-        keys.fill(self.cluster, DATABASE_MEGABYTES, MEGABYTE)
-        self.cluster.etcdctl("defrag", "--command-timeout=60s")  # filling leaves many free pages
+        pairs = Ports.pairs(ports.claim(2))
+        self.cluster = EtcdCluster(self.state / name, pairs, flags=flags, release=self.release)
+        self.cluster.restore(self.data)
+        self.enterContext(self.cluster)
         self.backups = self.state / f"{name}-backups"
         backup = {
             "directory": str(self.backups),
