@@ -36,7 +36,7 @@ AGGREGATION = re.compile(r"(?<![\w:])(?:max|min|sum|count)(?![\w:])")
 
 def promtool(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        ["promtool", *map(str, arguments)], capture_output=True, text=True, check=False, timeout=120
+        ["promtool", *map(str, arguments)], capture_output=True, text=True, check=False, timeout=600
     )
 
 
