@@ -25,6 +25,12 @@ endif()
 # then does not list single tests that were skipped.
 option(WARDEN_EACH_TEST "Register each test of the test programs with ctest, which starts a process for each" OFF)
 
+option(WARDEN_STALLS "Stall the threads of the C++ tests at random" OFF)
+if(NOT WARDEN_STATIC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  add_library(stalls MODULE support/stalls.cc)
+  target_link_libraries(stalls PRIVATE warden_options ${CMAKE_DL_LIBS})
+endif()
+
 function(warden_test name)
   cmake_parse_arguments(ARG "SLOW" "" "SOURCES;DEPENDS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
@@ -37,6 +43,9 @@ function(warden_test name)
   endif()
   # Huge pages halve the time of tests that keep whole data directories in memory.
   set(properties TIMEOUT 600 ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+  if(WARDEN_STALLS)
+    set(properties TIMEOUT 600 ENVIRONMENT LD_PRELOAD=${PROJECT_BINARY_DIR}/tests/libstalls.so)
+  endif()
   if(ARG_SLOW)
     list(APPEND properties LABELS slow)
   endif()
@@ -263,6 +272,7 @@ warden_test(cli_test
 set(warden_computes COST 200 RESOURCE_LOCK computes)
 if(NOT WARDEN_EACH_TEST)
   set_tests_properties(backup_test restore_test year_test PROPERTIES ${warden_computes})
+  set_tests_properties(copy_faults_test etcd_test http_test offsite_test PROPERTIES COST 50)
 endif()
 
 add_subdirectory(alerts)

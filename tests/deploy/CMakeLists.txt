@@ -11,6 +11,8 @@ foreach(subject chart config dependencies files install manifests monitoring nod
   # In the words of support.py and node_test.py.
   warden_skips(deploy.${subject} "deploy tools are not here" "only root can take rights away")
 endforeach()
+# This test takes half a minute, so it must not start last.
+set_tests_properties(deploy.install PROPERTIES COST 50)
 # Starts real servers.
 set_tests_properties(deploy.node PROPERTIES LABELS slow)
 

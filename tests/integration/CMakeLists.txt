@@ -149,6 +149,24 @@ endif()
 # The default run tests each step of the walk in a lower layer, and the whole chain in the quickstart.
 warden_integration_test(walk walk killed quorum)
 set_property(TEST integration.walk APPEND PROPERTY LABELS thorough)
+# Sets a property for all tests of some subjects, whatever their versions of etcd.
+function(warden_set_for_subjects property value)
+  foreach(subject IN LISTS ARGN)
+    get_directory_property(tests TESTS)
+    list(FILTER tests INCLUDE REGEX "^integration\\.${subject}(_[0-9_]+)?$")
+    if(NOT tests)
+      message(FATAL_ERROR "set ${property}: the test integration.${subject} does not exist; correct the list of subjects")
+    endif()
+    set_tests_properties(${tests} PROPERTIES ${property} ${value})
+  endforeach()
+endfunction()
+# These tests need etcd without the flags of tests/run. The quickstart must run as users see it. The others read
+# the database file of a member, which has spare room at its end only if etcd syncs.
+warden_set_for_subjects(ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:
+                        quickstart restore_places snapshot_files versions_snapshot)
+# Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
+warden_set_for_subjects(COST 50 archive copies_s3 defragment keys_restore kill_campaign lock member_service
+                        restore_kill_campaign space)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)
