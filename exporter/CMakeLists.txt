@@ -42,8 +42,8 @@ warden_module(base
   SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc environment.cc files.cc finding.cc host.cc
           interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc secret.cc
-          service_manager.cc sha256.cc shell_word.cc static_program.cc system_roots.cc tcp_probe.cc terminal.cc
-          text.cc text_file.cc tree.cc visible.cc wording.cc x509.cc x509_chain.cc
+          service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc tcp_probe.cc
+          terminal.cc text.cc text_file.cc tree.cc visible.cc wording.cc x509.cc x509_chain.cc
   DEPENDS spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::ISAL Threads::Threads)
 
 warden_module(config

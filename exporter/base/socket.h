@@ -4,7 +4,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "exporter/base/clock.h"
+
 namespace warden {
+
+enum class SocketWait { kReady, kTimedOut, kStopped };
 
 class Socket {
  public:
@@ -16,6 +20,8 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
   int get() const { return fd_; }
+  // Waits until the socket has one of the `events` of poll(2), or an error.
+  SocketWait Await(short events, const Deadline& deadline) const;
 
  private:
   const int fd_;

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <system_error>
@@ -16,8 +15,6 @@
 
 namespace warden {
 namespace {
-
-constexpr Milliseconds kLook{50};  // between two looks at a stop request
 
 sockaddr_storage MakeAddress(const IpAddress& address, std::uint16_t port, socklen_t& size) {
   sockaddr_storage storage{};
@@ -43,22 +40,14 @@ TcpAnswer AnswerOf(int error) {
   return error == ECONNREFUSED ? TcpAnswer::kRefused : TcpAnswer::kSilent;
 }
 
-Result<TcpAnswer> Finish(int fd, const Deadline& deadline) {
-  while (true) {
-    if (deadline.stop.stop_requested()) return Status(Code::kCancelled, "stopped");
-    const auto left = deadline.at - std::chrono::steady_clock::now();
-    pollfd wanted{.fd = fd, .events = POLLOUT, .revents = 0};
-    const auto wait = std::clamp(std::chrono::ceil<Milliseconds>(left), Milliseconds(0), kLook);
-    // Look once more after the deadline: the answer may have come while this thread did not run.
-    if (::poll(&wanted, 1, static_cast<int>(wait.count())) <= 0) {
-      if (left <= Nanoseconds::zero()) return TcpAnswer::kSilent;
-      continue;
-    }
-    int error = 0;
-    socklen_t size = sizeof(error);
-    if (::getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0) error = errno;
-    return AnswerOf(error);
-  }
+Result<TcpAnswer> Finish(const Socket& socket, const Deadline& deadline) {
+  const SocketWait waited = socket.Await(POLLOUT, deadline);
+  if (waited == SocketWait::kStopped) return Status(Code::kCancelled, "stopped");
+  if (waited == SocketWait::kTimedOut) return TcpAnswer::kSilent;
+  int error = 0;
+  socklen_t size = sizeof(error);
+  if (::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) < 0) error = errno;
+  return AnswerOf(error);
 }
 
 Result<TcpAnswer> Connect(const IpAddress& address, std::uint16_t port, const Deadline& deadline) {
@@ -72,7 +61,7 @@ Result<TcpAnswer> Connect(const IpAddress& address, std::uint16_t port, const De
   socklen_t size = 0;
   const sockaddr_storage to = MakeAddress(address, port, size);
   const bool made = ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&to), size) == 0;
-  if (!made && (errno == EINPROGRESS || errno == EINTR)) return Finish(socket.get(), deadline);
+  if (!made && (errno == EINPROGRESS || errno == EINTR)) return Finish(socket, deadline);
   return AnswerOf(made ? 0 : errno);
 }
 

@@ -20,8 +20,6 @@
 namespace warden::http {
 namespace {
 
-constexpr Milliseconds kLook{50};  // between two looks at a stop request
-
 using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 
 Addresses ParseNumeric(const std::string& host, int port) {
@@ -50,18 +48,11 @@ Status SystemFailure(std::string_view action) {
   return {Code::kUnavailable, std::string(action) + ": " + std::generic_category().message(errno)};
 }
 
-// Until poll() has something to say about the socket.
 Status Await(const Socket& socket, short events, const Deadline& deadline) {
-  while (true) {
-    if (deadline.stop.stop_requested()) return {Code::kCancelled, "stopped"};
-    const auto left = deadline.at - SystemClock().Steady();
-    pollfd wanted{.fd = socket.get(), .events = events, .revents = 0};
-    const auto wait = std::clamp(std::chrono::ceil<Milliseconds>(left), Milliseconds(0), kLook);
-    // Look once more after the deadline: the answer may have come while this thread did not run.
-    if (poll(&wanted, 1, static_cast<int>(wait.count())) > 0) return {};
-    if (left <= Nanoseconds::zero())
-      return {Code::kDeadlineExceeded, "the daemon did not accept the connection in time"};
-  }
+  const SocketWait waited = socket.Await(events, deadline);
+  if (waited == SocketWait::kReady) return {};
+  if (waited == SocketWait::kStopped) return {Code::kCancelled, "stopped"};
+  return {Code::kDeadlineExceeded, "the daemon did not accept the connection in time"};
 }
 
 Status Knock(const addrinfo& address, const Deadline& deadline) {
