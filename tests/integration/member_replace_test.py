@@ -20,10 +20,10 @@ from writers import Writer
 # isort: split
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.etcd import Ports
 from lab.keys import Gateway
 from lab.process import environment
-from lab.waiting import LabError, wait_until
+from lab.waiting import wait_until
 from lab.web import request
 
 TIMEOUT = "--timeout=60s"
@@ -45,10 +45,7 @@ class MemberReplace(VersionTest):
 
     def start(self, name: str) -> kubeadm.Nodes:
         pairs = Ports.pairs(ports.claim(6))
-        cluster = EtcdCluster(
-            self.state / name, pairs, self.certificates, ["--snapshot-count=50"], self.release
-        )
-        cluster.directory.mkdir(parents=True)
+        cluster = self.make_cluster(name, pairs, self.certificates, ["--snapshot-count=50"])
         nodes = self.enterContext(kubeadm.Nodes(cluster))
         nodes.wait_healthy()
         with closing(Gateway(cluster, cluster.members[0])) as gateway:
@@ -88,10 +85,7 @@ class MemberReplace(VersionTest):
         self.assertEqual([], list(node.directory.glob("etcd-warden-restore-*")))
 
     def leader(self, nodes: kubeadm.Nodes) -> str:
-        for name, status in nodes.cluster.status(nodes.cluster.members).items():
-            if status["leader"] == status["header"]["member_id"]:
-                return name
-        raise LabError("no member says that it is the leader")
+        return nodes.cluster.leader(nodes.cluster.members).name
 
     def id_of(self, nodes: kubeadm.Nodes, node: kubeadm.Node) -> str:
         rows = json.loads(nodes.cluster.etcdctl("member", "list", "-w", "json"))["members"]

@@ -85,7 +85,7 @@ class MemberService(VersionTest):
 
     def test_each_member_in_turn(self) -> None:
         pairs = Ports.pairs(ports.claim(6))
-        cluster = EtcdCluster(self.state / "services", pairs, release=self.release)
+        cluster = self.make_cluster("services", pairs)
         machines = []
         for member in cluster.members:
             directory = cluster.directory / f"machine-of-{member.name}"

@@ -7,6 +7,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from leftovers import drop_databases
 from restores import RestoreTest, ask, hashes_at, place_flags, read_all, start_flag, tool_of
 from stages import delete, put
 from versions import for_every_minor
@@ -120,6 +121,7 @@ class Moments(RestoreTest):
             self.assertEqual((before, revision), read_all(cluster, earlier))
             ask(cluster, "put", "next", "value")
             self.assertEqual(revision + 1, read_all(cluster)[1])
+        drop_databases(cluster.directory)
 
     def test_a_key_whose_lease_has_ended_can_be_written(self) -> None:
         """Without a record of the lease, etcd would crash now and at each start."""

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from leftovers import drop_databases
 from restores import RestoreTest, place_flags, read_all, start_flag
 from stages import PASSWORD, put
 from support import BINARY
@@ -55,6 +56,7 @@ class RestoreCheck(RestoreTest):
         source.etcdctl("snapshot", "save", str(cls.later))
         gateway.close()
         source.stop()
+        drop_databases(source.directory)
 
     def setUp(self) -> None:
         name = self.id().rpartition(".")[2]

@@ -285,7 +285,7 @@ class Formats(VersionTest):
     def new_cluster(self, name: str) -> tuple[EtcdCluster, str, str]:
         """Three members that were not started yet, their topology, and the token."""
         pairs = Ports.pairs(ports.claim(6))
-        cluster = EtcdCluster(self.state / name, pairs, release=self.release)
+        cluster = self.make_cluster(name, pairs)
         parts = (flag.partition("=") for flag in cluster.members[0].argv)
         flags = {name: value for name, _, value in parts}
         return cluster, flags["--initial-cluster"], flags["--initial-cluster-token"]

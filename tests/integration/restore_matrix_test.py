@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from leftovers import drop_databases
 from restores import RestoreTest, ask, hashes_at, place_flags, read_all, start_flag
 from stages import delete, put
 from support import etcd_release
@@ -64,6 +65,7 @@ class Started(RestoreTest):
         cls.sources = {version: cls.take(version, each) for version, each in clusters.items()}
         for cluster in clusters.values():
             cluster.stop()
+            drop_databases(cluster.directory)
 
     @classmethod
     def write(cls, cluster: EtcdCluster) -> None:
@@ -150,10 +152,12 @@ class Started(RestoreTest):
             identity = self.assert_as_in(source, cluster)
             self.assert_check_passes(cluster, file, *(["hash"] if size == 1 else []))
             self.assert_survives(source, cluster)
+        drop_databases(cluster.directory)
         stock = self.make_cluster(f"{name}-by-etcd", pairs, flags=FLAGS)
         stock.restore(source.file)
         with stock:
             self.assertEqual(identity, self.assert_as_in(source, stock))
+        drop_databases(stock.directory)
 
     def assert_as_in(self, source: Source, cluster: EtcdCluster) -> Identity:
         """Keys, revision and hash are the snapshot's on every member."""

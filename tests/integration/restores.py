@@ -12,9 +12,7 @@ from typing import Any, Self
 from support import content_digest
 from versions import VersionTest
 
-from lab import ports
-from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.etcd import EtcdCluster, EtcdMember
 from lab.process import Process, environment
 from lab.release import Release
 from lab.waiting import LabError, wait_until
@@ -90,27 +88,6 @@ def hashes_at(cluster: EtcdCluster, revision: int) -> set[int]:
 
 class RestoreTest(VersionTest):
     """The commands, and what has to be so after each."""
-
-    @classmethod
-    def _drop_databases(cls) -> None:
-        super()._drop_databases()
-        for log in cls.state.path.glob("**/*.wal"):  # 64 MB each, some elsewhere
-            log.unlink()
-
-    @classmethod
-    def make_cluster(
-        cls,
-        name: str,
-        pairs: Sequence[Ports] = (),
-        certificates: Certificates | None = None,
-        flags: Sequence[str] = (),
-        release: Release | None = None,
-    ) -> EtcdCluster:
-        """Not started; by default one member that is plain text."""
-        chosen = pairs or Ports.pairs(ports.claim(2))
-        made = EtcdCluster(cls.state / name, chosen, certificates, flags, release or cls.release)
-        made.directory.mkdir(parents=True, exist_ok=True)
-        return made
 
     def restore(self, command: str, *flags: str | Path) -> Done:
         return self.command.run("restore", command, *flags, timeout=300)

@@ -13,8 +13,7 @@ from stages import delete, put
 from support import BINARY
 from versions import VersionTest, for_every_minor
 
-from lab import ports
-from lab.etcd import EtcdCluster, Ports
+from lab.etcd import EtcdCluster
 from lab.keys import Gateway
 from lab.process import environment
 
@@ -113,8 +112,7 @@ class Rewritten(VersionTest):
 
     def live(self, page_size: int) -> None:
         """Reads all of it; changes, deletes and compacts on its pages; defragments; restarts."""
-        pairs = Ports.pairs(ports.claim(2))
-        cluster = EtcdCluster(self.state / f"live-{page_size}", pairs, release=self.release)
+        cluster = self.make_cluster(f"live-{page_size}")
         cluster.restore(self.snapshot)
         [member] = cluster.members
         database = member.data / "member" / "snap" / "db"

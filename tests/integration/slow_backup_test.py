@@ -7,12 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
+from leftovers import drop_databases
 from support import cluster_section, write_config
 from versions import VersionTest, for_every_minor
 
 # isort: split
-from lab import keys, ports
-from lab.etcd import EtcdCluster, Ports
+from lab import keys
 from lab.waiting import LabError, wait_until
 from lab.warden import Warden
 
@@ -39,13 +39,13 @@ class SlowBackup(VersionTest):
         source.etcdctl("defrag", "--command-timeout=60s")  # filling leaves many free pages
         source.etcdctl("snapshot", "save", str(cls.data))
         source.stop()
+        drop_databases(source.directory)
 
     def start(self, quota: int) -> None:
         """Starts one member, and a scheduled backup that would take 40 seconds."""
         name = self._testMethodName
         flags = [f"--quota-backend-bytes={quota}"]
-        pairs = Ports.pairs(ports.claim(2))
-        self.cluster = EtcdCluster(self.state / name, pairs, flags=flags, release=self.release)
+        self.cluster = self.make_cluster(name, flags=flags)
         self.cluster.restore(self.data)
         self.enterContext(self.cluster)
         self.backups = self.state / f"{name}-backups"

@@ -3,13 +3,14 @@
 import hashlib
 import json
 import os
-import shutil
 import subprocess
 import sys
 import unittest
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
+
+from leftovers import drop_databases, drop_large_files
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
@@ -86,7 +87,9 @@ class LabTest(unittest.TestCase):
     """A test class with a state directory of its own; what the class starts ends with it."""
 
     state: StateDirectory
+    release: Release = INSTALLED
     _running_test: "LabTest | None" = None
+    _has_passed = False
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -94,20 +97,39 @@ class LabTest(unittest.TestCase):
         module = Path(sys.modules[cls.__module__].__file__ or "").stem
         directory = BINARY.parent / "integration" / module / cls.__name__
         cls.state = cls.enterClassContext(StateDirectory(directory))
-        cls.addClassCleanup(cls._drop_databases)
+        cls.addClassCleanup(cls._free_disk)
 
     def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
         LabTest._running_test = self
         try:
-            return super().run(result)
+            result = super().run(result)
         finally:
             LabTest._running_test = None
+        type(self)._has_passed = result is not None and result.wasSuccessful()
+        return result
 
     @classmethod
-    def _drop_databases(cls) -> None:
-        """Frees the disk: etcd reserves 128 MB for each member. Logs and backups stay."""
-        for wal in cls.state.path.glob("**/member/wal"):
-            shutil.rmtree(wal.parent, ignore_errors=True)
+    def _free_disk(cls) -> None:
+        """After a failure, snapshots and copies stay for the search for the cause."""
+        (drop_large_files if cls._has_passed else drop_databases)(cls.state.path)
+
+    @classmethod
+    def make_cluster(
+        cls,
+        name: str,
+        pairs: Sequence[Ports] = (),
+        certificates: Certificates | None = None,
+        flags: Sequence[str] = (),
+        release: Release | None = None,
+    ) -> EtcdCluster:
+        """A cluster that is not started; by default one member with plain text and the release of
+        the class. The members' data is deleted after the test or class that made the cluster."""
+        chosen = pairs or Ports.pairs(ports.claim(2))
+        made = EtcdCluster(cls.state / name, chosen, certificates, flags, release or cls.release)
+        made.directory.mkdir(parents=True, exist_ok=True)
+        if LabTest._running_test:
+            LabTest._running_test.addCleanup(drop_databases, made.directory)
+        return made
 
     @classmethod
     def start_cluster(
@@ -121,7 +143,7 @@ class LabTest(unittest.TestCase):
         """A healthy cluster; plain text without certificates. The cluster ends with the test or
         the class that started it."""
         pairs = Ports.pairs(ports.claim(2 * size))
-        cluster = EtcdCluster(cls.state / name, pairs, certificates, flags, release)
+        cluster = cls.make_cluster(name, pairs, certificates, flags, release)
         if LabTest._running_test:
             return LabTest._running_test.enterContext(cluster)
         return cls.enterClassContext(cluster)

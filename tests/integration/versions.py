@@ -9,7 +9,6 @@ from support import etcd_release
 from watched import WatchedTest
 
 from lab.exposition import Page
-from lab.release import Release
 
 MINORS = ("3.4", "3.5", "3.6", "3.7")
 # Older patches that behave in a way of their own, and that people run. Up to 3.5.9, HashKV refuses
@@ -28,7 +27,6 @@ class VersionTest(WatchedTest):
 
     minor: str
     version: str = ""  # one of PATCHES, or the minor, whose newest patch is meant if it is empty
-    release: Release
 
     @classmethod
     def setUpClass(cls) -> None:

@@ -183,11 +183,11 @@ class EtcdCluster:
             status["errors"] = sorted(status.get("errors") or [])
         return statuses
 
-    def leader(self) -> EtcdMember:
-        """The leader; waits for the end of an election."""
+    def leader(self, members: Sequence[EtcdMember] | None = None) -> EtcdMember:
+        """The leader among these members, or all that run; waits for the end of an election."""
 
         def find() -> EtcdMember | None:
-            for name, status in self.status().items():
+            for name, status in self.status(members).items():
                 if status["leader"] == status["header"]["member_id"]:
                     return next(member for member in self.members if member.name == name)
             return None

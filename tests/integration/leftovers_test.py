@@ -1,0 +1,50 @@
+#!/usr/bin/env -S python3 -B
+"""Do the tests give their disk space back?"""
+
+import unittest
+from pathlib import Path
+
+from leftovers import LARGE_BYTES
+from support import LabTest
+
+
+def large_files(directory: Path) -> list[str]:
+    found = (path for path in directory.rglob("*") if path.is_file())
+    return sorted(path.name for path in found if path.stat().st_size >= LARGE_BYTES)
+
+
+class Leftovers(unittest.TestCase):
+    def run_class(self, passes: bool) -> tuple[list[str], Path]:
+        """Runs a class of two tests. Returns the large files of the first test as the second test
+        saw them, and the directory of the class."""
+        seen: list[str] = []
+
+        class Example(LabTest):
+            def test_first(self) -> None:
+                self.start_cluster("first", size=1)
+                self.assertTrue(any(name.endswith(".wal") for name in large_files(self.state.path)))
+                for name in ("backup.db", "warden.log"):
+                    (self.state / "first" / name).write_bytes(bytes(LARGE_BYTES))
+
+            def test_second(self) -> None:
+                seen.extend(large_files(self.state.path))
+                self.assertTrue(passes)
+
+        result = unittest.TestResult()
+        unittest.defaultTestLoader.loadTestsFromTestCase(Example).run(result)
+        self.assertEqual([], result.errors)
+        self.assertEqual(0 if passes else 1, len(result.failures), result.failures)
+        return seen, Example.state.path
+
+    def test_a_class_that_passes_leaves_only_logs(self) -> None:
+        seen, directory = self.run_class(passes=True)
+        self.assertEqual(["backup.db", "warden.log"], seen)
+        self.assertEqual(["warden.log"], large_files(directory))
+
+    def test_a_class_that_fails_also_leaves_its_backups(self) -> None:
+        _, directory = self.run_class(passes=False)
+        self.assertEqual(["backup.db", "warden.log"], large_files(directory))
+
+
+if __name__ == "__main__":
+    unittest.main()
