@@ -1,7 +1,6 @@
 #include "exporter/offsite/mounted.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "exporter/backup/changes.h"
@@ -28,20 +27,20 @@ bool IsAbsent(const config::DestinationConfig& destination, Files& files) {
   return place.is_absolute() && files.List(place).status().code() == Code::kNotFound;
 }
 
-std::string MountPointOf(const config::DestinationConfig& destination, Files& files) {
+Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files) {
   Files::Path point = Files::Path(destination.remote).lexically_normal();
-  if (!point.is_absolute()) return "";
+  if (!point.is_absolute()) return std::string();
   if (!point.has_filename()) point = point.parent_path();  // "/backups/"
   Result<std::uint64_t> device = files.Device(point);
   while (device.status().code() == Code::kNotFound && point.has_relative_path()) {
     point = point.parent_path();
     device = files.Device(point);
   }
-  if (!device.ok()) return "";
+  if (!device.ok()) return device.error();
   while (point.has_relative_path()) {
     const Result<std::uint64_t> above = files.Device(point.parent_path());
     // Without the parent's device, the mount point is unknown. A wrong one would stop later copies.
-    if (!above.ok()) return "";
+    if (!above.ok()) return above.error();
     if (*above != *device) break;
     point = point.parent_path();
   }
@@ -49,8 +48,12 @@ std::string MountPointOf(const config::DestinationConfig& destination, Files& fi
 }
 
 void RememberPlace(const config::DestinationConfig& destination, Files& files, CopyState& state) {
-  std::string point = MountPointOf(destination, files);
-  if (!point.empty() || state.remote != destination.remote) state.mount_point = std::move(point);
+  const Result<std::string> point = MountPointOf(destination, files);
+  if (point.ok()) {
+    state.mount_point = *point;
+  } else if (state.remote != destination.remote) {
+    state.mount_point.clear();
+  }
   state.remote = destination.remote;
 }
 
@@ -82,15 +85,14 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   if (entries.status().code() == Code::kNotFound) {
     return LostCopies(destination, copies.size(), "is missing now");
   }
-  const std::string mounted = MountPointOf(destination, files);
-  if (mounted.empty() && Files::Path(known.mount_point).has_relative_path()) {
-    return {Code::kUnavailable, destination.remote + ": the check whether a disk is mounted at " +
-                                    known.mount_point +
-                                    " failed; check that `stat` works for the destination and "
-                                    "the directories above it"};
+  const Result<std::string> mounted = MountPointOf(destination, files);
+  if (!mounted.ok() && Files::Path(known.mount_point).has_relative_path()) {
+    return {Code::kUnavailable, destination.remote + ": check whether a disk is mounted at " +
+                                    known.mount_point + ": " + mounted.error().message() +
+                                    "; make sure that `stat` works for this path"};
   }
   // The mount points are ancestors of the same directory, so the shorter one is further up.
-  if (!mounted.empty() && mounted.size() < known.mount_point.size()) {
+  if (mounted.ok() && mounted->size() < known.mount_point.size()) {
     return {Code::kUnavailable, destination.remote + ": the disk that was mounted at " +
                                     known.mount_point + " has " + CountCopies(copies.size()) +
                                     " and is not mounted now; mount it, or, if the destination "
@@ -100,7 +102,7 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   // A directory that may not be listed can still take copies.
   if (!entries.ok() || destination.put_only) return {};
   // On the same disk as before, others may have deleted ours.
-  const bool is_same_disk = !mounted.empty() && mounted == known.mount_point;
+  const bool is_same_disk = mounted.ok() && *mounted == known.mount_point;
   if (HasCopy(*entries, copies, is_same_disk)) return {};
   return LostCopies(destination, copies.size(), "has none now");
 }

@@ -17,8 +17,8 @@ namespace warden::offsite {
 bool IsAbsent(const config::DestinationConfig& destination, Files& files);
 
 // The mount point of the disk that has the destination, or will have it. Empty if the destination
-// is not a local directory, or its disk cannot be found.
-std::string MountPointOf(const config::DestinationConfig& destination, Files& files);
+// is not a local directory.
+Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files);
 
 // Sets the place of the copies in `state`. Keeps the mount point if it cannot be found now.
 void RememberPlace(const config::DestinationConfig& destination, Files& files, CopyState& state);

@@ -99,6 +99,7 @@ TEST_F(MountedTest, AFailedLookAtAParentDoesNotStandForTheDisk) {
   const Status refused = Copy();
   EXPECT_NE(refused.message().find("whether a disk is mounted"), std::string::npos)
       << refused.message();
+  EXPECT_NE(refused.message().find("Input/output error"), std::string::npos) << refused.message();
   EXPECT_EQ(NamesIn(dir_ / "far"), Ids());
   EXPECT_EQ(TheStore().State().mount_point, (dir_ / "far").string());
 }
