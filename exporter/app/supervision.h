@@ -51,7 +51,7 @@ class Supervision {
   const std::string listen_address_;
   const int port_;
   const std::string status_;
-  // Not the resolver of probes, whose hanging look-ups would starve the watchdog.
+  // The self-check has its own resolver: hanging look-ups of probes would starve the watchdog.
   SystemResolver resolver_{host_.common().env.clock};
   SteadyTime next_{};  // of the checks
 };

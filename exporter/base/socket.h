@@ -20,7 +20,8 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
   int get() const { return fd_; }
-  // Waits until the socket has one of the `events` of poll(2), or an error.
+  // Waits for one of the `events` of poll(2) until the deadline or its stop request. An error of
+  // the socket also gives kReady.
   SocketWait Await(short events, const Deadline& deadline) const;
 
  private:
