@@ -9,7 +9,7 @@ from pathlib import Path
 LARGE_BYTES = 1 << 20
 # The write-ahead log, the file that etcd reserves for the next part of that log, and the database.
 MEMBER_FILES = ("*.wal", "[01].tmp", "snap/db")
-FOR_PEOPLE = ("*.log", "*.png")
+LOGS_AND_SCREENSHOTS = ("*.log", "*.png")
 
 
 def drop_databases(directory: Path) -> None:
@@ -22,7 +22,7 @@ def drop_databases(directory: Path) -> None:
 def drop_large_files(directory: Path) -> None:
     """Deletes databases, snapshots and copies. Logs, screenshots and small files stay."""
     for file in _large_files(directory):
-        if not any(map(file.match, FOR_PEOPLE)):
+        if not any(map(file.match, LOGS_AND_SCREENSHOTS)):
             _delete(file)
 
 

@@ -14,9 +14,9 @@ def large_files(directory: Path) -> list[str]:
 
 
 class Leftovers(unittest.TestCase):
-    def run_class(self, passes: bool) -> tuple[list[str], Path]:
-        """Runs a class of two tests. Returns the large files of the first test as the second test
-        saw them, and the directory of the class."""
+    def run_class(self, fails_in: str = "") -> tuple[list[str], Path]:
+        """Runs a class of two tests after an earlier failure. Returns the large files of the first
+        test as the second test saw them, and the directory of the class."""
         seen: list[str] = []
 
         class Example(LabTest):
@@ -28,22 +28,26 @@ class Leftovers(unittest.TestCase):
 
             def test_second(self) -> None:
                 seen.extend(large_files(self.state.path))
-                self.assertTrue(passes)
+                self.addClassCleanup(self.assertNotEqual, "cleanup", fails_in)
+                self.assertNotEqual("test", fails_in)
 
         result = unittest.TestResult()
-        unittest.defaultTestLoader.loadTestsFromTestCase(Example).run(result)
-        self.assertEqual([], result.errors)
-        self.assertEqual(0 if passes else 1, len(result.failures), result.failures)
+        unittest.FunctionTestCase(self.fail).run(result)
+        unittest.TestLoader().loadTestsFromTestCase(Example).run(result)
+        faults = result.errors + result.failures
+        self.assertEqual(2 if fails_in else 1, len(faults), faults)
         return seen, Example.state.path
 
     def test_a_class_that_passes_leaves_only_logs(self) -> None:
-        seen, directory = self.run_class(passes=True)
+        seen, directory = self.run_class()
         self.assertEqual(["backup.db", "warden.log"], seen)
         self.assertEqual(["warden.log"], large_files(directory))
 
     def test_a_class_that_fails_also_leaves_its_backups(self) -> None:
-        _, directory = self.run_class(passes=False)
-        self.assertEqual(["backup.db", "warden.log"], large_files(directory))
+        for place in ("test", "cleanup"):
+            with self.subTest(fails_in=place):
+                _, directory = self.run_class(fails_in=place)
+                self.assertEqual(["backup.db", "warden.log"], large_files(directory))
 
 
 if __name__ == "__main__":

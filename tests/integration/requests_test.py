@@ -435,7 +435,7 @@ class Release(RequestedTest):
         file.write_text(json.dumps(manifest))
         return file
 
-    def release(self, backup: str) -> subprocess.CompletedProcess[str]:
+    def run_release(self, backup: str) -> subprocess.CompletedProcess[str]:
         return self.backup("release", backup, "--reason=bad memory")
 
     def test_a_whole_backup_counts_again_and_its_manifest_says_why(self) -> None:
@@ -444,14 +444,14 @@ class Release(RequestedTest):
         verified = self.backup("verify", backup)
         self.assertEqual(FAILED, verified.returncode)
         self.assertIn("quarantined: drill 1", verified.stdout)
-        self.assertEqual(f"{backup}: released\n", self.release(backup).stdout)
+        self.assertEqual(f"{backup}: released\n", self.run_release(backup).stdout)
         self.assertEqual(GOOD, self.backup("verify", backup).returncode)
         [listed] = self.listed()
         self.assertNotIn("quarantined", listed)
         self.assertRegex(
             listed["notes"][-1], r"released .*: bad memory \(it was: drill 1: keys: bad\)"
         )
-        self.assert_fails(self.release(backup), "not in quarantine")
+        self.assert_fails(self.run_release(backup), "not in quarantine")
 
     def test_a_damaged_one_stays(self) -> None:
         [backup] = self.take()["backup_ids"]
@@ -460,7 +460,7 @@ class Release(RequestedTest):
         database[-100] ^= 1
         file.with_suffix(".db").write_bytes(database)
         before = file.read_bytes()
-        self.assert_fails(self.release(backup), "stays in quarantine")
+        self.assert_fails(self.run_release(backup), "stays in quarantine")
         self.assertEqual(before, file.read_bytes())
 
     def test_one_that_members_contradicted_stays(self) -> None:
@@ -469,7 +469,7 @@ class Release(RequestedTest):
         verification = manifest["verification"] | {"verdict": "mismatch"}
         file = self.quarantine(backup, verification=verification)
         before = file.read_bytes()
-        self.assert_fails(self.release(backup), "differs from the data of the other members")
+        self.assert_fails(self.run_release(backup), "differs from the data of the other members")
         self.assertEqual(before, file.read_bytes())
 
 

@@ -83,13 +83,22 @@ def sha256_of(file: Path) -> str:
         return hashlib.file_digest(opened, "sha256").hexdigest()
 
 
+class CampaignDirectory(StateDirectory):
+    """The state directory of a script. Large files stay only if the script ends with an error."""
+
+    def __exit__(self, *error: object) -> None:
+        if not any(error):
+            drop_large_files(self.path)
+        super().__exit__(*error)
+
+
 class LabTest(unittest.TestCase):
     """A test class with a state directory of its own; what the class starts ends with it."""
 
     state: StateDirectory
     release: Release = INSTALLED
     _running_test: "LabTest | None" = None
-    _has_passed = False
+    _outcomes: list[bool]  # of the tests of the class: whether each has passed
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -97,21 +106,25 @@ class LabTest(unittest.TestCase):
         module = Path(sys.modules[cls.__module__].__file__ or "").stem
         directory = BINARY.parent / "integration" / module / cls.__name__
         cls.state = cls.enterClassContext(StateDirectory(directory))
+        cls._outcomes = []
         cls.addClassCleanup(cls._free_disk)
 
     def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
+        result = result or self.defaultTestResult()
+        faults = len(result.errors) + len(result.failures)
         LabTest._running_test = self
         try:
-            result = super().run(result)
+            return super().run(result)
         finally:
             LabTest._running_test = None
-        type(self)._has_passed = result is not None and result.wasSuccessful()
-        return result
+            self._outcomes.append(faults == len(result.errors) + len(result.failures))
 
     @classmethod
     def _free_disk(cls) -> None:
-        """After a failure, snapshots and copies stay for the search for the cause."""
-        (drop_large_files if cls._has_passed else drop_databases)(cls.state.path)
+        """Deletes the large files of the class. If a test, the set-up or a cleanup has failed,
+        snapshots and copies stay, because they may show the cause."""
+        has_passed = cls._outcomes and all(cls._outcomes) and not cls.tearDown_exceptions
+        (drop_large_files if has_passed else drop_databases)(cls.state.path)
 
     @classmethod
     def make_cluster(
