@@ -189,7 +189,7 @@ class EtcdCluster:
         def find() -> EtcdMember | None:
             for name, status in self.status(members).items():
                 if status["leader"] == status["header"]["member_id"]:
-                    return next(member for member in self.members if member.name == name)
+                    return next(each for each in (*self.members, *self.added) if each.name == name)
             return None
 
         return wait_until(find, START_TIMEOUT, "a member says that it is the leader")
