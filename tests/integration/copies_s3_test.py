@@ -10,8 +10,6 @@ from destinations import S3, Server, write_sections
 from support import sha256_of
 
 # isort: split
-from lab import ports
-from lab.etcd import EtcdCluster, Ports
 
 
 class ObjectStore(copies_test.AtAServer.Test):
@@ -23,7 +21,7 @@ class ObjectStore(copies_test.AtAServer.Test):
 
     def take_small(self, config: Path) -> None:
         """Points the configuration at an empty cluster, whose backup fits into a socket's buffer."""
-        with EtcdCluster(self.directory / "empty", Ports.pairs(ports.claim(2))) as empty:
+        with self.make_cluster(f"{self.directory.name}/empty") as empty:
             empty.etcdctl("put", "key", "value")
             text = config.read_text()
             config.write_text(text.replace(self.cluster.endpoints[0], empty.endpoints[0]))

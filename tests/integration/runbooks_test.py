@@ -275,7 +275,7 @@ class States(RunbookTest):
     def test_a_cluster_is_restored_by_hand(self) -> None:
         release = etcd_release("3.5")
         pairs = Ports.pairs(ports.claim(4))
-        cluster = EtcdCluster(self.state / "by-hand", pairs, release=release)
+        cluster = self.make_cluster("by-hand", pairs, release=release)
         topology = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
         path = f"{release.directory}:{self.variables['PATH']}"
         for member in cluster.members:

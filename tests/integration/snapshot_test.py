@@ -1,14 +1,13 @@
 #!/usr/bin/env -S python3 -B
 """`etcd-warden snapshot save`, judged by etcdctl and by an etcd started on what was saved."""
 
-import shutil
 import unittest
 from pathlib import Path
 
 from support import THOROUGH, LabTest, cluster_section, sha256_of, write_config
 
 from lab import keys, ports
-from lab.etcd import EtcdCluster, Ports
+from lab.etcd import EtcdCluster
 from lab.release import SnapshotStatus
 
 SMALL_KEYS, SMALL_BYTES = 500, 1_000
@@ -37,7 +36,7 @@ class SnapshotTest(LabTest):
 
     def restored(self, snapshot: Path) -> EtcdCluster:
         """A running single-member cluster with the snapshot's data, made by etcdctl."""
-        cluster = EtcdCluster(self.directory / "restored", Ports.pairs(ports.claim(2)))
+        cluster = self.make_cluster(f"{self.directory.name}/restored")
         cluster.restore(snapshot)
         return self.enterContext(cluster)
 
@@ -141,16 +140,6 @@ class LargeDatabase(SnapshotTest):
         told = self.command.json("snapshot", "status", self.file)
         self.assertEqual((status.hash, status.total_size), (told["hash"], told["totalSize"]))
         self.assert_holds(self.restored(self.file), hashes)
-
-    @classmethod
-    def tearDownClass(cls) -> None:
-        super().tearDownClass()
-        cls.cluster.stop()
-        shutil.rmtree(cls.cluster.directory)  # more than a gigabyte of log
-
-    def tearDown(self) -> None:
-        self.addCleanup(shutil.rmtree, self.directory)
-        super().tearDown()
 
 
 if __name__ == "__main__":

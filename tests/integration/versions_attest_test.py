@@ -17,7 +17,7 @@ from stages import put
 from versions import VersionTest, for_every_minor
 
 from lab import keys, ports
-from lab.etcd import EtcdCluster, Ports
+from lab.etcd import Ports
 from lab.keys import Gateway
 from lab.release import SnapshotStatus
 
@@ -181,9 +181,7 @@ class LastResort(SavedTest):
         self.assert_restorable(self.directory / "2.etcd-3.db", hashes)
 
     def assert_restorable(self, file: Path, hashes: dict[str, str]) -> None:
-        restored = EtcdCluster(
-            self.state / file.stem, Ports.pairs(ports.claim(2)), release=self.release
-        )
+        restored = self.make_cluster(file.stem)
         restored.restore(file)
         with restored:
             self.assertEqual(hashes, keys.read_hashes(restored, list(hashes)))
@@ -201,7 +199,7 @@ class Outvoted(SavedTest):
             raise unittest.SkipTest(f"snapshots of etcd {cls.minor} are not put together here")
         good, odd = (cls.single(name) for name in ("good", "odd"))
         pairs = Ports.pairs(ports.claim(6))
-        cls.cluster = EtcdCluster(cls.state / "mixed", pairs, release=cls.release)
+        cls.cluster = cls.make_cluster("mixed", pairs)
         cls.cluster.restore(good, cls.cluster.members[:2])
         cls.cluster.restore(odd, cls.cluster.members[2:])
         cls.enterClassContext(cls.cluster)

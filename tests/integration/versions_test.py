@@ -11,7 +11,7 @@ from versions import MINORS, VersionTest, for_every_minor
 
 from lab import keys, ports, web
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.etcd import EtcdMember, Ports
 from lab.release import SnapshotStatus
 from lab.waiting import LabError, wait_until
 
@@ -125,9 +125,7 @@ class Healthy(VersionTest):
         saved, expected = (SnapshotStatus.of(file, self.release) for file in (ours, theirs))
         self.assertEqual(expected.revision, saved.revision)
         self.assertEqual(expected.total_keys, saved.total_keys)
-        restored = EtcdCluster(
-            self.state / "restored", Ports.pairs(ports.claim(2)), release=self.release
-        )
+        restored = self.make_cluster("restored")
         restored.restore(ours)
         with restored:
             self.assertEqual(50, keys.count_keys(restored))
