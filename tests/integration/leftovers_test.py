@@ -15,8 +15,8 @@ def large_files(directory: Path) -> list[str]:
 
 class Leftovers(unittest.TestCase):
     def run_class(self, fails_in: str = "") -> tuple[list[str], Path]:
-        """Runs a class of two tests after an earlier failure. Returns the large files of the first
-        test as the second test saw them, and the directory of the class."""
+        """Runs a class of two tests. Returns the large files that the second test found, and the
+        directory of the class."""
         seen: list[str] = []
 
         class Example(LabTest):
@@ -32,6 +32,7 @@ class Leftovers(unittest.TestCase):
                 self.assertNotEqual("test", fails_in)
 
         result = unittest.TestResult()
+        # An earlier failure in the same run must not count for this class.
         unittest.FunctionTestCase(self.fail).run(result)
         unittest.TestLoader().loadTestsFromTestCase(Example).run(result)
         faults = result.errors + result.failures
