@@ -76,7 +76,7 @@ class Package(unittest.TestCase):
 
     def test_it_names_the_server_that_is_built_in(self) -> None:
         field = run("dpkg-deb", "--field", package(), "Static-Built-Using")
-        self.assertRegex(field, r"^civetweb \(= \d\S*\)$")
+        self.assertRegex(field, r"(^|, )civetweb \(= \d\S*\)")
 
     def test_the_same_sources_are_the_same_package(self) -> None:
         again = build_package(Path(scratch.name) / "again", "1.0.0")

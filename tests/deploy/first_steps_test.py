@@ -82,10 +82,7 @@ cd /root
         """What `doctor` prints, in a configuration that has little else."""
         config = yaml.safe_load(snippet)
         for key, value in more.items():
-            if isinstance(value, dict):
-                config.setdefault(key, {}).update(value)
-            else:
-                config[key] = value + config.get(key, [])
+            config.setdefault(key, {}).update(value)
         self.machine.write(path, yaml.safe_dump(config))
 
     def backups(self) -> list[dict[str, Any]]:
@@ -117,8 +114,8 @@ cd /root
         alerting = {"alertmanagers": [{"static_configs": [{"targets": ["127.0.0.1:9093"]}]}]}
         self.merge("/etc/prometheus/prometheus.yml", prometheus,
                    {"alerting": alerting, "global": {"scrape_interval": "15s"}})  # fmt: skip
-        self.merge("/etc/prometheus/alertmanager.yml", alertmanager,
-                   {"route": {"receiver": "people"}, "receivers": [{"name": "people"}]})  # fmt: skip
+        machine.write("/etc/prometheus/alertmanager.yml", alertmanager)
+        machine.run("amtool", "check-config", "/etc/prometheus/alertmanager.yml")
         # One of a kind, on a machine without a network in which it could look for others.
         machine.write("/etc/default/prometheus-alertmanager", "ARGS=--cluster.listen-address=\n")
         machine.run("systemctl", "restart", "prometheus", "prometheus-alertmanager")

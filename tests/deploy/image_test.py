@@ -166,7 +166,7 @@ class Image(unittest.TestCase):
         for name in names:
             self.assertNotRegex(name, r"^(var/(cache|log|lib/apt)|usr/share/(man|info|locale))/")
             if name.startswith("usr/share/doc/"):
-                self.assertEqual("copyright", Path(name).name)
+                self.assertIn(Path(name).name, ("copyright", "etcd-warden.cdx.json"))
         self.assertLess(sum(each.stat().st_size for each in self.files()),
                         self.megabytes_max * MEGABYTE)  # fmt: skip
         backups = (self.root / "var/lib/etcd-warden").stat()
@@ -175,7 +175,13 @@ class Image(unittest.TestCase):
     def test_scanners_and_lawyers_find_every_package(self) -> None:
         status = self.root / "var/lib/dpkg/status.d"
         packages = {each.name for each in status.iterdir()}
-        wanted = {"libc6", "libssl3", "libgrpc++1.51", "ca-certificates", "base-files"}
+        wanted = {"ca-certificates", "base-files"}
+        if any(self.root.rglob("libgrpc++.so*")):
+            wanted |= {"libc6", "libssl3", "libgrpc++1.51"}
+        else:  # The libraries are part of a static program, and its bill of materials names them.
+            bill = (self.root / "usr/share/doc/etcd-warden/etcd-warden.cdx.json").read_text()
+            for library in ("glibc", "openssl", "grpc"):
+                self.assertIn(library, bill)
         if "etcd" in self.tools:
             wanted |= {"etcd-server", "etcd-client", "rclone", "age"}
         self.assertLessEqual(wanted, packages)
