@@ -200,6 +200,8 @@ class Stack:
         self.running = running
         running.enter_context(self.etcd)
         keys.fill(self.etcd, BASE_KEYS, BASE_BYTES, BASE_PREFIX)
+        # Large values leave free pages, for which EtcdDefragmentationRecommended would be pending.
+        self.etcd.etcdctl("defrag")
         running.enter_context(self.warden)
         self.warden.wait_ready()
         self.wait_for_backup()
