@@ -71,7 +71,15 @@ inhibit_rules:
     equal: [etcd_cluster]
   - source_matchers: [alertname="EtcdQuorumLost"]
     target_matchers:
-      - alertname=~"EtcdMember(Unreachable|NoLeader|Lagging)|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind"
+      - alertname=~"EtcdMember(Unreachable|NoLeader|Lagging|NotWorking|AtRisk)|EtcdApplyStalled|EtcdPeer.+|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind"
+    equal: [etcd_cluster]
+  # A member that does not work pages once, with its cause.
+  - source_matchers: [alertname="EtcdMemberNotWorking"]
+    target_matchers:
+      - alertname=~"EtcdMember(NoLeader|Lagging|AtRisk)|EtcdApplyStalled|EtcdProposals.+|EtcdGrpc.+|EtcdWalFsync.+|EtcdBackendCommitSlow|EtcdSlowApplies"
+    equal: [etcd_cluster, member_id]
+  - source_matchers: [alertname="EtcdMemberNotWorking"]
+    target_matchers: [alertname=~"EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdPeer.+"]
     equal: [etcd_cluster]
   # A voter that was never started makes the number of voters even.
   - source_matchers: [alertname="EtcdMemberUnstarted"]
@@ -98,10 +106,10 @@ inhibit_rules:
     equal: [etcd_cluster, etcd_endpoint, use]
   - source_matchers: [alertname="EtcdWalFsyncVerySlow"]
     target_matchers: [alertname=~"EtcdWalFsyncSlow|EtcdSlowApplies|EtcdBackendCommitSlow"]
-    equal: [etcd_cluster, member_id]
+    equal: [etcd_cluster, member_id, instance]
   - source_matchers: [alertname="EtcdGrpcErrorsHigh"]
     target_matchers: [alertname="EtcdGrpcErrors"]
-    equal: [etcd_cluster, member_id, grpc_method]
+    equal: [etcd_cluster, member_id, instance, grpc_method]
   - source_matchers: [alertname="EtcdBackupTooOld"]
     target_matchers: [alertname=~"EtcdBackup(Failing|ScheduleLate)"]
     equal: [etcd_cluster]

@@ -8,6 +8,7 @@ local text = import 'text.libsonnet';
   _alerts+::
     local w = (import 'words.libsonnet')(c);
     (import 'membership.libsonnet')(c, w)
+    + (import 'diagnosis.libsonnet')(c, w)
     + (import 'replication.libsonnet')(c, w)
     + (import 'storage.libsonnet')(c, w)
     + (import 'backups.libsonnet')(c, w)

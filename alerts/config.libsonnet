@@ -9,8 +9,9 @@
 
     // Selects the scrapes of etcd-warden itself.
     wardenSelector: 'job=~".*warden.*"',
-    // Selects the scrapes of etcd's own metrics. They need the labels of deploy/PROMETHEUS.md.
-    etcdSelector: 'job="etcd"',
+    // Selects the scrapes of etcd's own metrics. kube-prometheus-stack calls the job kube-etcd. With
+    // the labels of deploy/PROMETHEUS.md, the alerts name the member and the cluster.
+    etcdSelector: 'job=~"etcd|kube-etcd"',
 
     // Where the runbooks are. %s is replaced by the name of the alert.
     runbookURLPattern: 'https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/%s.md',
@@ -83,7 +84,7 @@
 
     native: {
       // The labels that identify a member of a cluster in etcd's own metrics.
-      memberLabels: ['member_id', 'member'],
+      memberLabels: ['member_id', 'member', 'instance'],
       fsyncSeconds: { warning: 0.5, critical: 1 },
       commitSeconds: 0.25,
       // Raise this value if the members are in different regions.

@@ -9,7 +9,7 @@ groups:
       - record: etcd_cluster:etcdwarden_cluster_failure_tolerance:union
         expr: |
           sum by (etcd_cluster) (
-            max by (etcd_cluster, member_id) (etcdwarden_member_up)
+            max by (etcd_cluster, member_id) (etcdwarden_member_working or etcdwarden_member_up)
             * on (etcd_cluster, member_id) (max by (etcd_cluster, member_id) (etcdwarden_member_listed_as_learner) == bool 0)
           )
           - floor(max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) / 2) - 1
@@ -234,6 +234,49 @@ groups:
           summary: the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }} of etcd cluster {{ $labels.etcd_cluster }} expires in less than 2 days
           description: The certificate is valid until {{ $value | humanizeTimestamp }}. Members and clients refuse connections with an expired certificate, so the cluster can stop although all its data is intact.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
+  - name: etcd-warden-diagnosis
+    rules:
+      - alert: EtcdCheckDisabled
+        expr: max by (etcd_cluster, member_id, cause) (etcdwarden_finding{alert="EtcdCheckDisabled"})
+        for: 30m
+        labels:
+          severity: info
+        annotations:
+          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is not fully checked: {{ $labels.cause }}'
+          description: etcd-warden lacks the data for a check, so the alerts of this check cannot fire. `etcd-warden doctor` names the missing data.
+          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
+      - alert: EtcdMemberAtRisk
+        expr: max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberAtRisk"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is at risk: {{ $labels.cause }}{{ with $labels.peer }} (other member: {{ . }}){{ end }}'
+          description: The finding has lasted for 5m, and can lead to a failure of this member. `etcd-warden status` and the status page show the figures.
+          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
+      - alert: EtcdMemberNotWorking
+        expr: |-
+          max by (etcd_cluster, member_id) (etcdwarden_finding{alert="EtcdMemberNotWorking"})
+          unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_working) == 1
+          unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_quorum_read_success) == 0
+        for: 30s
+        labels:
+          backup: 'true'
+          severity: critical
+        annotations:
+          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} answers but does not work{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
+          description: No read goes through this member, so its clients wait or fail, and the member does not count towards the quorum. `etcd-warden status` and the status page show the evidence.
+          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
+      - alert: EtcdWritesStalled
+        expr: max by (etcd_cluster) (etcdwarden_finding{alert="EtcdWritesStalled"})
+        for: 30s
+        labels:
+          backup: 'true'
+          severity: critical
+        annotations:
+          summary: etcd cluster {{ $labels.etcd_cluster }} commits no writes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdWritesStalled'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+          description: Writes wait, and no entry is committed, although reads succeed. The network between the members probably loses large packets.
+          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
   - name: etcd-warden-drills
     rules:
       - alert: EtcdRestoreDrillFailed
@@ -427,12 +470,14 @@ groups:
           description: The cluster survives no more failures than with one voter less, and has one more voter that can fail.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEvenVoters.md
       - alert: EtcdFrequentLeaderChanges
-        expr: changes(etcd_cluster:etcdwarden_member_raft_term:max[15m]) >= 4
+        expr: |-
+          changes(etcd_cluster:etcdwarden_member_raft_term:max[15m]) >= 4
+          or max by (etcd_cluster) (etcdwarden_finding{cause="elections"})
         labels:
           severity: warning
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often
-          description: The raft term changed {{ $value }} times in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.
+          summary: etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdFrequentLeaderChanges'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+          description: The cluster had at least 4 elections in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
       - alert: EtcdLearnerRoleConflict
         expr: |-
@@ -475,7 +520,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'etcd cluster {{ $labels.etcd_cluster }} has members without an endpoint: {{ $value }}'
+          summary: 'etcd cluster {{ $labels.etcd_cluster }} has members without an endpoint: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdMemberNotCovered''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
           description: 'etcd-warden does not watch these members, and cannot say how many failures the cluster survives. Add the client URLs of these members to `endpoints`, or set `discover: true`.'
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotCovered.md
       - alert: EtcdMemberUnreachable
@@ -494,7 +539,7 @@ groups:
           backup: 'true'
           severity: warning
         annotations:
-          summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable
+          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
           description: The member list of the cluster names this member, but etcd-warden has not reached the member through any endpoint for 2m. The other members continue to work while they have a quorum.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
       - alert: EtcdMemberUnstarted
@@ -525,8 +570,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails
-          description: Only as many voters can be reached as a quorum needs. If one more voter fails, the cluster refuses all writes.
+          summary: etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+          description: Only as many voters work as a quorum needs. If one more voter fails, the cluster refuses all writes.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
       - alert: EtcdQuorumLost
         expr: |-
@@ -537,8 +582,8 @@ groups:
           backup: 'true'
           severity: critical
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} has lost its quorum
-          description: Fewer voters answer than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.
+          summary: etcd cluster {{ $labels.etcd_cluster }} has lost its quorum{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+          description: Fewer voters work than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
       - alert: EtcdSplitView
         expr: |-
@@ -549,7 +594,7 @@ groups:
           backup: 'true'
           severity: critical
         annotations:
-          summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader
+          summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdSplitView'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
           description: The members have different member lists, or follow different leaders in the same raft term. After a change of the membership this is normal for some seconds, but not for this long.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
   - name: etcd-warden-replication
@@ -586,7 +631,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes
+          summary: the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdDatabaseSizeSkew'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
           description: The largest database uses {{ printf "%.1f" $value }} times as much space as the smallest. Members with the same data need about the same space, so compare the hashes of the members.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
       - alert: EtcdDowngradeInProgress
@@ -619,7 +664,7 @@ groups:
           backup: 'true'
           severity: critical
         annotations:
-          summary: 'etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}'
+          summary: 'etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdHashMismatch''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
           description: The consistency check compared all keys of the members at the same revision. etcd itself continues to serve the wrong data. New backups go into quarantine until all members have the same data again.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
       - alert: EtcdMemberLagging

@@ -44,7 +44,7 @@ function(c, w)
         cluster: w.cluster,
         uncovered: uncovered,
       },
-      summary: '%s of %s is unreachable' % [w.memberName, w.clusterName],
+      summary: '%s of %s is unreachable%s' % [w.memberName, w.clusterName, w.causeOfMember],
       description: |||
         The member list of the cluster names this member, but etcd-warden has not reached the member
         through any endpoint for %s. The other members continue to work while they have a quorum.
@@ -62,9 +62,9 @@ function(c, w)
         %s <= 0
         and on (%s) %s > 2
       ||| % [tolerated, w.cluster, cluster('cluster_members{role="voter"}')],
-      summary: '%s will lose its quorum if one more member fails' % w.clusterName,
+      summary: '%s will lose its quorum if one more member fails%s' % [w.clusterName, w.causesOfFailures],
       description: |||
-        Only as many voters can be reached as a quorum needs. If one more voter fails, the cluster
+        Only as many voters work as a quorum needs. If one more voter fails, the cluster
         refuses all writes.
       |||,
     },
@@ -83,9 +83,9 @@ function(c, w)
         tolerated: tolerated,
         read: cluster('cluster_quorum_read_success'),
       },
-      summary: '%s has lost its quorum' % w.clusterName,
+      summary: '%s has lost its quorum%s' % [w.clusterName, w.causesOfFailures],
       description: |||
-        Fewer voters answer than a majority, or no member can complete a linearizable read. All
+        Fewer voters work than a majority, or no member can complete a linearizable read. All
         writes fail, and so does everything that depends on writes.
       |||,
     },
@@ -122,14 +122,17 @@ function(c, w)
       group: 'membership',
       severity: 'warning',
       'for': '0s',
-      expr: 'changes(etcd_cluster:etcdwarden_member_raft_term:max[%s]) >= %d'
-            % [w.window(c.elections.window), c.elections.count],
-      summary: '%s elects a new leader too often' % w.clusterName,
+      // The finding also counts elections between two scrapes, from the members' own counters.
+      expr: |||
+        changes(etcd_cluster:etcdwarden_member_raft_term:max[%s]) >= %d
+        or %s
+      ||| % [w.window(c.elections.window), c.elections.count, cluster('finding{cause="elections"}')],
+      summary: '%s elects a new leader too often%s' % [w.clusterName, w.causesOf('EtcdFrequentLeaderChanges')],
       description: |||
-        The raft term changed {{ $value }} times in %s. Each election stops writes for about a
+        The cluster had at least %d elections in %s. Each election stops writes for about a
         second. Usual causes are slow disks, a network that loses packets, and members with too
         little CPU.
-      ||| % w.window(c.elections.window),
+      ||| % [c.elections.count, w.window(c.elections.window)],
     },
 
     EtcdSplitView: {
@@ -141,7 +144,8 @@ function(c, w)
         %s > 1
         or %s > 1
       ||| % [cluster('cluster_distinct_member_lists'), cluster('cluster_distinct_leaders')],
-      summary: 'the members of %s disagree about the member list or the leader' % w.clusterName,
+      summary: 'the members of %s disagree about the member list or the leader%s'
+               % [w.clusterName, w.causesOf('EtcdSplitView')],
       description: |||
         The members have different member lists, or follow different leaders in the same raft term.
         After a change of the membership this is normal for some seconds, but not for this long.
@@ -212,7 +216,8 @@ function(c, w)
       severity: 'warning',
       'for': '15m',
       expr: '%s > 0' % uncovered,
-      summary: '%s has members without an endpoint: {{ $value }}' % w.clusterName,
+      summary: '%s has members without an endpoint: {{ $value }}%s'
+               % [w.clusterName, w.causesOf('EtcdMemberNotCovered')],
       description: |||
         etcd-warden does not watch these members, and cannot say how many failures the cluster
         survives. Add the client URLs of these members to `endpoints`, or set `discover: true`.

@@ -4,7 +4,10 @@
 function(c, w)
   local n = c.native;
   local by = std.join(', ', c.clusterLabels + n.memberLabels);
-  local memberName = 'member {{ $labels.member }} of ' + w.clusterName;
+  // The job of kube-prometheus-stack has neither the name of the member nor that of the cluster.
+  local memberName =
+    'member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}';
+  local peerName = w.nameOf('To');
 
   // Selects the metrics of etcd only, because other programs also have process_open_fds.
   local of(metric, matchers='') = '%s{%s}' % [
@@ -44,6 +47,28 @@ function(c, w)
       description: |||
         Without these metrics, the alerts about the disk and the network of this member cannot fire.
         Usual causes are a certificate, a wrong port, and a firewall.
+      |||,
+    },
+
+    EtcdMetricsMissing: {
+      group: 'etcd-targets',
+      severity: 'info',
+      'for': '30m',
+      // Series without the name of a cluster may belong to any cluster.
+      expr: |||
+        %(watched)s
+        unless on (%(cluster)s) %(own)s
+        unless on () %(unnamed)s
+      ||| % {
+        watched: w.max('cluster', 'etcdwarden_cluster_members'),
+        cluster: w.cluster,
+        own: of('etcd_server_has_leader'),
+        unnamed: of('etcd_server_has_leader', 'etcd_cluster=""'),
+      },
+      summary: "Prometheus has none of etcd's own metrics for %s" % w.clusterName,
+      description: |||
+        The rules of etcd-native.rules.yml are loaded, but no scrape job feeds them, so they cannot fire.
+        Scrape the members, directly or through etcd-warden, or remove this rule file.
       |||,
     },
 
@@ -87,7 +112,7 @@ function(c, w)
       severity: 'warning',
       'for': '10m',
       expr: 'sum by (%s) (%s) > %g' % [by, rate('etcd_server_slow_apply_total', '5m'), n.slowApplies],
-      summary: '%s handles {{ $value | humanize }} requests a second too slowly' % memberName,
+      summary: '%s handles {{ printf "%%.2f" $value }} requests a second too slowly' % memberName,
       description: |||
         Each of these reads and raft entries took longer than 100ms. Usual causes are reads of many
         keys, a slow disk, and too little CPU.
@@ -109,7 +134,7 @@ function(c, w)
         cluster: w.cluster,
         up: w.max('member', 'etcdwarden_member_up'),
       },
-      summary: 'the round trip from %s to member {{ $labels.To }} takes {{ $value | humanizeDuration }}' % memberName,
+      summary: 'the round trip from %s to %s takes {{ $value | humanizeDuration }}' % [memberName, peerName],
       description: |||
         This is the 99th percentile of the round trip between the two members. If heartbeats are
         late, an election begins. If the members are in different regions, set roundTripSeconds in
@@ -137,9 +162,9 @@ function(c, w)
         up: w.max('member', 'etcdwarden_member_up'),
         uncovered: w.min('cluster', 'etcdwarden_cluster_client_urls_uncovered'),
       },
-      summary: '%s loses messages to member {{ $labels.To }}, although that member is up' % memberName,
+      summary: '%s loses messages to %s, although that member is up' % [memberName, peerName],
       description: |||
-        The member loses {{ $value | humanize }} messages a second on the way to the other member.
+        The member loses {{ printf "%.2f" $value }} messages a second on the way to the other member.
         Either the network between the two members is interrupted, or a firewall allows only one
         direction.
       |||,
@@ -152,8 +177,8 @@ function(c, w)
       expr: errors(n.errors.warning),
       summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at %s' % memberName,
       description: |||
-        The alert counts calls with a single answer, and no streams such as Watch. Methods with less
-        than %g calls a second are left out.
+        Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+        quorum and a full database. Streams, and methods with less than %g calls a second, do not count.
       ||| % n.floor,
     },
 
@@ -164,8 +189,8 @@ function(c, w)
       expr: errors(n.errors.critical),
       summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at %s' % memberName,
       description: |||
-        The alert counts calls with a single answer, and no streams such as Watch. Methods with less
-        than %g calls a second are left out.
+        Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+        quorum and a full database. Streams, and methods with less than %g calls a second, do not count.
       ||| % n.floor,
     },
 
@@ -197,14 +222,14 @@ function(c, w)
     EtcdProposalsFailing: {
       group: 'etcd-requests',
       severity: 'warning',
-      'for': '15m',
+      'for': '5m',
       expr: 'sum by (%s) (increase(%s[%s])) > %d' % [
         by,
         of('etcd_server_proposals_failed_total'),
-        w.window('15m'),
+        w.window('5m'),
         n.failedProposals,
       ],
-      summary: '{{ $value | humanize }} writes failed at %s within 15 minutes' % memberName,
+      summary: '{{ printf "%%.0f" $value }} writes failed at %s within 5 minutes' % memberName,
       description: |||
         The member gave up these writes because the cluster had no leader or no quorum, or was too
         slow to answer in time.

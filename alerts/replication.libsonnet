@@ -105,7 +105,8 @@ function(c, w)
         ratio: c.sizeSkew.ratio,
         bytes: c.sizeSkew.bytes,
       },
-      summary: 'the databases of the members of %s have very different sizes' % w.clusterName,
+      summary: 'the databases of the members of %s have very different sizes%s'
+               % [w.clusterName, w.causesOf('EtcdDatabaseSizeSkew')],
       description: |||
         The largest database uses {{ printf "%.1f" $value }} times as much space as the smallest.
         Members with the same data need about the same space, so compare the hashes of the members.
@@ -118,7 +119,8 @@ function(c, w)
       'for': '0s',
       backup: true,
       expr: '%s > 0' % cluster('hashkv_mismatched_members'),
-      summary: '%s has members whose data differs from the majority: {{ $value }}' % w.clusterName,
+      summary: '%s has members whose data differs from the majority: {{ $value }}%s'
+               % [w.clusterName, w.causesOf('EtcdHashMismatch')],
       description: |||
         The consistency check compared all keys of the members at the same revision. etcd itself
         continues to serve the wrong data. New backups go into quarantine until all members have the

@@ -22,6 +22,7 @@
           },
           {
             // Joins the views of all replicas of etcd-warden, because each replica may reach other voters.
+            // An older etcd-warden has only member_up.
             record: 'etcd_cluster:etcdwarden_cluster_failure_tolerance:union',
             expr: |||
               sum by (%(cluster)s) (
@@ -32,13 +33,12 @@
             ||| % {
               cluster: w.cluster,
               member: w.member,
-              up: w.max('member', 'etcdwarden_member_up'),
+              up: w.max('member', 'etcdwarden_member_working or etcdwarden_member_up'),
               learner: w.max('member', 'etcdwarden_member_listed_as_learner'),
               voters: w.max('cluster', 'etcdwarden_cluster_members{role="voter"}'),
             },
           },
           {
-            // Before etcd 3.6, the quota is known only if the configuration of etcd-warden has it.
             record: 'etcd_cluster_member_id:etcdwarden_member_quota_used:ratio',
             expr: '%s / %s' % [
               w.max('member', 'etcdwarden_member_db_bytes'),

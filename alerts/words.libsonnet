@@ -24,11 +24,27 @@ function(config)
     clusterValues + value,
   ];
 
-  local memberName =
-    'member {{ with %s }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }})'
+  // `label` is the label of the alert that has the id of the member.
+  local nameOf(label) =
+    'member {{ with %s }}{{ . | first | label "member" }} {{ end }}({{ $labels.%s }})' % [
+      ask(
+        'max by (member) (last_over_time(etcdwarden_member_info{%s}[1d]))',
+        ",member_id='%s'",
+        ' $labels.' + label
+      ),
+      label,
+    ];
+  local memberName = nameOf('member_id');
+
+  // Continues a summary with the members and causes of some findings, if there are any.
+  local causes(matcher) =
+    '{{ range $i, $each := %s }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
+    % (ask('max by (member, cause) (etcdwarden_finding{%s})', ",member!=''," + matcher) + ' | sortByLabel "member"');
+  local causeOfMember =
+    '{{ with %s }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
     % ask(
-      'max by (member) (last_over_time(etcdwarden_member_info{%s}[1d]))',
-      ",member_id='%s'",
+      'max by (cause, peer) (etcdwarden_finding{%s})',
+      ",member_id='%s',alert=~'EtcdMember(NotWorking|Unreachable)'",
       ' $labels.member_id'
     );
 
@@ -55,6 +71,12 @@ function(config)
 
     // The last known name of a member, and its id.
     memberName: memberName,
+    nameOf:: nameOf,
+
+    // What the diagnosis has found. Each text continues a summary, and is empty without a finding.
+    causeOfMember: causeOfMember,
+    causesOf(alerts):: causes("alert=~'%s'" % alerts),
+    causesOfFailures: self.causesOf('EtcdMember(NotWorking|Unreachable|Unstarted)'),
 
     // Servers that the member list does not name, for example a removed member that still runs.
     // EtcdEndpointNotMember is about them; other alerts exclude them with `unless on (member)`.

@@ -3,6 +3,19 @@ rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
 group_eval_order: [etcd-warden-records, etcd-warden-membership]
 tests:
+  - name: elections between two scrapes
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_finding{etcd_cluster="prod",instance="a",cause="elections"}'
+        values: '_x5 1x10'
+      - series: 'etcdwarden_finding{etcd_cluster="prod",instance="a",cause="learner"}'
+        values: '1x15'
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="EtcdFrequentLeaderChanges"})', eval_time: 4m, exp_samples: []}
+      - expr: 'count by (etcd_cluster) (ALERTS{alertname="EtcdFrequentLeaderChanges", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples: [{labels: '{etcd_cluster="prod"}', value: 1}]
+
   - name: a member without a leader
     interval: 1m
     input_series:
@@ -60,7 +73,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod elects a new leader too often
               description: >-
-                The raft term changed 4 times in 15m. Each election stops writes for about a second.
+                The cluster had at least 4 elections in 15m. Each election stops writes for about a second.
                 Usual causes are slow disks, a network that loses packets, and members with too
                 little CPU.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md

@@ -253,7 +253,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
             exp_annotations: &EtcdSlowApplies
-              summary: member m1 of etcd cluster prod handles 101.7m requests a second too slowly
+              summary: member m1 of etcd cluster prod handles 0.10 requests a second too slowly
               description: >-
                 Each of these reads and raft entries took longer than 100ms. Usual causes are reads
                 of many keys, a slow disk, and too little CPU.

@@ -216,26 +216,26 @@ tests:
         eval_time: 60m
         exp_samples: []
 
-  - name: not five failed proposals in a quarter of an hour are too few, and more are not
+  - name: five failed proposals in five minutes are too few, and more are not
     interval: 1m
     input_series:
       - series: >-
           etcd_server_proposals_failed_total{job="etcd", etcd_cluster="prod", member_id="a1",
           member="m1"}
-        values: '0x9 0.38+0.38x40 15.59x30'
+        values: '0x9 1.15+1.15x40 47.15x30'
       - series: >-
           etcd_server_proposals_failed_total{job="etcd", etcd_cluster="prod", member_id="a2",
           member="m2"}
-        values: '0+0.32x80'
+        values: '0+0.98x80'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdProposalsFailing, exp_alerts: []}
-      - {eval_time: 36m, alertname: EtcdProposalsFailing, exp_alerts: []}
-      - eval_time: 38m
+      - {eval_time: 18m, alertname: EtcdProposalsFailing, exp_alerts: []}
+      - eval_time: 19m
         alertname: EtcdProposalsFailing
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
             exp_annotations: &EtcdProposalsFailing
-              summary: 5.7 writes failed at member m1 of etcd cluster prod within 15 minutes
+              summary: 6 writes failed at member m1 of etcd cluster prod within 5 minutes
               description: >-
                 The member gave up these writes because the cluster had no leader or no quorum, or
                 was too slow to answer in time.
@@ -245,7 +245,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
             exp_annotations: *EtcdProposalsFailing
-      - {eval_time: 55m, alertname: EtcdProposalsFailing, exp_alerts: []}
+      - {eval_time: 51m, alertname: EtcdProposalsFailing, exp_alerts: []}
 
   - name: a hundred writes may wait, and one more may not
     interval: 1m

@@ -49,7 +49,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
             exp_annotations: &EtcdPeerRoundTripSlow
-              summary: the round trip from member m1 of etcd cluster prod to member a2 takes 151.5ms
+              summary: the round trip from member m1 of etcd cluster prod to member (a2) takes 151.5ms
               description: >-
                 This is the 99th percentile of the round trip between the two members. If heartbeats
                 are late, an election begins. If the members are in different regions, set
@@ -89,10 +89,10 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
             exp_annotations: &EtcdPeerSendFailing
               summary: >-
-                member m1 of etcd cluster prod loses messages to member a2, although that member is
+                member m1 of etcd cluster prod loses messages to member (a2), although that member is
                 up
               description: >-
-                The member loses 101.7m messages a second on the way to the other member. Either the
+                The member loses 0.10 messages a second on the way to the other member. Either the
                 network between the two members is interrupted, or a firewall allows only one
                 direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
@@ -134,10 +134,10 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: clone, member_id: a1, member: c1, To: a2}
             exp_annotations:
               summary: >-
-                member c1 of etcd cluster clone loses messages to member a2, although that member is
+                member c1 of etcd cluster clone loses messages to member (a2), although that member is
                 up
               description: >-
-                The member loses 1 messages a second on the way to the other member. Either the
+                The member loses 1.00 messages a second on the way to the other member. Either the
                 network between the two members is interrupted, or a firewall allows only one
                 direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
@@ -231,10 +231,10 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
             exp_annotations:
               summary: >-
-                member m1 of etcd cluster prod loses messages to member a2, although that member is
+                member m1 of etcd cluster prod loses messages to member (a2), although that member is
                 up
               description: >-
-                The member loses 1 messages a second on the way to the other member. Either the
+                The member loses 1.00 messages a second on the way to the other member. Either the
                 network between the two members is interrupted, or a firewall allows only one
                 direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md

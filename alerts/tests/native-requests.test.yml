@@ -44,8 +44,9 @@ tests:
             exp_annotations: &EtcdGrpcErrors
               summary: 1.01% of the Put calls fail at member m2 of etcd cluster prod
               description: >-
-                The alert counts calls with a single answer, and no streams such as Watch. Methods
-                with less than 0.5 calls a second are left out.
+                Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+                quorum and a full database. Streams, and methods with less than 0.5 calls a second,
+                do not count.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 33m
         alertname: EtcdGrpcErrors
@@ -97,8 +98,9 @@ tests:
             exp_annotations: &EtcdGrpcErrorsHigh
               summary: 5.05% of the Put calls fail at member m2 of etcd cluster prod
               description: >-
-                The alert counts calls with a single answer, and no streams such as Watch. Methods
-                with less than 0.5 calls a second are left out.
+                Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+                quorum and a full database. Streams, and methods with less than 0.5 calls a second,
+                do not count.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
       - eval_time: 33m
         alertname: EtcdGrpcErrorsHigh
@@ -176,8 +178,9 @@ tests:
             exp_annotations:
               summary: 100% of the Put calls fail at member m2 of etcd cluster prod
               description: >-
-                The alert counts calls with a single answer, and no streams such as Watch. Methods
-                with less than 0.5 calls a second are left out.
+                Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+                quorum and a full database. Streams, and methods with less than 0.5 calls a second,
+                do not count.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 60m
         alertname: EtcdGrpcErrorsHigh
@@ -192,8 +195,9 @@ tests:
             exp_annotations:
               summary: 100% of the Put calls fail at member m2 of etcd cluster prod
               description: >-
-                The alert counts calls with a single answer, and no streams such as Watch. Methods
-                with less than 0.5 calls a second are left out.
+                Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost
+                quorum and a full database. Streams, and methods with less than 0.5 calls a second,
+                do not count.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
 
   - name: a restart sets the counters to nothing

@@ -36,7 +36,7 @@ tests:
             exp_annotations: &EtcdQuorumLost
               summary: etcd cluster prod has lost its quorum
               description: >-
-                Fewer voters answer than a majority, or no member can complete a linearizable read.
+                Fewer voters work than a majority, or no member can complete a linearizable read.
                 All writes fail, and so does everything that depends on writes.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
       # With fewer than enough there is no failure to spare either; Alertmanager is told the worst.
@@ -47,7 +47,7 @@ tests:
             exp_annotations: &EtcdNoFaultTolerance
               summary: etcd cluster prod will lose its quorum if one more member fails
               description: >-
-                Only as many voters can be reached as a quorum needs. If one more voter fails, the
+                Only as many voters work as a quorum needs. If one more voter fails, the
                 cluster refuses all writes.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
     promql_expr_test:

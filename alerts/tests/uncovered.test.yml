@@ -118,7 +118,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has lost its quorum
               description: >-
-                Fewer voters answer than a majority, or no member can complete a linearizable read.
+                Fewer voters work than a majority, or no member can complete a linearizable read.
                 All writes fail, and so does everything that depends on writes.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
 

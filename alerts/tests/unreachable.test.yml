@@ -82,7 +82,7 @@ tests:
             exp_annotations: &EtcdNoFaultTolerance
               summary: etcd cluster prod will lose its quorum if one more member fails
               description: >-
-                Only as many voters can be reached as a quorum needs. If one more voter fails, the
+                Only as many voters work as a quorum needs. If one more voter fails, the
                 cluster refuses all writes.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
       - {eval_time: 30m, alertname: EtcdQuorumLost, exp_alerts: []}

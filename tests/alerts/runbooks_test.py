@@ -45,6 +45,12 @@ def check_form(page: Page) -> Iterator[str]:
     headings = re.findall(r"^##? (.+)$", page.prose, flags=re.MULTILINE)
     if headings[:1] != [page.path.stem]:
         yield f"the title is not {page.path.stem}"
+    if headings[1:3] == ["Impact", "Meaning"]:  # the form for new and rewritten pages
+        headings[1:3] = SECTIONS[:2]
+        if "```sh" not in page.text.partition("\n## Meaning")[0]:
+            yield "the section Impact has no first command"
+    if re.search(r"journalctl -u etcd\s", page.text) and "journalctl -u k3s" not in page.text:
+        yield "the page names the log of etcd only for systemd"
     if headings[1:] != SECTIONS:
         yield f"the sections are {headings[1:]}, not {SECTIONS}"
     for section in re.split(r"^## ", page.text, flags=re.MULTILINE)[1:]:

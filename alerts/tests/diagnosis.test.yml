@@ -1,0 +1,207 @@
+# The findings of the diagnosis, and the names and causes that other alerts take from them.
+rule_files: [../etcd-warden.rules.yml]
+evaluation_interval: 1m
+group_eval_order: [etcd-warden-records, etcd-warden-diagnosis, etcd-warden-membership]
+tests:
+  - name: writes stall at two members, and one alert pages
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a1", member="m1",
+          alert="EtcdWritesStalled", cause="writes_stall"}
+        values: '_x5 1x5 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a2", member="m2",
+          alert="EtcdWritesStalled", cause="writes_stall"}
+        values: '_x5 1x5 stale'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: EtcdWritesStalled, exp_alerts: []}
+      - eval_time: 6m
+        alertname: EtcdWritesStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: "true", etcd_cluster: prod}
+            exp_annotations:
+              summary: 'etcd cluster prod commits no writes: m1 (writes_stall), m2 (writes_stall)'
+              description: >-
+                Writes wait, and no entry is committed, although reads succeed. The network between
+                the members probably loses large packets.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
+      - {eval_time: 12m, alertname: EtcdWritesStalled, exp_alerts: []}
+
+  - name: the cause becomes more precise, and the alert stays the same
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x60'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberNotWorking", cause="read_fails"}
+        values: '_x5 1 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberNotWorking", cause="link_cut", peer="m1"}
+        values: '_x6 1x5 stale'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '1x4 0x6 1x10'
+      - series: >-
+          etcdwarden_cluster_quorum_read_success{etcd_cluster="prod", instance="a"}
+        values: '1x30'
+      - series: >-
+          etcdwarden_cluster_quorum_read_success{etcd_cluster="prod", instance="b"}
+        values: '0x30'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: EtcdMemberNotWorking, exp_alerts: []}
+      - eval_time: 6m
+        alertname: EtcdMemberNotWorking
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: "true", etcd_cluster: prod, member_id: a3}
+            exp_annotations:
+              summary: >-
+                member m3 (a3) of etcd cluster prod answers but does not work: link_cut (other
+                member: m1)
+              description: >-
+                No read goes through this member, so its clients wait or fail, and the member does
+                not count towards the quorum. `etcd-warden status` and the status page show the
+                evidence.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
+      - {eval_time: 12m, alertname: EtcdMemberNotWorking, exp_alerts: []}
+
+  - name: another replica has read through the member
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberNotWorking", cause="read_fails"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '0x9'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="b", member_id="a3"}
+        values: '1x9'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: EtcdMemberNotWorking, exp_alerts: []}
+
+  - name: without a quorum, one alert names all members and causes
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberNotWorking", cause="disk_hangs"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a2", member="m2",
+          alert="EtcdMemberUnreachable", cause="no_connection"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_cluster_quorum_read_success{etcd_cluster="prod", instance="a"}
+        values: '0x9'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: EtcdMemberNotWorking, exp_alerts: []}
+      - eval_time: 5m
+        alertname: EtcdQuorumLost
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: "true", etcd_cluster: prod}
+            exp_annotations:
+              summary: >-
+                etcd cluster prod has lost its quorum: m2 (no_connection), m3 (disk_hangs)
+              description: >-
+                Fewer voters work than a majority, or no member can complete a linearizable read.
+                All writes fail, and so does everything that depends on writes.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
+
+  - name: a member that answers and does not work leaves no tolerance
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberNotWorking", cause="disk_hangs"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_cluster_members{etcd_cluster="prod", instance="a", role="voter"}
+        values: '3x9'
+      - series: >-
+          etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod", instance="a"}
+        values: '0x9'
+      - series: >-
+          etcdwarden_member_up{etcd_cluster="prod", instance="a", member_id="a1"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="a", member_id="a1"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a1"}
+        values: '0x9'
+      - series: >-
+          etcdwarden_member_up{etcd_cluster="prod", instance="a", member_id="a2"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="a", member_id="a2"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a2"}
+        values: '0x9'
+      - series: >-
+          etcdwarden_member_up{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '1x9'
+      - series: >-
+          etcdwarden_member_working{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '0x9'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '0x9'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: EtcdNoFaultTolerance
+        exp_alerts:
+          - exp_labels: {severity: critical, etcd_cluster: prod}
+            exp_annotations:
+              summary: >-
+                etcd cluster prod will lose its quorum if one more member fails: m3 (disk_hangs)
+              description: >-
+                Only as many voters work as a quorum needs. If one more voter fails, the cluster
+                refuses all writes.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
+
+  - name: a slow disk, and a page that cannot be read
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x60'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdMemberAtRisk", cause="disk_slow"}
+        values: '_x2 1x10 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
+          alert="EtcdCheckDisabled", cause="quota_unknown"}
+        values: '1x40'
+    alert_rule_test:
+      - {eval_time: 6m, alertname: EtcdMemberAtRisk, exp_alerts: []}
+      - eval_time: 7m
+        alertname: EtcdMemberAtRisk
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, cause: disk_slow}
+            exp_annotations:
+              summary: >-
+                member m3 (a3) of etcd cluster prod is at risk: disk_slow
+              description: >-
+                The finding has lasted for 5m, and can lead to a failure of this member.
+                `etcd-warden status` and the status page show the figures.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
+      - {eval_time: 13m, alertname: EtcdMemberAtRisk, exp_alerts: []}
+      - {eval_time: 29m, alertname: EtcdCheckDisabled, exp_alerts: []}
+      - eval_time: 30m
+        alertname: EtcdCheckDisabled
+        exp_alerts:
+          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3, cause: quota_unknown}
+            exp_annotations:
+              summary: >-
+                member m3 (a3) of etcd cluster prod is not fully checked: quota_unknown
+              description: >-
+                etcd-warden lacks the data for a check, so the alerts of this check cannot fire.
+                `etcd-warden doctor` names the missing data.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
