@@ -24,11 +24,13 @@ function(c, b, p)
     series: q.of('member_db_in_use_bytes'),
     window: c.quota.projectedWindow,
   };
+  local level(name) = 'max by (member, cause, peer) (%s)' % q.of('finding', 'level="%s"' % name);
+  local findings = '2 * %s or %s or 0 * %s' % [level('critical'), level('warning'), level('unknown')];
   local yesNo = [[0, 'no', 'transparent'], [1, 'yes', 'green']];
   local bad = p.thresholds([[1, 'red']]);
   // The value is the failure tolerance, which gives the colour; the label `text` is shown. A cluster of one
   // or two voters can never survive a failure, so it counts as tolerant while all of them answer.
-  local reachable = q.perCluster('cluster_voters_reachable');
+  local reachable = q.perCluster('cluster_voters_working');
   local listed = q.perCluster('cluster_members', 'role="voter"');
   local voters = |||
     label_join(
@@ -87,19 +89,19 @@ function(c, b, p)
           thresholds=p.thresholds([[1, 'orange']])
         ),
         p.stat(
-          'Voters reachable',
-          'Voters that answer, of all voters in the member list. Orange: the next failure ends all writes. Red: the quorum is lost.',
+          'Voters working',
+          'Voters through which a read succeeds, of all voters in the member list. Orange: the next failure ends all writes. Red: the quorum is lost.',
           [p.query(voters, '{{text}}')],
           thresholds=p.thresholds([[0, 'orange'], [1, 'green']], 'red'),
           text='name'
         ),
         p.stat(
           'Quorum read',
-          'Whether a linearizable read succeeded, which proves that the quorum works. etcd 3.4 cannot be asked for it.',
+          'Whether a linearizable read succeeded, which proves that the quorum works.',
           [p.query(q.perCluster('cluster_quorum_read_success'))],
           mappings=p.mappings([[0, 'failed', 'red'], [1, 'ok', 'green']]),
           color='background',
-          empty='needs etcd 3.5'
+          empty='no voter answers'
         ),
         p.stat(
           'Alarms',
@@ -114,7 +116,7 @@ function(c, b, p)
           unit='percentunit',
           decimals=0,
           thresholds=quotaSteps,
-          empty='set quota_backend_bytes'
+          empty='quota unknown'
         ),
         p.stat(
           'Quota is reached in',
@@ -145,6 +147,24 @@ function(c, b, p)
           ],
           thresholds=bad
         ),
+        p.timeline(
+          'Findings',
+          'What the diagnosis has found, by member and cause. The status page of etcd-warden has the evidence.',
+          [p.query(findings, '{{member}} {{cause}} {{peer}}')],
+          [[0, 'not checked', 'blue'], [1, 'warning', 'orange'], [2, 'critical', 'red']],
+          width=14,
+          empty='no finding'
+        ),
+        p.lines(
+          'Sync of the disks',
+          'Mean time that the write-ahead log of each member needs to reach the disk. Below 10 ms is good. The line of a member ends if its disk hangs, or if the cluster gets no writes.',
+          [member('member_wal_fsync_seconds')],
+          unit='s',
+          width=10,
+          height=7,
+          softMax=0.01,
+          empty='no writes, or no metrics page'
+        ),
       ]),
       p.row('Members', [
         p.table(
@@ -152,7 +172,7 @@ function(c, b, p)
           'Every member of the member list and its present state. A member that does not answer keeps its name and has no other values.',
           [
             p.now('topk by (member_id) (1, max by (member_id, member, etcd_endpoint, version) (last_over_time(%s[1d])))' % q.of('member_info')),
-            p.now('max by (member_id) (%s)' % q.of('member_up')),
+            p.now('max by (member_id) (%s)' % q.of('member_working')),
             p.now('max by (member_id) (%s)' % q.of('member_is_leader')),
             p.now('max by (member_id) (%s)' % q.of('member_listed_as_learner')),
             p.now('sum by (member_id) (%s)' % q.perMember('member_alarm')),
@@ -164,7 +184,7 @@ function(c, b, p)
           'member_id',
           [
             { field: 'member', name: 'Name', unit: 'string' },
-            { field: 'Value #B', name: 'Up', mappings: [[0, 'no', 'red'], [1, 'yes', 'transparent']], thresholds: p.thresholds([[1, 'transparent']], 'red') },
+            { field: 'Value #B', name: 'Works', mappings: [[0, 'no', 'red'], [1, 'yes', 'transparent']], thresholds: p.thresholds([[1, 'transparent']], 'red') },
             { field: 'Value #C', name: 'Leader', mappings: yesNo },
             { field: 'Value #D', name: 'Learner', mappings: yesNo },
             { field: 'Value #E', name: 'Alarms', thresholds: p.thresholds([[1, 'red']], 'transparent') },
@@ -179,10 +199,10 @@ function(c, b, p)
           height=6
         ),
         p.timeline(
-          'Reachable',
-          'Whether each listed member answered.',
-          [member('member_up')],
-          [[0, 'down', 'red'], [1, 'up', 'green']],
+          'State',
+          'Whether each listed member answered, and whether a read went through it.',
+          [p.query(q.named('(%s + %s)' % [q.perMember('member_up'), q.perMember('member_working')]), q.memberLegend)],
+          [[0, 'no answer', 'red'], [1, 'does not work', 'orange'], [2, 'works', 'green']],
           width=8
         ),
         p.timeline(
@@ -248,7 +268,7 @@ function(c, b, p)
           unit='percentunit',
           max=1,
           thresholds=quotaSteps,
-          empty='set quota_backend_bytes (etcd before 3.6)'
+          empty='quota unknown'
         ),
         p.lines(
           'Database',
@@ -274,6 +294,31 @@ function(c, b, p)
           decimals=0,
           thresholds=p.thresholds([[c.certificate.criticalDays, 'orange'], [c.certificate.warningDays, 'green']], 'red'),
           empty='no TLS'
+        ),
+      ]),
+      p.row('Watchers, leases and compaction', [
+        p.lines(
+          'Watchers',
+          'Watchers at each member. A number that only grows means that a client leaks them.',
+          [member('member_watchers')],
+          decimals=0,
+          softMax=10,
+          empty='no metrics page'
+        ),
+        p.lines(
+          'Leases',
+          'Leases that each member has granted and not revoked since its start. A number that only grows means that a client leaks them.',
+          [member('member_leases')],
+          decimals=0,
+          softMax=10,
+          empty='no metrics page'
+        ),
+        p.lines(
+          'Revisions since the compaction',
+          'The history that each member keeps. Each compaction makes the line drop. Without compactions, the database grows until it is full.',
+          [p.query(q.named('clamp_min(%s - %s, 0)' % [q.perMember('member_revision'), q.perMember('member_compact_revision')]), q.memberLegend)],
+          decimals=0,
+          empty='no metrics page'
         ),
       ]),
       p.row('Answers to etcd-warden', [

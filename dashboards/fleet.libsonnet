@@ -22,6 +22,7 @@ function(c, b, p)
   local version = 'topk by (etcd_cluster) (1, count by (etcd_cluster, version) (max by (etcd_cluster, member_id, version) (%s)))' % q.of('member_info');
   // A cluster of one or two voters can never survive a failure: only larger ones are judged.
   local tolerance = '%s and on (etcd_cluster) %s > 2' % [q.tolerated, q.perCluster('cluster_members', 'role="voter"')];
+  local tooSmall = 100;  // in the table, instead of the tolerance of such a cluster
   local count(expr) = q.orZero('count(%s)' % expr);
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
@@ -32,7 +33,7 @@ function(c, b, p)
   local columns = [
     { field: 'etcd_cluster', name: 'Cluster', links: b.clusterLink(c), width: 180 },
     { field: 'Value #B', name: 'Firing', thresholds: quiet([[1, 'orange']]) },
-    { field: 'Value #C', name: 'Tolerance', thresholds: p.thresholds([[0, 'orange'], [1, 'transparent']], 'red') },
+    { field: 'Value #C', name: 'Tolerance', thresholds: p.thresholds([[0, 'orange'], [1, 'transparent']], 'red'), mappings: [[tooSmall, 'under 3 voters', 'transparent']], width: 130 },
     { field: 'Value #D', name: 'Alarms', thresholds: quiet([[1, 'red']]) },
     { field: 'Value #E', name: 'Quota used', unit: 'percentunit', decimals: 0, thresholds: quiet([[c.quota.high, 'orange'], [c.quota.critical, 'red']]) },
     { field: 'Value #F', name: 'Backup age', unit: 'percentunit', decimals: 0, thresholds: quiet([[0.8, 'orange'], [1, 'red']]) },
@@ -116,7 +117,7 @@ function(c, b, p)
           unit='percentunit',
           decimals=0,
           thresholds=quotaSteps,
-          empty='set quota_backend_bytes'
+          empty='quota unknown'
         ),
         p.stat(
           'Backups overdue',
@@ -142,7 +143,7 @@ function(c, b, p)
           [
             p.now(version),
             p.now('count by (etcd_cluster) (%s) or 0 * %s' % [q.firing('etcd_cluster=~"$cluster"'), q.perCluster('up')]),
-            p.now(tolerance),
+            p.now('%s or %s < 0 or 0 * (%s) + %d' % [tolerance, q.tolerated, q.tolerated, tooSmall]),
             p.now('sum by (etcd_cluster) (%s)' % q.perMember('member_alarm')),
             p.now(q.quotaShare),
             p.now(q.backupShare(maxAge)),
@@ -153,16 +154,15 @@ function(c, b, p)
           ],
           'etcd_cluster',
           columns,
-          width=17,
-          height=12,
+          height=8,
           first='Firing'
         ),
         p.alerts(
           'Alerts',
           'Alerts of etcd-warden that fire or are pending. Each alert has a runbook.',
           '{alertname=~"Etcd.+"}',
-          width=7,
-          height=12,
+          width=24,
+          height=7,
           runbooks=c.runbookURLPattern
         ),
       ]),
@@ -175,7 +175,7 @@ function(c, b, p)
           width=12,
           max=1,
           thresholds=quotaSteps,
-          empty='set quota_backend_bytes (etcd before 3.6)'
+          empty='quota unknown'
         ),
         p.lines(
           'Backup age, share of the objective',
