@@ -25,6 +25,16 @@ clusters:
         password_file: secrets/prod-root
     hashkv:                                 # compares the data of the members; each check delays writes shortly
       interval: 6h
+    member_metrics:                         # the members' own /metrics pages; by default at the client port
+      enabled: true
+      interval: 15s
+      port: 2381                            # if etcd serves them at another port
+      scheme: http
+      urls:                                 # instead of port: one URL for each endpoint
+        - http://10.0.0.11:2381
+        - http://10.0.0.12:2381
+        - http://10.0.0.13:2381
+      proxy: true                           # passes the pages on to Prometheus, which finds them at /sd/members
     backup:                                 # without this section: no backups of this cluster
       directory: /var/lib/etcd-warden/prod  # only for this cluster; `serve` creates the directory
       manifest_key_file: secrets/manifest-keys  # signs manifests; make a key with: openssl rand -hex 32
@@ -97,7 +107,7 @@ clusters:
       min_free: 20                            # members with less free space, in percent, are left alone
       keep_history: 5m                        # history of the keys that stays when old versions are deleted
       allow_interruption: false               # clusters of one or two members take no writes during the work
-    quota_backend_bytes: 8GiB               # etcd's flag --quota-backend-bytes; not needed since etcd 3.6
+    quota_backend_bytes: 8GiB               # etcd's flag --quota-backend-bytes, for members that do not tell it
 
   - name: edge                              # a cluster without TLS and without backups
     endpoints: ["http://[fd00::10]:2379"]

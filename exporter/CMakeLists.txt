@@ -39,20 +39,21 @@ endfunction()
 warden_module(base
   LAYER ground
   SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc environment.cc files.cc finding.cc
-          host.cc interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
+          host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc
-          tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc x509.cc
-          x509_chain.cc
+          task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc
+          x509.cc x509_chain.cc
   LIBRARIES spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::ISAL Threads::Threads)
 
 warden_module(config
   LAYER ground
   USES base
   SOURCES access.cc allowed_targets.cc attest_policy.cc backup.cc clusters.cc config.cc cron.cc
-          destinations.cc drill.cc endpoint.cc fields.cc loader.cc matcher.cc matcher_list.cc probe.cc
-          problems.cc retention.cc shown.cc space.cc spelling.cc time_zone.cc timing.cc tls_names.cc
-          warnings.cc web.cc web_fields.cc web_tls.cc webhook.cc yaml.cc yaml_advice.cc
+          destinations.cc drill.cc endpoint.cc fields.cc loader.cc matcher.cc matcher_list.cc
+          member_metrics.cc probe.cc problems.cc retention.cc shown.cc space.cc spelling.cc
+          time_zone.cc timing.cc tls_names.cc warnings.cc web.cc web_fields.cc web_tls.cc webhook.cc
+          yaml.cc yaml_advice.cc
   LIBRARIES absl::time yaml-cpp::yaml-cpp re2::re2)
 
 warden_module(bbolt
@@ -93,14 +94,27 @@ target_compile_options(warden_proto PRIVATE $<$<BOOL:${WARDEN_QUICK_BUILD}>:-Og>
 target_include_directories(warden_proto SYSTEM PUBLIC ${proto_out})
 target_link_libraries(warden_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 
+warden_module(http_client
+  LAYER observation
+  USES base config
+  SOURCES client.cc stream.cc
+  LIBRARIES OpenSSL::SSL)
+
 warden_module(etcd
   LAYER observation
-  USES base config mvcc proto
+  USES base config http_client mvcc proto
   SOURCES any_member.cc auth_evidence.cc calls.cc certificate.cc channel.cc cluster.cc connections.cc
           convert.cc discovery.cc edits.cc errors.cc fan_out.cc fan_out_failures.cc handshake.cc hash_kv.cc
-          lock.cc lock_calls.cc membership.cc memory.cc observe_all.cc polled_call.cc quorum_proof.cc quota.cc
-          reads.cc report.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc view.cc watch.cc
+          lock.cc lock_calls.cc member_metrics.cc membership.cc memory.cc metrics_reader.cc observe_all.cc
+          polled_call.cc quota.cc reads.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc view.cc
+          watch.cc
   LIBRARIES $<TARGET_NAME_IF_EXISTS:absl::log_globals>)
+
+warden_module(diagnosis
+  LAYER observation
+  USES base etcd
+  SOURCES cause.cc cluster.cc diagnose.cc disks.cc endpoints.cc failures.cc history.cc links.cc load.cc
+          members.cc readings.cc storage.cc verdict.cc)
 
 warden_module(machine
   LAYER observation
@@ -116,19 +130,19 @@ warden_module(metrics
 
 warden_module(collector
   LAYER observation
-  USES base config etcd metrics
-  SOURCES budget.cc certificates.cc cluster.cc hashkv.cc members.cc observer.cc reachability.cc
-          render.cc)
+  USES base config diagnosis etcd metrics
+  SOURCES budget.cc certificates.cc checkup.cc cluster.cc findings.cc hashkv.cc members.cc monitor.cc
+          observer.cc reachability.cc render.cc)
 
 warden_module(snapshot
   LAYER stores
-  USES base config etcd mvcc
+  USES base config diagnosis etcd mvcc
   SOURCES attest.cc brake.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
           take.cc verify.cc)
 
 warden_module(backup
   LAYER stores
-  USES base config etcd metrics snapshot
+  USES base config diagnosis etcd metrics snapshot
   SOURCES catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc
           manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc retention.cc
           revision_marks.cc save.cc schedule.cc schedule_store.cc timeline.cc worker.cc)
@@ -154,7 +168,7 @@ warden_module(recovery_point
 
 warden_module(restore
   LAYER procedures
-  USES backup base config datadir etcd machine mvcc offsite recovery_point snapshot
+  USES backup base config datadir diagnosis etcd machine mvcc offsite recovery_point snapshot
   SOURCES member_restore.cc planner.cc undo.cc
           check/check.cc check/gather.cc check/hash.cc check/members.cc check/reference.cc
           kubeadm/describe.cc
@@ -178,22 +192,22 @@ warden_module(keys
 
 warden_module(upkeep
   LAYER procedures
-  USES backup base collector config datadir etcd machine metrics mvcc restore snapshot
+  USES backup base collector config datadir diagnosis etcd machine metrics mvcc restore snapshot
   SOURCES claim.cc defragment.cc founders.cc guard.cc look.cc occupancy.cc old_data.cc reclaim.cc render.cc
           replace.cc replace_journal.cc replace_member.cc replace_plan.cc replace_text.cc rescue.cc space.cc
           space_plan.cc)
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config drill etcd machine offsite snapshot upkeep
+  USES archive backup base collector config diagnosis drill etcd machine offsite upkeep
   SOURCES assess.cc assess_backups.cc cluster.cc facts.cc)
 
 warden_module(http
   LAYER faces
   USES base config
-  SOURCES audit.cc auth.cc client.cc connections.cc date.cc form_guard.cc gatekeeper.cc gzip.cc incoming.cc
+  SOURCES audit.cc auth.cc connections.cc form_guard.cc gatekeeper.cc gzip.cc incoming.cc
           listen.cc passwords.cc rate_limit.cc request.cc response.cc router.cc self_check.cc server.cc
-          server_date.cc service.cc tls.cc tls_settings.cc web_face.cc
+          service.cc tls.cc tls_settings.cc web_face.cc
   LIBRARIES warden_civetweb PkgConfig::CRYPT ZLIB::ZLIB)
 
 warden_module(webhook
@@ -203,9 +217,9 @@ warden_module(webhook
 
 warden_module(page
   LAYER faces
-  USES base health
-  SOURCES assets.cc backups.cc cluster.cc document.cc events.cc html.cc json.cc marks.cc members.cc
-          overview.cc page.cc timeline.cc)
+  USES base diagnosis etcd health
+  SOURCES assets.cc backups.cc cluster.cc document.cc events.cc history.cc html.cc json.cc marks.cc
+          members.cc overview.cc page.cc timeline.cc)
 # Its files become one source.
 set(page_assets ${CMAKE_CURRENT_BINARY_DIR}/page_assets.cc)
 add_custom_command(
@@ -221,6 +235,7 @@ target_sources(warden_page PRIVATE ${page_assets})
 file(GLOB manual_runbooks RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/alerts/runbooks/*.md)
 set(manual_pages deploy/README.md deploy/COMMANDS.md deploy/CONFIG.md deploy/DELETED_KEYS.md
+                 deploy/DIAGNOSIS.md
                  deploy/FROM_CRON.md deploy/GROWING.md deploy/LIMITS.md deploy/METRICS.md deploy/PROMETHEUS.md
                  deploy/SECURITY.md deploy/container/README.md
                  deploy/debian/README.md deploy/etcd-warden.example.yaml
@@ -246,7 +261,7 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES backup base config drill etcd health http mvcc offsite snapshot upkeep
+  USES backup base collector config diagnosis drill etcd health http http_client mvcc offsite snapshot upkeep
   SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc setup.cc snippets.cc)
 # `doctor` prints the example for Alertmanager.
 set(alertmanager_example ${PROJECT_SOURCE_DIR}/alerts/alertmanager.yml)
@@ -257,10 +272,10 @@ target_sources(warden_doctor PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/alertmanager.cc
 
 warden_module(app
   LAYER faces
-  USES archive backup base collector config drill etcd health http machine manual metrics offsite page
-       snapshot upkeep webhook
+  USES archive backup base collector config diagnosis drill etcd health http machine manual metrics offsite
+       page snapshot upkeep webhook
   SOURCES actions.cc alerts.cc archive.cc backups.cc bearer.cc build.cc describe.cc discovery.cc drills.cc
-          endpoint_log.cc heartbeat.cc host.cc local_etcds.cc manual_routes.cc page_look.cc
+          endpoint_log.cc heartbeat.cc host.cc local_etcds.cc manual_routes.cc member_pages.cc page_look.cc
           page_routes.cc probe.cc public_address.cc routes.cc runtime.cc scrape.cc serve.cc
           space.cc supervision.cc targets.cc)
 set_source_files_properties(app/build.cc PROPERTIES COMPILE_DEFINITIONS
@@ -277,8 +292,8 @@ add_dependencies(warden_app warden_revision)
 
 warden_module(cli
   LAYER faces
-  USES app backup base config doctor drill etcd http keys machine manual metrics mvcc offsite
-       recovery_point restore snapshot upkeep
+  USES app backup base collector config diagnosis doctor drill etcd http keys machine manual metrics mvcc
+       offsite recovery_point restore snapshot upkeep
   SOURCES backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc backup_prune.cc
           backup_release.cc backup_show.cc backup_take.cc backup_target.cc backup_verify.cc
           check_config.cc complete.cc completion.cc connection.cc defragment.cc doctor.cc drill.cc

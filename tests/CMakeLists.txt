@@ -91,7 +91,7 @@ warden_test(base_test
           base/files_test.cc base/finding_test.cc base/interruption_test.cc
           base/ip_address_test.cc base/json_test.cc base/keyed_digest_test.cc base/log_test.cc base/number_test.cc
           base/openssl_lifetime_test.cc base/process_test.cc base/prompt_test.cc base/record_store_test.cc base/record_test.cc
-          base/redact_test.cc base/tree_test.cc
+          base/redact_test.cc base/task_pool_test.cc base/tree_test.cc
           base/resolver_test.cc base/service_manager_test.cc base/sha256_test.cc base/tcp_probe_test.cc
           base/text_file_test.cc base/text_test.cc base/visible_test.cc base/wording_test.cc base/x509_chain_test.cc
           base/x509_test.cc
@@ -102,6 +102,7 @@ warden_test(config_test
           config/config_test.cc config/cron_property_test.cc config/cron_test.cc
           config/default_rules_test.cc config/deployed_test.cc config/drill_config_test.cc
           config/endpoint_test.cc config/inputs_test.cc config/matcher_list_test.cc config/matcher_test.cc
+          config/member_metrics_test.cc
           config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc
           config/warnings_test.cc config/web_test.cc config/yaml_test.cc
   DEPENDS warden_config PkgConfig::CRYPT)
@@ -111,11 +112,15 @@ warden_test(etcd_test
           etcd/convert_test.cc etcd/credentials_test.cc etcd/discover_test.cc etcd/edits_test.cc
           etcd/errors_test.cc etcd/fan_out_test.cc etcd/handshake_test.cc etcd/hash_kv_test.cc
           etcd/health_test.cc etcd/lock_test.cc etcd/lock_trouble_test.cc etcd/membership_test.cc
-          etcd/network_test.cc etcd/observe_again_test.cc etcd/observe_test.cc etcd/quorum_proof_test.cc
-          etcd/quorum_test.cc etcd/quota_test.cc etcd/reads_test.cc etcd/report_test.cc etcd/rights_test.cc
+          etcd/member_metrics_test.cc etcd/network_test.cc etcd/observe_again_test.cc etcd/observe_test.cc
+          etcd/quota_test.cc etcd/read_proof_test.cc etcd/reads_test.cc etcd/rights_test.cc
           etcd/snapshot_test.cc etcd/survey_test.cc etcd/tokens_test.cc etcd/view_test.cc support/fake_etcd.cc
           support/fake_etcd_kv.cc
-  DEPENDS warden_etcd)
+  DEPENDS warden_diagnosis)
+
+warden_test(diagnosis_test
+  SOURCES diagnosis/causes_test.cc diagnosis/history_test.cc diagnosis/states_test.cc
+  DEPENDS warden_diagnosis)
 
 warden_test(bbolt_test
   SOURCES bbolt/bucket_test.cc bbolt/database_test.cc bbolt/findings_test.cc bbolt/freelist_test.cc
@@ -140,9 +145,9 @@ warden_test(http_test
           http/gzip_test.cc
           http/limits_test.cc http/listen_test.cc http/passwords_test.cc http/rate_limit_test.cc
           http/request_test.cc http/response_test.cc http/router_test.cc http/self_check_test.cc
-          http/server_date_test.cc http/server_test.cc http/siege_test.cc http/tls_test.cc
-          http/web_face_test.cc
-  DEPENDS warden_http)
+          http/server_test.cc http/siege_test.cc http/tls_test.cc
+          http/web_face_test.cc http_client/client_test.cc
+  DEPENDS warden_http warden_http_client)
 
 warden_test(metrics_test
   SOURCES metrics/page_test.cc metrics/process_test.cc
@@ -151,7 +156,8 @@ warden_test(metrics_test
 warden_test(collector_test
   SOURCES collector/budget_test.cc collector/certificates_test.cc collector/golden_test.cc
           collector/hash_checker_test.cc collector/hashkv_test.cc
-          collector/highest_revision_test.cc collector/observer_test.cc collector/render_test.cc
+          collector/highest_revision_test.cc collector/monitor_test.cc collector/observer_test.cc
+          collector/render_test.cc
   DEPENDS warden_collector warden_test_databases)
 
 warden_test(snapshot_test
@@ -261,7 +267,8 @@ warden_test(doctor_test
 warden_test(app_test
   SOURCES app/actions_test.cc app/alerts_test.cc app/backups_test.cc app/describe_test.cc
           app/discovery_test.cc app/drills_test.cc app/endpoint_log_test.cc app/golden_test.cc app/instruments_test.cc
-          app/manual_test.cc app/page_test.cc app/probe_test.cc app/public_address_test.cc app/reload_test.cc
+          app/manual_test.cc app/member_pages_test.cc
+          app/page_test.cc app/probe_test.cc app/public_address_test.cc app/reload_test.cc
           app/reload_turns_test.cc app/routes_test.cc app/scrape_test.cc app/supervision_test.cc
           app/targets_test.cc support/fake_etcd.cc support/fake_etcd_kv.cc
   DEPENDS warden_app warden_test_databases)

@@ -108,7 +108,11 @@ void Record(Runtime& runtime, const webhook::Notification& notification,
     webhook::CountDecision(runtime.instruments(), "", Decision::kTruncated);
     runtime.env().log.Log(
         LogLevel::kWarn,
-        "Alertmanager left alerts out of its notification; raise max_alerts in its webhook_configs",
+        notification.is_over_limit
+            ? "etcd-warden reads only the first 1000 alerts of a notification; in Alertmanager, "
+              "send it only the alerts with backup=\"true\", or group them by more labels"
+            : "Alertmanager left alerts out of its notification; raise max_alerts in its "
+              "webhook_configs",
         {{"truncated", notification.truncated_alerts}});
   }
 }

@@ -16,6 +16,7 @@
 #include "exporter/base/mutex.h"
 #include "exporter/base/permits.h"
 #include "exporter/base/resolver.h"
+#include "exporter/base/task_pool.h"
 #include "exporter/page/model.h"
 
 namespace warden::app {
@@ -85,6 +86,8 @@ struct Common {
   SpaceTurn space_turn{drills};
   SystemResolver resolver{env.clock};
   LocalEtcds local_etcds{env.files, env.clock};
+  // Reads the metrics pages of all members. It is the last field, because its tasks use the others.
+  TaskPool readers{16};
 };
 
 }  // namespace warden::app

@@ -5,7 +5,6 @@
 
 #include "exporter/base/text.h"
 #include "exporter/etcd/errors.h"
-#include "exporter/etcd/membership.h"
 
 namespace warden::app {
 namespace {
@@ -66,6 +65,11 @@ std::string Describe(const etcd::EndpointView& view) {
   } else {
     text += "  MemberList: not sent\n";
   }
+  if (view.read) {
+    text += Call("Range", *view.read, [](const etcd::ReadProof& proof) {
+      return proof.was_refused ? "confirmed, and then refused for lack of rights" : "succeeded";
+    });
+  }
   return text;
 }
 
@@ -79,21 +83,21 @@ std::string Tell(const std::optional<bool>& fact, const char* yes, const char* n
 
 std::string DescribeObservation(const collector::Subject& subject) {
   const etcd::ClusterView& view = subject.view;
-  std::string text = "Cluster " + subject.cluster + " at " + FormatTime(view.started) + "\n" +
-                     "budget " + Duration(subject.budget) + ", took " + Duration(view.duration) +
-                     (subject.shared ? ", shared with another scrape" : "") + "\n" +
-                     "quorum read: " +
-                     Tell(view.quorum_read, "succeeded", "failed", "not sent (etcd below 3.5?)") +
-                     "\nauthentication: " + Tell(view.auth_enabled, "on", "off", "unknown") + "\n";
+  std::string text =
+      "Cluster " + subject.cluster + " at " + FormatTime(view.started) + "\n" + "budget " +
+      Duration(subject.budget) + ", took " + Duration(view.duration) +
+      (subject.shared ? ", shared with another scrape" : "") + "\n" +
+      "quorum read: " + Tell(subject.verdict.has_quorum, "succeeded", "failed", "not possible") +
+      "\nauthentication: " + Tell(view.auth_enabled, "on", "off", "unknown") + "\n";
   if (subject.known) {
-    const etcd::MemberList& members = subject.known->members;
-    const etcd::Voters voters =
-        etcd::CountVoters(members, etcd::ReachedMembers(view, members, subject.cluster_id()));
     text += "member list of " + FormatTime(subject.known->fetched) + ": " +
-            std::to_string(voters.listed) + " voters, " + std::to_string(voters.reachable) +
-            " reachable\n";
+            std::to_string(subject.verdict.voters) + " voters, " +
+            std::to_string(subject.verdict.voters_answering) + " reachable\n";
   } else {
     text += "member list: unknown, since no endpoint has sent it yet\n";
+  }
+  for (const diagnosis::Finding& finding : subject.verdict.findings) {
+    text += std::string(diagnosis::LevelName(finding.severity)) + ": " + finding.text + "\n";
   }
   for (const etcd::EndpointView& endpoint : view.endpoints) text += Describe(endpoint);
   return text;

@@ -7,7 +7,7 @@
 #include "exporter/base/json.h"
 #include "exporter/base/text.h"
 #include "exporter/config/endpoint.h"
-#include "exporter/etcd/membership.h"
+#include "exporter/diagnosis/diagnose.h"
 
 namespace warden::app {
 namespace {
@@ -35,11 +35,10 @@ std::optional<ClientUrl> SplitClientUrl(const std::string& url) {
                    .port = url.substr(colon + 1)};
 }
 
-std::string_view RoleOf(const etcd::Member& member, const etcd::EndpointView* answer) {
-  if (member.is_learner) return "learner";
-  if (answer == nullptr) return "unknown";
-  const etcd::MemberStatus& status = *answer->status.value;
-  return status.leader_id == status.member_id ? "leader" : "follower";
+std::string_view RoleOf(const diagnosis::MemberVerdict& member) {
+  if (!member.is_voter()) return "learner";
+  if (!member.status) return "unknown";
+  return member.is_leader ? "leader" : "follower";
 }
 
 Result<NativeOptions> ReadNativeOptions(const http::Request& request) {
@@ -59,14 +58,15 @@ Result<NativeOptions> ReadNativeOptions(const http::Request& request) {
 
 Json NativeTargets(const std::string& cluster, const collector::KnownMembers& known,
                    const etcd::ClusterView& view, const NativeOptions& options) {
-  const auto answers = etcd::StatusByMember(view, known.cluster_id);
+  const diagnosis::Verdict verdict = diagnosis::Diagnose(
+      {.view = view, .cluster_id = known.cluster_id, .members = &known.members});
   Json list = Json::array();
   for (const etcd::Member& member : known.members) {
     if (member.client_urls.empty()) continue;  // never started
     const auto url = SplitClientUrl(member.client_urls.front());
     if (!url) continue;
-    const auto answer = answers.find(member.id);
-    const etcd::EndpointView* status = answer == answers.end() ? nullptr : answer->second;
+    const diagnosis::MemberVerdict* found = verdict.Find(member.id);
+    if (found == nullptr) continue;
     const std::string& port = options.port.empty() ? url->port : options.port;
     list.push_back({{"targets", Json::array({url->host + ":" + port})},
                     {"labels",
@@ -75,24 +75,28 @@ Json NativeTargets(const std::string& cluster, const collector::KnownMembers& kn
                       {"__meta_etcd_cluster_id", FormatId(known.cluster_id)},
                       {"__meta_etcd_member_id", FormatId(member.id)},
                       {"__meta_etcd_member_name", member.name},
-                      {"__meta_etcd_member_role", RoleOf(member, status)},
-                      {"__meta_etcd_member_version", status ? status->status.value->version : ""},
+                      {"__meta_etcd_member_role", RoleOf(*found)},
+                      {"__meta_etcd_member_version", found->status ? found->status->version : ""},
                       {"__meta_etcd_client_url", member.client_urls.front()}}}});
   }
   return list;
 }
 
-http::Response DiscoverProbes(const Runtime& runtime, const PublicAddress& address,
-                              const http::Request& request) {
+Result<std::string> FindOwnHost(const PublicAddress& address, const http::Request& request) {
   std::string host = address.host;
   if (const auto header = request.headers.find("host");
       host.empty() && header != request.headers.end()) {
     host = header->second;
   }
-  if (!LooksLikeAddress(host)) {
-    return http::ErrorResponse(
-        400, "the request has no usable Host header; start etcd-warden with --web.external-url");
-  }
+  if (LooksLikeAddress(host)) return host;
+  return Status(Code::kInvalidArgument,
+                "the request has no usable Host header; start etcd-warden with --web.external-url");
+}
+
+http::Response DiscoverProbes(const Runtime& runtime, const PublicAddress& address,
+                              const http::Request& request) {
+  const Result<std::string> host = FindOwnHost(address, request);
+  if (!host.ok()) return http::ErrorResponse(400, host.error().message());
   Json list = Json::array();
   for (const config::ClusterConfig& cluster : runtime.config()->clusters) {
     // Probes of one address differ in nothing else, and each needs series of its own.
@@ -101,7 +105,7 @@ http::Response DiscoverProbes(const Runtime& runtime, const PublicAddress& addre
                    {"__param_cluster", cluster.name},
                    {"__meta_etcd_cluster", cluster.name}};
     if (!address.scheme.empty()) labels["__scheme__"] = address.scheme;
-    list.push_back({{"targets", Json::array({host})}, {"labels", std::move(labels)}});
+    list.push_back({{"targets", Json::array({*host})}, {"labels", std::move(labels)}});
   }
   return http::JsonResponse(list);
 }
@@ -114,16 +118,30 @@ http::Response DiscoverMembers(Runtime& runtime, const http::Request& request) {
     return http::ErrorResponse(400,
                                "the configuration has no such cluster; GET /sd lists the clusters");
   }
+  Json list = Json::array();
+  const auto is_wanted = [&](const config::ClusterConfig& each) {
+    return only.empty() || each.name == only;
+  };
+  const auto add = [&](const ClusterRuntime& cluster, const collector::KnownMembers& known,
+                       const etcd::ClusterView& view) {
+    for (Json& target : NativeTargets(cluster.config.name, known, view, *options))
+      list.push_back(std::move(target));
+  };
+  if (auto refusal = VisitMemberLists(runtime, is_wanted, add)) return *std::move(refusal);
+  return http::JsonResponse(list);
+}
+
+std::optional<http::Response> VisitMemberLists(Runtime& runtime, const ClusterFilter& is_wanted,
+                                               const MemberListVisitor& visit) {
   const Permits::Permit permit = runtime.Admit();
   if (!permit) return BusyResponse();
   const Deadline deadline{.at = runtime.env().clock.Steady() + runtime.config()->scrape.timeout,
                           .stop = runtime.stop_token()};
   std::vector<std::pair<ClusterRuntime*, collector::Observed>> asked;
   for (const auto& cluster : runtime.clusters()) {
-    if (!only.empty() && cluster->config.name != only) continue;
+    if (!is_wanted(cluster->config)) continue;
     asked.emplace_back(cluster.get(), cluster->observer->Observe(deadline));
   }
-  Json list = Json::array();
   std::vector<std::string> unknown;
   for (const auto& [cluster, observed] : asked) {
     const etcd::ClusterView& view = observed.observation->Wait();
@@ -133,9 +151,7 @@ http::Response DiscoverMembers(Runtime& runtime, const http::Request& request) {
       unknown.push_back(cluster->config.name);
       continue;
     }
-    for (Json& target : NativeTargets(cluster->config.name, *known, view, *options)) {
-      list.push_back(std::move(target));
-    }
+    visit(*cluster, *known, view);
   }
   // A list without them would make Prometheus drop their targets.
   if (!unknown.empty()) {
@@ -144,7 +160,7 @@ http::Response DiscoverMembers(Runtime& runtime, const http::Request& request) {
                                         ": no endpoint has sent its member list since the start; "
                                         "to list another cluster alone, add cluster=NAME");
   }
-  return http::JsonResponse(list);
+  return std::nullopt;
 }
 
 }  // namespace warden::app

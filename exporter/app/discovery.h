@@ -2,6 +2,8 @@
 // probes there are, and where the members' own metrics are.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "exporter/app/public_address.h"
@@ -33,5 +35,16 @@ Json NativeTargets(const std::string& cluster, const collector::KnownMembers& kn
 // during their outage), so that Prometheus keeps the targets it has: `cluster` lists the others.
 // 503 also as for a scrape if too many are being answered.
 http::Response DiscoverMembers(Runtime& runtime, const http::Request& request);
+
+// The address of this program for the sender of the request.
+Result<std::string> FindOwnHost(const PublicAddress& address, const http::Request& request);
+
+// Asks the wanted clusters at once, and visits each with its last known member list. Returns the
+// answer 503 if a cluster has no list yet, or if too many scrapes are being answered.
+using ClusterFilter = std::function<bool(const config::ClusterConfig&)>;
+using MemberListVisitor = std::function<void(const ClusterRuntime&, const collector::KnownMembers&,
+                                             const etcd::ClusterView&)>;
+std::optional<http::Response> VisitMemberLists(Runtime& runtime, const ClusterFilter& is_wanted,
+                                               const MemberListVisitor& visit);
 
 }  // namespace warden::app

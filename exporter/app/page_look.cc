@@ -20,6 +20,7 @@ health::Cluster Assess(ClusterRuntime& cluster, const collector::Observed& obser
   const health::EtcdFacts facts = health::GatherEtcd(
       SourcesOf(cluster, runtime.env()), observed.observation->Wait(), runtime.local_etcds().Get());
   health::Cluster assessed = health::AssessEtcd(facts);
+  health::AddTimeline(assessed, cluster.monitor->timeline());
   if (backups) health::AddBackups(assessed, *backups);
   for (const upkeep::LocalMember& member : facts.local_members) {
     if (!member.founds_cluster) continue;
@@ -46,7 +47,7 @@ page::Model LookAt(Runtime& runtime) {
   std::vector<collector::Observed> observed;
   observed.reserve(clusters.size());
   for (const auto& cluster : clusters) {
-    observed.push_back(cluster->observer->Observe(deadline, ClusterObserver::Sharing::kJoinOnly));
+    observed.push_back(cluster->Observe(deadline, ClusterObserver::Sharing::kJoinOnly));
   }
   // The disk is read while the members answer.
   std::vector<std::optional<health::BackupFacts>> backups(clusters.size());
@@ -54,6 +55,8 @@ page::Model LookAt(Runtime& runtime) {
     if (clusters[i]->config.backup) backups[i] = GatherBackups(SourcesOf(*clusters[i], env));
   }
   for (std::size_t i = 0; i < clusters.size(); ++i) {
+    // A person can wait a moment for the first figures, unlike a scrape.
+    clusters[i]->monitor->AwaitFirstReadings(began + std::min<Milliseconds>(budget, Seconds(1)));
     model.clusters.push_back(Assess(*clusters[i], observed[i], backups[i], runtime));
   }
   health::Sort(model.clusters);

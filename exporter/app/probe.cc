@@ -38,17 +38,12 @@ Result<Question> ReadQuestion(const http::Request& request) {
 
 http::Response Answer(Runtime& runtime, ClusterRuntime& cluster, const Deadline& deadline,
                       Milliseconds budget, bool debug) {
-  const collector::Observed observed = cluster.observer->Observe(deadline);
+  const collector::Observed observed = cluster.Observe(deadline);
   metrics::Page page;
-  RenderCluster(page, runtime, cluster, observed, budget);
+  const collector::Subject subject = RenderCluster(page, runtime, cluster, observed, budget);
   RenderAtRisk(page, cluster, observed, RenderBackups(page, runtime.env(), cluster));
   if (!debug) return PageResponse(page);
-  const std::string account = DescribeObservation({.cluster = cluster.config.name,
-                                                   .view = observed.observation->Wait(),
-                                                   .known = cluster.observer->Known(),
-                                                   .budget = budget,
-                                                   .shared = observed.shared,
-                                                   .quota_backend_bytes = {}});
+  const std::string account = DescribeObservation(subject);
   return {.code = 200, .body = account + "\nMetrics:\n" + page.Text()};
 }
 

@@ -8,6 +8,7 @@
 #include "exporter/app/discovery.h"
 #include "exporter/app/drills.h"
 #include "exporter/app/manual_routes.h"
+#include "exporter/app/member_pages.h"
 #include "exporter/app/page_routes.h"
 #include "exporter/app/probe.h"
 #include "exporter/app/scrape.h"
@@ -87,19 +88,26 @@ http::Route WebhookRoute(Host& host, std::string method) {
           .without_web_auth = true};
 }
 
+std::vector<http::Route> ScrapeRoutes(Host& host, const PublicAddress& address) {
+  const auto with_address = [&](auto answer) {
+    return WithRuntime(host, [address, answer](Runtime& runtime, const Request& request) {
+      return answer(runtime, address, request);
+    });
+  };
+  return {{.method = "GET", .path = "/metrics", .handler = WithRuntime(host, AnswerMetrics)},
+          {.method = "GET",
+           .path = std::string(kMemberPagePath),
+           .handler = WithRuntime(host, PassMemberPage)},
+          {.method = "GET", .path = "/probe", .handler = WithRuntime(host, Probe)},
+          {.method = "GET", .path = "/sd", .handler = with_address(DiscoverProbes)},
+          {.method = "GET", .path = "/sd/members", .handler = with_address(DiscoverMemberPages)},
+          {.method = "GET", .path = "/sd/native", .handler = WithRuntime(host, DiscoverMembers)}};
+}
+
 std::vector<http::Route> ApiRoutes(Host& host, const PublicAddress& address) {
   const std::size_t skipped = address.prefix.size() + kJobsPath.size();
   const std::size_t behind = address.prefix.size() + kClustersPath.size();
   return {
-      {.method = "GET", .path = "/metrics", .handler = WithRuntime(host, AnswerMetrics)},
-      {.method = "GET", .path = "/probe", .handler = WithRuntime(host, Probe)},
-      {.method = "GET",
-       .path = "/sd",
-       .handler = WithRuntime(host,
-                              [address](Runtime& runtime, const Request& request) {
-                                return DiscoverProbes(runtime, address, request);
-                              })},
-      {.method = "GET", .path = "/sd/native", .handler = WithRuntime(host, DiscoverMembers)},
       {.method = "GET",
        .path = "/config",
        .handler = WithRuntime(host,
@@ -178,7 +186,8 @@ std::vector<http::Route> TopRoutes(const PublicAddress& address) {
 }  // namespace
 
 std::vector<http::Route> MakeRoutes(Host& host, const RouteOptions& options) {
-  std::vector<http::Route> routes = ApiRoutes(host, options.address);
+  std::vector<http::Route> routes = ScrapeRoutes(host, options.address);
+  for (http::Route& route : ApiRoutes(host, options.address)) routes.push_back(std::move(route));
   for (http::Route& route : ManagementRoutes(host, options)) {
     routes.push_back(std::move(route));
   }

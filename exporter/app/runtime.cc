@@ -36,6 +36,12 @@ std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config,
       config.backup->destinations, offsite::CopyTools{env.files, env.clock, env.log, instruments});
 }
 
+collector::Observed ClusterRuntime::Observe(const Deadline& deadline, Sharing sharing) const {
+  collector::Observed observed = observer->Observe(deadline, sharing);
+  if (!observed.shared) monitor->Follow(observed.observation);
+  return observed;
+}
+
 Result<std::shared_ptr<Runtime>> Runtime::Build(config::ValidConfig config, Common& common,
                                                 const Runtime* previous) {
   std::shared_ptr<Runtime> runtime(new Runtime(std::move(config), common));  // NOLINT: private
@@ -67,11 +73,12 @@ Status Runtime::Add(const config::ClusterConfig& config, const Runtime* previous
   if (config.backup) {
     WARDEN_ASSIGN_OR_RETURN(worker, TakeOrOpenWorker(config, cluster, previous));
   }
-  auto runtime =
-      std::make_shared<ClusterRuntime>(config, std::move(cluster), env(), instruments,
-                                       std::move(worker), TakeOrMakeDrills(config, previous));
+  auto runtime = std::make_shared<ClusterRuntime>(
+      config, std::move(cluster), env(), instruments, std::move(worker),
+      TakeOrMakeDrills(config, previous), &common_.readers);
   if (before && LooksTheSame(before->config, config)) {
     runtime->observer->Inherit(*before->observer);
+    runtime->monitor->Inherit(*before->monitor);
     if (runtime->hash_checker && before->hash_checker) {
       runtime->hash_checker->Inherit(*before->hash_checker);
     }

@@ -1,9 +1,7 @@
-// Everything that one configuration asks for, built and owned: the clusters with their connections,
-// and the backup workers. A reload builds the next one, which takes over what has not changed.
-//
-// A cluster keeps its tokens, because each Authenticate costs etcd a raft entry. A worker stays
-// even if the connection settings change, because it holds the lock of the catalogue; it uses the
-// new connection for its next job.
+// Everything that one configuration asks for: the clusters with their connections, and the backup
+// workers. A reload builds the next runtime, which takes over what has not changed. A cluster keeps
+// its tokens, because each Authenticate costs etcd a raft entry. A worker holds the lock of the
+// catalogue, so it stays if the connection changes, and uses the new connection for its next job.
 #pragma once
 
 #include <memory>
@@ -19,6 +17,7 @@
 #include "exporter/backup/worker.h"
 #include "exporter/collector/certificates.h"
 #include "exporter/collector/hashkv.h"
+#include "exporter/collector/monitor.h"
 #include "exporter/collector/observer.h"
 #include "exporter/config/config.h"
 #include "exporter/drill/history.h"
@@ -39,11 +38,12 @@ struct ClusterRuntime {
   ClusterRuntime(config::ClusterConfig its_config, std::shared_ptr<etcd::Cluster> its_cluster,
                  const Env& env, metrics::Instruments& instruments,
                  std::shared_ptr<backup::Worker> its_worker,
-                 std::shared_ptr<drill::DrillWorker> its_drills)
+                 std::shared_ptr<drill::DrillWorker> its_drills, TaskPool* readers)
       : config(std::move(its_config)),
         cluster(std::move(its_cluster)),
         observer(std::make_unique<collector::ClusterObserver>(config.name, *cluster, instruments,
                                                               config.discover)),
+        monitor(std::make_shared<collector::Monitor>(config, cluster, env.clock, readers)),
         certificates(std::make_unique<collector::CertificateFiles>(config.tls)),
         hash_checker(config.hashkv ? std::make_unique<collector::HashChecker>(
                                          config.name, config.hashkv->interval,
@@ -62,11 +62,16 @@ struct ClusterRuntime {
                                     : nullptr),
         endpoint_log(config.name) {}
 
+  using Sharing = collector::ClusterObserver::Sharing;
+  // Observes the cluster as ClusterObserver::Observe does, and has the members' pages read.
+  collector::Observed Observe(const Deadline& deadline, Sharing sharing = Sharing::kBoth) const;
+
   const config::ClusterConfig config;
   // Members are destroyed from the bottom up: the checker ends before what it uses. The worker,
   // which runtimes share, keeps the connections that it uses alive itself.
   const std::shared_ptr<etcd::Cluster> cluster;
   const std::unique_ptr<collector::ClusterObserver> observer;
+  const std::shared_ptr<collector::Monitor> monitor;
   const std::unique_ptr<collector::CertificateFiles> certificates;
   const std::unique_ptr<collector::HashChecker> hash_checker;  // null without a hashkv section
   // Null without a backup section. It outlives a change of the cluster's configuration.

@@ -82,6 +82,7 @@ health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env) {
           .log = env.log,
           .certificates = *cluster.certificates,
           .observer = cluster.observer.get(),
+          .monitor = cluster.monitor.get(),
           .hash_checker = cluster.hash_checker.get(),
           .worker = cluster.worker.get(),
           .copier = cluster.copier.get(),
@@ -90,8 +91,8 @@ health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env) {
           .drill_history = cluster.drill_history.get()};
 }
 
-void RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
-                   const collector::Observed& observed, Milliseconds budget) {
+collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
+                                 const collector::Observed& observed, Milliseconds budget) {
   const etcd::ClusterView& view = observed.observation->Wait();
   health::EtcdFacts facts =
       health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, runtime.local_etcds().Get());
@@ -103,6 +104,7 @@ void RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluste
   if (facts.check_interval) {
     collector::RenderHashKv(page, cluster.config.name, *facts.check_interval, facts.check);
   }
+  return std::move(facts.subject);
 }
 
 std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
@@ -159,7 +161,7 @@ metrics::Page Scrape(Runtime& runtime, const Selection& selection, Milliseconds 
     const Deadline deadline{.at = runtime.env().clock.Steady() + budget,
                             .stop = runtime.stop_token()};
     for (const auto& cluster : runtime.clusters()) {
-      observed.push_back(cluster->observer->Observe(deadline));
+      observed.push_back(cluster->Observe(deadline));
     }
   }
   // The disk is read while the clusters answer.

@@ -36,8 +36,9 @@ Milliseconds RequestBudget(Runtime& runtime, const http::Request& request);
 health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env);
 
 // Waits for the observation, remembers what it says, and adds the cluster's families.
-void RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
-                   const collector::Observed& observed, Milliseconds budget);
+// The result refers to the view of the observation.
+collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
+                                 const collector::Observed& observed, Milliseconds budget);
 
 // What the newest good backup holds.
 struct SavedState {

@@ -40,7 +40,8 @@ Target::Target(const config::ClusterConfig& config, const Env& env)
                                  .backup_auth = {},
                                  .on_token_refresh = {}},
                                 env.clock),
-              env, instruments, nullptr, nullptr) {}
+              // No page is read, because only the address of the target is allowed.
+              env, instruments, nullptr, nullptr, nullptr) {}
 
 Targets::Targets(config::ProbeConfig config, Resolver& resolver, const Env& env)
     : config_(std::move(config)), resolver_(resolver), env_(env) {}

@@ -87,6 +87,10 @@ Result<snapshot::Source> Follower::ChooseMember(const Deadline& deadline) {
   std::erase_if(sources, [&](const snapshot::Source& source) {
     return source.status.is_learner || source.status.revision < received;
   });
+  // A member that does not work accepts a watch, and sends nothing.
+  if (std::ranges::any_of(sources, &snapshot::Source::works)) {
+    std::erase_if(sources, [](const snapshot::Source& source) { return !source.works; });
+  }
   if (!sources.empty()) return sources[attempts_ % sources.size()];
   return Status(Code::kUnavailable,
                 "no member has reached revision " + std::to_string(received) + " yet");

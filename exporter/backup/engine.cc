@@ -11,6 +11,7 @@
 #include "exporter/backup/queue.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/diagnose.h"
 
 namespace warden::backup {
 namespace {
@@ -202,11 +203,12 @@ Status Engine::CheckFollows(std::uint64_t newest, const etcd::MemberStatus& othe
 bool Engine::IsUnchanged(const Attempt& attempt, const Manifest& newest) const {
   const auto observation = attempt.tools.cluster.Observe(
       {.at = tools_.clock.Steady() + kObserveTimeout, .stop = attempt.deadline.stop});
+  const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = observation->Wait()});
   bool any = false;
   for (const etcd::EndpointView& endpoint : observation->Wait().endpoints) {
     const auto& status = endpoint.status.value;
-    // Whoever is cut off does not know what has changed elsewhere.
-    if (!status || status->leader_id == 0) return false;
+    // A member that does not work does not know what has changed elsewhere.
+    if (!status || !verdict.Works(status->member_id)) return false;
     any = true;
     // The raft index besides, since users, roles, leases and members have no revision.
     if (status->cluster_id != newest.cluster_id || status->revision > newest.revision ||

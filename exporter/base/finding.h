@@ -30,6 +30,8 @@ struct Finding {
   std::vector<std::string> problems = {};  // one by one, where there can be several
   Nanoseconds took{};                      // how long it took to find out
   bool may_pass_later = false;             // by itself, as when a member starts
+  std::string cause = {};                  // of the diagnosis, as the metric label spells it
+  std::string member = {};                 // that the diagnosis names
 
   bool ok() const { return severity < Severity::kUnknown; }
   friend bool operator==(const Finding&, const Finding&) = default;

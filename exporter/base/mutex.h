@@ -61,6 +61,7 @@ class CondVar {
     condition_.wait_until(lock, at);
     lock.release();
   }
+  void NotifyOne() { condition_.notify_one(); }
   void NotifyAll() { condition_.notify_all(); }
 
  private:

@@ -11,8 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "exporter/base/socket.h"
-
 namespace warden {
 namespace {
 
@@ -50,9 +48,9 @@ Result<TcpAnswer> Finish(const Socket& socket, const Deadline& deadline) {
   return AnswerOf(error);
 }
 
-Result<TcpAnswer> Connect(const IpAddress& address, std::uint16_t port, const Deadline& deadline) {
+Result<TcpAnswer> Connect(const Socket& socket, const IpAddress& address, std::uint16_t port,
+                          const Deadline& deadline) {
   if (deadline.stop.stop_requested()) return Status(Code::kCancelled, "stopped");
-  const Socket socket(IsIpv4(address) ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK);
   if (socket.get() < 0) {
     // A machine without IPv6 reaches nobody there.
     if (errno == EAFNOSUPPORT) return TcpAnswer::kSilent;
@@ -69,6 +67,12 @@ Result<TcpAnswer> Connect(const IpAddress& address, std::uint16_t port, const De
 
 Result<TcpAnswer> AskTcp(Resolver& resolver, const std::string& host, std::uint16_t port,
                          const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const TcpConnection made, ConnectTcp(resolver, host, port, deadline));
+  return made.answer;
+}
+
+Result<TcpConnection> ConnectTcp(Resolver& resolver, const std::string& host, std::uint16_t port,
+                                 const Deadline& deadline) {
   std::vector<IpAddress> addresses;
   if (const Result<IpAddress> literal = ParseIpAddress(host); literal.ok()) {
     addresses = {*literal};
@@ -80,13 +84,15 @@ Result<TcpAnswer> AskTcp(Resolver& resolver, const std::string& host, std::uint1
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     const SteadyTime now = std::chrono::steady_clock::now();
     const auto share = (deadline.at - now) / static_cast<std::int64_t>(addresses.size() - i);
+    auto socket = std::make_unique<Socket>(IsIpv4(addresses[i]) ? AF_INET : AF_INET6,
+                                           SOCK_STREAM | SOCK_NONBLOCK);
     WARDEN_ASSIGN_OR_RETURN(
         const TcpAnswer answer,
-        Connect(addresses[i], port, {.at = now + share, .stop = deadline.stop}));
-    if (answer == TcpAnswer::kAccepted) return answer;
+        Connect(*socket, addresses[i], port, {.at = now + share, .stop = deadline.stop}));
+    if (answer == TcpAnswer::kAccepted) return TcpConnection{answer, std::move(socket)};
     if (answer == TcpAnswer::kSilent) together = answer;
   }
-  return together;
+  return TcpConnection{together, nullptr};
 }
 
 }  // namespace warden

@@ -1,12 +1,14 @@
-// Whether anybody listens at an address: a connection made and closed, without a byte.
+// Connects to an address, or finds out only whether a server listens there.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/resolver.h"
 #include "exporter/base/result.h"
+#include "exporter/base/socket.h"
 
 namespace warden {
 
@@ -23,5 +25,13 @@ enum class TcpAnswer {
 // cannot make a connection at all. `host` is a name or an address without brackets. Thread-safe.
 Result<TcpAnswer> AskTcp(Resolver& resolver, const std::string& host, std::uint16_t port,
                          const Deadline& deadline);
+
+// The same, but keeps the connection, whose socket does not block.
+struct TcpConnection {
+  TcpAnswer answer = TcpAnswer::kSilent;
+  std::unique_ptr<Socket> socket;  // null unless the connection was accepted
+};
+Result<TcpConnection> ConnectTcp(Resolver& resolver, const std::string& host, std::uint16_t port,
+                                 const Deadline& deadline);
 
 }  // namespace warden

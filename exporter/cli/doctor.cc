@@ -57,7 +57,9 @@ Json CheckToJson(const Finding& check) {
           {"cluster", check.cluster},
           {"subject", check.subject},
           {"found", check.found},
-          {"advice", check.advice}};
+          {"advice", check.advice},
+          {"cause", check.cause},
+          {"member", check.member}};
 }
 
 // What is wrong stands out, and its remedy is below it.
@@ -66,7 +68,7 @@ void PrintChecks(Console& console, const Findings& checks) {
   for (const Finding& check : checks) width = std::max(width, check.subject.size());
   for (const Finding& check : checks) {
     std::string severity(SeverityName(check.severity));
-    severity.resize(9, ' ');
+    severity.resize(std::max<std::size_t>(9, severity.size() + 1), ' ');
     std::string subject = check.subject;
     subject.resize(width + 2, ' ');
     console.out << "  " << severity << subject << ToSingleLine(check.found, 2000) << "\n";
@@ -77,7 +79,7 @@ void PrintChecks(Console& console, const Findings& checks) {
 
 void PrintSnippets(Console& console, const Patient& patient, const doctor::Served& served) {
   console.out << "\nFor prometheus.yml (rules: alerts/, or /usr/share/etcd-warden/rules):\n\n"
-              << doctor::PrometheusSnippet(served, (*patient.file)->clusters.size());
+              << doctor::PrometheusSnippet(served, (*patient.file)->clusters);
   if (!patient.has_webhook()) return;
   console.out << "\nFor alertmanager.yml:\n\n" << doctor::AlertmanagerSnippet(served);
 }
@@ -87,13 +89,14 @@ std::string Summarize(const Findings& checks) {
     return static_cast<std::uint64_t>(std::ranges::count(checks, severity, &Finding::severity));
   };
   return Count(count(Severity::kError), "error") + ", " +
-         Count(count(Severity::kWarning), "warning") + ", " + Count(count(Severity::kNote), "note");
+         Count(count(Severity::kWarning) + count(Severity::kUnknown), "warning") + ", " +
+         Count(count(Severity::kNote), "note");
 }
 
 int ExitCodeOf(const Findings& checks) {
   const Severity worst = WorstOf(checks);
   if (worst == Severity::kError) return kFailed;
-  return worst == Severity::kWarning ? kWarned : kSuccess;
+  return worst >= Severity::kWarning ? kWarned : kSuccess;
 }
 
 int RunDoctor(Console& console, const DoctorFlags& flags) {

@@ -127,24 +127,27 @@ void RenderMembership(Page& page, const Label& cluster, const Subject& subject) 
   const MemberList& members = subject.known->members;
   const std::set<std::uint64_t> reached =
       etcd::ReachedMembers(subject.view, members, subject.cluster_id());
-  const etcd::Voters voters = etcd::CountVoters(members, reached);
+  const diagnosis::Verdict& verdict = subject.verdict;
   constexpr std::string_view kMembersHelp =
       "Number of members in the agreed member list, by role. A learner has no vote.";
-  page.Gauge("cluster_members", kMembersHelp, voters.listed, {cluster, {"role", "voter"}});
-  page.Gauge("cluster_members", kMembersHelp, static_cast<double>(members.size()) - voters.listed,
+  page.Gauge("cluster_members", kMembersHelp, verdict.voters, {cluster, {"role", "voter"}});
+  page.Gauge("cluster_members", kMembersHelp, static_cast<double>(members.size()) - verdict.voters,
              {cluster, {"role", "learner"}});
   page.Gauge("cluster_member_list_timestamp_seconds",
              "Time at which the agreed member list was last received. The list is kept while no "
              "member answers.",
              ToUnixSeconds(subject.known->fetched), {cluster});
   page.Gauge("cluster_voters_reachable",
-             "Number of listed voters that answered Status. A voter that refuses the user of "
+             "Number of listed voters that answered. A voter that refuses the user of "
              "etcd-warden counts, too.",
-             voters.reachable, {cluster});
+             verdict.voters_answering, {cluster});
+  page.Gauge("cluster_voters_working",
+             "Number of listed voters through which a linearizable read succeeded.",
+             verdict.voters_working, {cluster});
   page.Gauge("cluster_failure_tolerance",
-             "Number of reachable voters that can fail before the quorum is lost. Negative: the "
-             "quorum is lost, as seen from this machine.",
-             voters.FailureTolerance(), {cluster});
+             "Number of working voters that can fail before the quorum is lost. Negative: fewer "
+             "voters work than a quorum, as seen from this machine.",
+             verdict.FailureTolerance(), {cluster});
   page.Gauge("cluster_client_urls_uncovered",
              "Number of listed members that no endpoint reaches, configured or discovered. This "
              "exporter cannot see them.",
@@ -163,6 +166,7 @@ void RenderMembership(Page& page, const Label& cluster, const Subject& subject) 
 
 void RenderCluster(Page& page, const Subject& subject) {
   const Label cluster{metrics::kClusterLabel, subject.cluster};
+  if (subject.verdict.is_kine) return;
   RenderMembership(page, cluster, subject);
   RenderDistinct(page, cluster, subject);
   RenderClusterIds(page, cluster, subject);
@@ -176,11 +180,11 @@ void RenderCluster(Page& page, const Subject& subject) {
                "1 if authentication is on in etcd. Absent if the answers of etcd do not show it.",
                *subject.view.auth_enabled ? 1 : 0, {cluster});
   }
-  if (subject.view.quorum_read) {
+  if (subject.verdict.has_quorum) {
     page.Gauge("cluster_quorum_read_success",
-               "1 if a linearizable read of the member list succeeded, which proves a working "
-               "quorum. Absent below etcd 3.5.",
-               *subject.view.quorum_read ? 1 : 0, {cluster});
+               "1 if a linearizable read through a voter succeeded, which proves a working quorum. "
+               "Absent if no voter could be checked.",
+               *subject.verdict.has_quorum ? 1 : 0, {cluster});
   }
 }
 

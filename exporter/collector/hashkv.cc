@@ -209,6 +209,8 @@ void HashChecker::CheckNow(const std::stop_token& stop) {
   latest_.duration = tools_.clock.Steady() - started;
   latest_.compared = check.compared;
   latest_.mismatched = static_cast<int>(check.mismatched.size());
+  latest_.mismatched_ids.clear();
+  for (const etcd::Member& each : check.mismatched) latest_.mismatched_ids.push_back(each.id);
   mismatched_->store(latest_.mismatched);
 }
 

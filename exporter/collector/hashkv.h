@@ -91,6 +91,7 @@ struct HashCheckResult {
   int compared = 0;
   int mismatched = 0;
   HashCalls calls;  // of the last check, whatever came of it
+  std::vector<std::uint64_t> mismatched_ids;
 };
 
 // One thread that checks a cluster on schedule. Thread-safe.

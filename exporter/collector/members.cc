@@ -6,7 +6,6 @@
 #include "exporter/base/version.h"
 #include "exporter/collector/render.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/etcd/quota.h"
 #include "exporter/metrics/labels.h"
 
 namespace warden::collector {
@@ -53,9 +52,12 @@ void RenderListed(Page& page, const Label& cluster, const etcd::Member& listed, 
              listed.is_learner ? 1 : 0, {cluster, member});
 }
 
-void RenderRole(Page& page, const Label& cluster, const Label& member, const MemberStatus& status) {
-  page.Gauge("member_is_leader", "1 if the member reports that it is the leader.",
-             status.leader_id == status.member_id ? 1 : 0, {cluster, member});
+void RenderRole(Page& page, const Label& cluster, const Label& member, const MemberStatus& status,
+                bool is_leader) {
+  page.Gauge(
+      "member_is_leader",
+      "1 if the member reports that it is the leader, and no member has a leader in a newer term.",
+      is_leader ? 1 : 0, {cluster, member});
   page.Gauge("member_has_leader",
              "1 if the member has a leader. Without a leader it accepts no writes.",
              status.leader_id != 0 ? 1 : 0, {cluster, member});
@@ -78,16 +80,16 @@ void RenderRaft(Page& page, const Label& cluster, const Label& member, const Mem
 }
 
 void RenderDatabase(Page& page, const Label& cluster, const Label& member,
-                    const MemberStatus& status, std::optional<std::uint64_t> configured_quota) {
+                    const MemberStatus& status, const etcd::Quota& quota) {
   page.Gauge("member_db_bytes",
              "Size of the database file of the member. Only a defragmentation makes it smaller.",
              static_cast<double>(status.db_bytes), {cluster, member});
-  if (const auto quota = etcd::ResolveQuota(status.quota_bytes, configured_quota).bytes) {
+  if (quota.bytes) {
     page.Gauge("member_quota_bytes",
                "Database size at which the member raises the alarm NOSPACE and the cluster refuses "
-               "writes. The value comes from etcd 3.6 or later, otherwise from the configuration "
-               "of etcd-warden.",
-               static_cast<double>(*quota), {cluster, member});
+               "writes. The value comes from the status or the metrics page of the member, "
+               "otherwise from the configuration of etcd-warden.",
+               static_cast<double>(*quota.bytes), {cluster, member});
   }
 }
 
@@ -162,25 +164,25 @@ void RenderMembers(Page& page, const Subject& subject) {
     if (view.status.ok()) RenderInfo(page, cluster, subject, view);
   }
 
+  if (subject.verdict.is_kine) return;  // its other values are placeholders
   const auto answers = etcd::StatusByMember(subject.view, subject.cluster_id());
   std::set<std::uint64_t> members;
   for (const auto& [id, view] : answers) {
     members.insert(id);
     const MemberStatus& status = *view->status.value;
     const Label member = MemberLabel(id);
-    RenderRole(page, cluster, member, status);
+    const diagnosis::MemberVerdict* verdict = subject.verdict.Find(id);
+    if (verdict == nullptr) continue;
+    RenderRole(page, cluster, member, status, verdict->is_leader);
     RenderRaft(page, cluster, member, status);
-    RenderDatabase(page, cluster, member, status, subject.quota_backend_bytes);
+    RenderDatabase(page, cluster, member, status, verdict->quota);
     RenderSince34(page, cluster, member, status);
     RenderDowngrade(page, cluster, member, status);
   }
-  if (subject.known) {
-    const std::set<std::uint64_t> reached =
-        etcd::ReachedMembers(subject.view, subject.known->members, subject.cluster_id());
-    for (const etcd::Member& listed : subject.known->members) {
-      members.insert(listed.id);
-      RenderListed(page, cluster, listed, reached.contains(listed.id));
-    }
+  for (const diagnosis::MemberVerdict& each : subject.verdict.members) {
+    if (!each.listed) continue;
+    members.insert(each.id);
+    RenderListed(page, cluster, *each.listed, each.answers);
   }
   RenderAlarms(page, cluster, members, answers);
 }

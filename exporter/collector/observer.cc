@@ -24,6 +24,9 @@ void CountFailures(const etcd::ClusterView& view, const std::string& cluster,
       instruments.RpcFailed(cluster, url, metrics::Rpc::kMemberList,
                             endpoint.member_list->error->reason);
     }
+    if (endpoint.status.ok() && endpoint.read && endpoint.read->error) {
+      instruments.RpcFailed(cluster, url, metrics::Rpc::kRead, endpoint.read->error->reason);
+    }
   }
   instruments.KeepEndpoints(cluster, endpoints);
 }

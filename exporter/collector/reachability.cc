@@ -36,6 +36,7 @@ void RenderEndpoint(Page& page, const std::string& name, const etcd::EndpointVie
     RenderRpc(page, name, url, Rpc::kMemberList, view.member_list->ok(),
               view.member_list->duration);
   }
+  if (view.read) RenderRpc(page, name, url, Rpc::kRead, view.read->ok(), view.read->duration);
 }
 
 void RenderSampleSkew(Page& page, const Label& cluster, const Subject& subject) {
@@ -52,16 +53,6 @@ void RenderSampleSkew(Page& page, const Label& cluster, const Subject& subject) 
              ToSeconds(last - first), {cluster});
 }
 
-bool IsUp(const Subject& subject) {
-  const auto main = etcd::MainClusterId(subject.view, subject.cluster_id());
-  return std::any_of(subject.view.endpoints.begin(), subject.view.endpoints.end(),
-                     [&](const etcd::EndpointView& view) {
-                       const auto sender = etcd::IdentityOf(view);
-                       const bool stranger = sender && sender->cluster_id != main;
-                       return etcd::IsAnswered(view.status) && !stranger;
-                     });
-}
-
 }  // namespace
 
 void RenderRpc(Page& page, const std::string& cluster, const std::string& url, Rpc rpc, bool ok,
@@ -71,7 +62,7 @@ void RenderRpc(Page& page, const std::string& cluster, const std::string& url, R
   const Label call{metrics::kRpcLabel, metrics::RpcName(rpc)};
   page.Gauge("endpoint_rpc_success",
              "1 if the call to the endpoint succeeded in this scrape; for hash_kv, in the last "
-             "consistency check. Absent if the call was not sent: learners get only Status.",
+             "consistency check. Absent if the call was not sent: learners get no member_list.",
              ok ? 1 : 0, {cluster_label, endpoint, call});
   page.Gauge("endpoint_rpc_duration_seconds",
              "Time from sending the call to its answer, its failure or the end of the time budget.",
@@ -81,9 +72,9 @@ void RenderRpc(Page& page, const std::string& cluster, const std::string& url, R
 void RenderReachability(Page& page, const Subject& subject) {
   const Label cluster{metrics::kClusterLabel, subject.cluster};
   page.Gauge("up",
-             "1 if at least one endpoint of the cluster answered Status in time. Endpoints that "
+             "1 if at least one endpoint of the cluster answered in time. Endpoints that "
              "belong to another cluster do not count.",
-             IsUp(subject) ? 1 : 0, {cluster});
+             subject.verdict.Has(diagnosis::Cause::kClusterUnreachable) ? 0 : 1, {cluster});
   for (const etcd::EndpointView& view : subject.view.endpoints) {
     RenderEndpoint(page, subject.cluster, view);
   }

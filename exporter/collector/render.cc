@@ -6,6 +6,7 @@ void Render(metrics::Page& page, const Subject& subject) {
   RenderReachability(page, subject);
   RenderMembers(page, subject);
   RenderCluster(page, subject);
+  RenderFindings(page, subject);
   RenderCertificates(page, subject);
 }
 

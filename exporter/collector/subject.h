@@ -7,6 +7,7 @@
 #include <string>
 
 #include "exporter/base/clock.h"
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/etcd/view.h"
 
 namespace warden::collector {
@@ -33,11 +34,18 @@ struct Subject {
   // one.
   std::optional<KnownMembers> known;
   Milliseconds budget{};
-  bool shared = false;  // the fan-out was started by another scrape
-  // What the operator configured etcd with; used where the server does not say.
-  std::optional<std::uint64_t> quota_backend_bytes;
+  bool shared = false;                  // the fan-out was started by another scrape
   std::optional<int> expected_members;  // as configured
   CertificateTimes certificates;
+  diagnosis::Verdict verdict;
+
+  // The view with the known members, from which the verdict is made.
+  diagnosis::Evidence evidence() const {
+    return {.view = view,
+            .cluster_id = cluster_id(),
+            .members = known ? &known->members : nullptr,
+            .expected_members = expected_members};
+  }
 
   // The cluster as known from before, for the functions of etcd/membership.h.
   std::optional<std::uint64_t> cluster_id() const {

@@ -128,6 +128,7 @@ constexpr Field<ClusterConfig> kClusterFields[] = {
     {"tls", false, ReadClusterTls},
     {"auth", false, ReadClusterAuth},
     {"hashkv", false, ReadHashKv},
+    {"member_metrics", false, ReadMemberMetrics},
     {"backup", false, ReadBackup},
     {"space", false, ReadSpace},
     {"quota_backend_bytes", false, ReadQuota},
@@ -135,6 +136,7 @@ constexpr Field<ClusterConfig> kClusterFields[] = {
 
 void ReadCluster(Reading& reading, const TreeNode& node, ClusterConfig& cluster) {
   ReadMapping(reading, node, kClusterFields, cluster);
+  CheckMemberMetrics(reading, node, cluster);
   if (cluster.space && !cluster.backup) {
     reading.Fail(
         *node.Find("space"),
@@ -217,6 +219,7 @@ void AppendClusterKeys(std::vector<std::string>& keys) {
   AppendAuthKeys(keys, "clusters[].auth.monitor.");
   AppendAuthKeys(keys, "clusters[].auth.backup.");
   AppendKeys(keys, "clusters[].hashkv.", kHashKvFields);
+  AppendMemberMetricsKeys(keys, "clusters[].member_metrics.");
   AppendBackupKeys(keys, "clusters[].backup.");
   AppendSpaceKeys(keys, "clusters[].space.");
 }

@@ -13,6 +13,7 @@
 #include "exporter/config/allowed_targets.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/config/endpoint.h"
+#include "exporter/config/member_metrics_config.h"
 #include "exporter/config/space_config.h"
 #include "exporter/config/webhook_config.h"
 
@@ -55,10 +56,11 @@ struct ClusterConfig {
   bool discover = false;
   std::optional<int> expected_members;
   std::optional<HashKvConfig> hashkv;
+  MemberMetricsConfig member_metrics;
   std::optional<BackupConfig> backup;
   // nullopt: nothing frees space in the databases. Only together with `backup`.
   std::optional<SpaceConfig> space;
-  // What etcd was given as --quota-backend-bytes; used where the server does not say (below 3.6).
+  // What etcd was given as --quota-backend-bytes; used where neither status nor metrics tell.
   std::optional<std::uint64_t> quota_backend_bytes;
 
   friend bool operator==(const ClusterConfig&, const ClusterConfig&) = default;

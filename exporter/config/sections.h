@@ -37,6 +37,11 @@ void AppendDrillKeys(std::vector<std::string>& keys, const std::string& prefix);
 void ReadSpace(Reading& reading, const TreeNode& node, ClusterConfig& cluster);
 void AppendSpaceKeys(std::vector<std::string>& keys, const std::string& prefix);
 
+// In member_metrics.cc: clusters[].member_metrics. The check takes the node of the cluster.
+void ReadMemberMetrics(Reading& reading, const TreeNode& node, ClusterConfig& cluster);
+void CheckMemberMetrics(Reading& reading, const TreeNode& node, const ClusterConfig& cluster);
+void AppendMemberMetricsKeys(std::vector<std::string>& keys, const std::string& prefix);
+
 // In retention.cc.
 RetentionConfig ReadRetention(Reading& reading, const TreeNode& node);
 // Warns of a class that a schedule makes and no rule names.

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "exporter/base/text.h"
-#include "exporter/base/wording.h"
+#include "exporter/diagnosis/verdict.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/rights.h"
@@ -22,11 +22,6 @@ std::string NameOf(const EndpointView& endpoint, const etcd::MemberList& members
   return name.empty() ? "member " + FormatId(status.member_id) : name;
 }
 
-std::string RoleOf(const etcd::MemberStatus& status) {
-  if (status.is_learner) return "learner";
-  return status.leader_id == status.member_id ? "leader" : "follower";
-}
-
 std::string AdviceOn(const etcd::RpcError& error) {
   const bool has_tls_fault =
       error.reason == etcd::Reason::kTls && error.tls_fault != etcd::TlsFault::kOther;
@@ -38,6 +33,15 @@ std::string AdviceOn(const etcd::RpcError& error) {
 Finding CheckEndpoint(const EndpointView& endpoint, const ClusterFacts& facts,
                       const etcd::MemberList& members) {
   Finding check{.subject = "endpoint " + endpoint.endpoint.url};
+  const auto member =
+      std::ranges::find(facts.health.members, endpoint.endpoint.url, &health::Member::endpoint);
+  const bool is_known = member != facts.health.members.end();
+  if (is_known && member->state == diagnosis::MemberState::kFails) {
+    check.severity = Severity::kError;
+    check.found = member->Label() + " answers, but does not work";
+    check.advice = "see \"health\" below";
+    return check;
+  }
   if (!endpoint.status.ok()) {
     const etcd::RpcError& error = *endpoint.status.error;
     check.severity = Severity::kError;
@@ -54,8 +58,10 @@ Finding CheckEndpoint(const EndpointView& endpoint, const ClusterFacts& facts,
     return check;
   }
   const auto took = std::chrono::ceil<Milliseconds>(endpoint.status.duration);
-  check.found = NameOf(endpoint, members) + ", etcd " + status.version + ", " + RoleOf(status) +
-                ", answers in " + FormatDuration(took);
+  check.found =
+      facts.health.is_kine ? "kine" : NameOf(endpoint, members) + ", etcd " + status.version;
+  if (is_known && !member->role.empty()) check.found += ", " + member->role;
+  check.found += ", answers in " + FormatDuration(took);
   return check;
 }
 
@@ -115,19 +121,21 @@ Finding JudgeUncovered(const etcd::Member& member, const ClusterFacts& facts) {
 
 // What the other checks say in their own words.
 bool IsSaidElsewhere(const Finding& finding) {
-  constexpr std::array<std::string_view, 7> kElsewhere = {
-      "EtcdEndpointDown",           "EtcdMemberUnreachable", "EtcdMemberUnstarted",
-      "EtcdEndpointWrongCluster",   "EtcdWardenAuthFailing", "EtcdCertificateExpiring",
-      "EtcdCertificateExpiringSoon"};
-  return std::ranges::find(kElsewhere, finding.alert) != kElsewhere.end();
+  using diagnosis::Cause;
+  constexpr std::array kElsewhere = {Cause::kNoConnection, Cause::kHandshakeRefused,
+                                     Cause::kNotStarted,   Cause::kWrongCluster,
+                                     Cause::kUserRefused,  Cause::kClockOff};
+  return finding.alert.starts_with("EtcdCertificate") ||
+         std::ranges::count(kElsewhere, finding.cause, diagnosis::CauseName) > 0;
 }
 
-// Returns the version of a member whose quota is unknown; empty if every quota is known.
-std::string WithoutQuota(const health::Cluster& cluster) {
-  for (const health::Member& member : cluster.members) {
-    if (member.status && !member.quota.is_known()) return member.status->version;
+Finding ToCheck(Finding finding, std::string subject) {
+  finding.subject = std::move(subject);
+  if (!finding.alert.empty()) {
+    finding.advice +=
+        (finding.advice.empty() ? "" : "; ") + ("see the runbook of " + finding.alert);
   }
-  return "";
+  return finding;
 }
 
 // The versions that answered, each once.
@@ -180,27 +188,17 @@ Findings CheckCoverage(const ClusterFacts& facts) {
 
 Findings CheckHealth(const ClusterFacts& facts) {
   Findings checks;
-  for (const Finding& finding : facts.health.findings) {
-    if (IsSaidElsewhere(finding)) continue;
-    checks.push_back({.severity = finding.severity,
-                      .subject = "health",
-                      .found = finding.found,
-                      .advice = "see the runbook of " + finding.alert});
-  }
-  const std::string blind = WithoutQuota(facts.health);
-  if (checks.empty() && facts.health.state == health::State::kOk) {
+  if (facts.health.state == health::State::kOk && !facts.health.is_kine) {
+    const bool has_quotas = std::ranges::all_of(
+        facts.health.members, [](const health::Member& each) { return each.quota.is_known(); });
     checks.push_back({.subject = "health",
                       .found = std::string("the cluster has a quorum and no alarms") +
-                               (blind.empty() ? ", and the databases are below the quota" : "")});
+                               (has_quotas ? ", and the databases are below the quota" : "")});
   }
-  if (!blind.empty()) {
-    checks.push_back(
-        {.severity = Severity::kNote,
-         .subject = "quota",
-         .found = "unknown: etcd " + blind +
-                  " does not report its quota, so no alert can warn before the database is full",
-         .advice = "set `quota_backend_bytes` of the cluster to the value of etcd's flag "
-                   "--quota-backend-bytes; its default is 2GiB"});
+  for (const Finding& finding : facts.health.findings) {
+    const bool is_quota = finding.cause == diagnosis::CauseName(diagnosis::Cause::kQuotaUnknown);
+    if (!IsSaidElsewhere(finding))
+      checks.push_back(ToCheck(finding, is_quota ? "quota" : "health"));
   }
   return checks;
 }
@@ -255,34 +253,20 @@ Findings CheckRights(const ClusterFacts& facts, const std::optional<Status>& sna
   return checks;
 }
 
-Findings CheckClocks(const std::vector<ClockOffset>& offsets) {
+Findings CheckClocks(const ClusterFacts& facts) {
   Findings checks;
-  std::vector<std::string> unknown;
-  std::size_t agreed = 0;
-  for (const auto& [member, offset] : offsets) {
-    if (!offset.ok()) {
-      unknown.push_back(member + " (" + offset.error().message() + ")");
-    } else if (*offset == Seconds(0)) {
-      ++agreed;
-    } else {
-      const std::string span = Span(std::chrono::abs(*offset));
-      checks.push_back({.severity = Severity::kWarning,
-                        .subject = "clock",
-                        .found = member + " is at least " + span +
-                                 (*offset > Seconds(0) ? " ahead of" : " behind") + " this machine",
-                        .advice = "synchronize both machines with NTP, because the age of backups "
-                                  "and the validity of certificates depend on the clocks"});
-    }
+  for (const Finding& finding : facts.health.findings) {
+    if (finding.cause == diagnosis::CauseName(diagnosis::Cause::kClockOff))
+      checks.push_back(ToCheck(finding, "clock"));
   }
+  const auto agreed = std::ranges::count_if(facts.health.members, [](const health::Member& member) {
+    return member.figures.clock_offset == Seconds(0);
+  });
   if (agreed > 0) {
     checks.push_back({.subject = "clock",
-                      .found = "the clock of " + Count(agreed, "member") +
+                      .found = "the clock of " +
+                               Count(static_cast<std::uint64_t>(agreed), "member") +
                                " agrees with the clock of this machine"});
-  }
-  if (!unknown.empty()) {
-    checks.push_back({.severity = Severity::kNote,
-                      .subject = "clock",
-                      .found = "unknown for " + Join(unknown, ", ")});
   }
   return checks;
 }

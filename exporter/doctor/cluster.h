@@ -37,11 +37,7 @@ Findings CheckLogin(const ClusterFacts& facts, const Status& login);
 // snapshot went (kPermissionDenied: our user may not); nullopt: there was none.
 Findings CheckRights(const ClusterFacts& facts, const std::optional<Status>& snapshot);
 
-// By how much a member's clock is ahead of this machine's.
-struct ClockOffset {
-  std::string member;
-  Result<Seconds> offset;
-};
-Findings CheckClocks(const std::vector<ClockOffset>& offsets);
+// Whether the clocks of the members agree with the clock of this machine.
+Findings CheckClocks(const ClusterFacts& facts);
 
 }  // namespace warden::doctor

@@ -8,9 +8,9 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/health/thresholds.h"
-#include "exporter/http/client.h"
 #include "exporter/http/listen.h"
 #include "exporter/http/self_check.h"
+#include "exporter/http_client/client.h"
 
 namespace warden::doctor {
 namespace {
@@ -60,14 +60,18 @@ std::string Tell(const std::map<std::string, double>& counts, std::string_view j
 
 // Reads the daemon's metrics. The certificate of the daemon is not verified, because the request
 // contains nothing secret.
-Result<std::string> AskForMetrics(const Listener& listener, int port, const Deadline& deadline) {
+Result<std::string> AskForMetrics(const Listener& listener, int port, const Clock& clock,
+                                  const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const http::ListenAddress address,
                           http::ParseListenAddress(listener.address));
   const bool everywhere = address.host.empty() || address.host == "0.0.0.0" || address.host == "::";
-  http::Peer daemon{.address = {.host = everywhere ? "127.0.0.1" : address.host,
-                                .port = static_cast<std::uint16_t>(port)}};
-  if (listener.tls) daemon.tls = config::TlsConfig{.insecure_skip_verify = true};
-  return http::Get(daemon, "/metrics?collect[]=self", deadline);
+  const std::string url = (listener.tls ? "https://" : "http://") +
+                          config::Format({.host = everywhere ? "127.0.0.1" : address.host,
+                                          .port = static_cast<std::uint16_t>(port)});
+  WARDEN_ASSIGN_OR_RETURN(const config::Endpoint daemon, config::ParseEndpoint(url));
+  return http_client::Client({.insecure_skip_verify = true}, clock)
+      .Get(daemon, "/metrics?collect[]=self", deadline)
+      .body;
 }
 
 Finding CheckToken(const config::Config& config) {
@@ -149,7 +153,7 @@ Findings ExamineDaemon(const config::Config& config, const Listener& listener, R
     daemon.found = "the daemon does not answer on this machine (" + answers.message() + ")";
     daemon.advice = "start the daemon with `systemctl start etcd-warden` or `etcd-warden serve`";
   } else if (config.webhook) {
-    const Result<std::string> metrics = AskForMetrics(listener, address->port, deadline);
+    const Result<std::string> metrics = AskForMetrics(listener, address->port, clock, deadline);
     if (!metrics.ok()) {
       daemon.found +=
           "; the state of the alert path is unknown, because its metrics cannot be read (" +

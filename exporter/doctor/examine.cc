@@ -9,6 +9,7 @@
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/host.h"
 #include "exporter/base/log.h"
+#include "exporter/collector/checkup.h"
 #include "exporter/doctor/backups.h"
 #include "exporter/doctor/cluster.h"
 #include "exporter/doctor/members.h"
@@ -17,7 +18,6 @@
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/observe_all.h"
 #include "exporter/health/assess.h"
-#include "exporter/http/server_date.h"
 #include "exporter/snapshot/source.h"
 
 namespace warden::doctor {
@@ -54,23 +54,6 @@ std::optional<Status> TrySnapshot(etcd::Cluster& cluster, const etcd::ClusterVie
   return etcd::ToStatus(*error);
 }
 
-std::vector<ClockOffset> MeasureClocks(const config::ClusterConfig& config,
-                                       const etcd::ClusterView& view, const Clock& clock,
-                                       const Deadline& deadline) {
-  std::vector<ClockOffset> offsets;
-  const etcd::MemberList members = etcd::AgreedMembers(view).value_or(etcd::MemberList());
-  for (const auto& [id, endpoint] : etcd::StatusByMember(view)) {
-    const std::optional<config::HostAndPort> address = config::AddressOf(endpoint->endpoint);
-    if (!address) continue;  // a socket in the file system: it has our clock
-    http::Peer server{.address = *address, .tls = {}};
-    if (endpoint->endpoint.tls) server.tls = config.tls;
-    const std::string name = etcd::MemberName(members, id);
-    offsets.push_back({.member = name.empty() ? endpoint->endpoint.url : name,
-                       .offset = http::MeasureClockOffset(server, clock, deadline)});
-  }
-  return offsets;
-}
-
 struct Database {
   std::uint64_t bytes = 0;  // of the largest member
   std::string version;      // of the oldest
@@ -94,6 +77,11 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
                         Milliseconds timeout, const Tools& tools) {
   const std::unique_ptr<etcd::Cluster> etcd =
       etcd::MakeCluster(etcd::OptionsOf(cluster), tools.clock);
+  const auto in_time = [&] {
+    return Deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
+  };
+  collector::Checkup checkup(cluster, tools.clock, in_time());
+  checkup.Begin(cluster.endpoints);
   const std::shared_ptr<etcd::Observation> observation =
       etcd::ObserveAll(*etcd, tools.clock, timeout, tools.stop);
   const etcd::ClusterView& view = observation->Wait();
@@ -104,20 +92,19 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
                                 .clock = tools.clock,
                                 .log = *log,
                                 .certificates = certificates};
-  const health::EtcdFacts gathered =
+  health::EtcdFacts gathered =
       health::GatherEtcd(sources, view, machine::FindInstalled(tools.files, {.host = HostName()}));
+  gathered.subject.verdict = checkup.Finish(view);
   const ClusterFacts facts{
       .config = cluster, .view = view, .health = health::AssessEtcd(gathered), .now = gathered.now};
-  const auto in_time = [&] {
-    return Deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
-  };
   Findings checks = CheckEndpoints(facts);
-  Append(checks, CheckCoverage(facts));
+  if (!facts.health.is_kine) Append(checks, CheckCoverage(facts));
   Append(checks, CheckHealth(facts));
   Append(checks, CheckCertificates(facts));
+  if (facts.health.is_kine) return checks;  // it has no users, snapshots or data directory
   if (cluster.auth) Append(checks, CheckLogin(facts, TryLogin(*etcd, in_time())));
   Append(checks, CheckRights(facts, TrySnapshot(*etcd, view, in_time(), timeout)));
-  Append(checks, CheckClocks(MeasureClocks(cluster, view, tools.clock, in_time())));
+  Append(checks, CheckClocks(facts));
   Append(checks, CheckSettings(gathered.local_members));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
   const Database database = FindDatabase(view);

@@ -20,7 +20,7 @@ struct Tools {
 // One cluster, from its endpoints to the drills of its backups. Changes nothing but that it writes
 // a small file to the backup directory and to each destination, and removes it again; begins a
 // snapshot of one member and leaves it. Blocks for `timeout` at most for the members, and for as
-// long again for each of login, snapshot, clocks, destinations and programs.
+// long again for each of login, snapshot, destinations and programs.
 Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
                         Milliseconds timeout, const Tools& tools);
 

@@ -1,5 +1,7 @@
 #include "exporter/doctor/snippets.h"
 
+#include <algorithm>
+
 namespace warden::doctor {
 namespace {
 
@@ -21,11 +23,12 @@ std::string Security(const Served& served, const std::string& indent) {
 
 }  // namespace
 
-std::string PrometheusSnippet(const Served& served, std::size_t clusters) {
+std::string PrometheusSnippet(const Served& served,
+                              const std::vector<config::ClusterConfig>& clusters) {
   const std::string scheme = served.tls ? "    scheme: https\n" : "";
   const std::string itself = "    static_configs: [{targets: ['" + served.address + "']}]\n";
   std::string text = "scrape_configs:\n";
-  if (clusters > kClustersOnOnePage) {
+  if (clusters.size() > kClustersOnOnePage) {
     text += "  - job_name: warden-clusters\n" + scheme + Security(served, "    ") +
             "    http_sd_configs:\n      - url: " + Scheme(served) + "://" + served.address +
             "/sd\n" + Security(served, "        ");
@@ -33,6 +36,16 @@ std::string PrometheusSnippet(const Served& served, std::size_t clusters) {
             "    params: {'collect[]': [self]}\n" + itself;
   } else {
     text += "  - job_name: warden\n" + scheme + Security(served, "    ") + itself;
+  }
+  // The rules for etcd's own metrics read this job.
+  text += "  - job_name: etcd\n" + scheme + Security(served, "    ") +
+          "    http_sd_configs:   # the members' own metrics\n      - url: " + Scheme(served) +
+          "://" + served.address + "/sd/members\n" + Security(served, "        ");
+  if (!std::ranges::all_of(clusters, [](const auto& each) { return each.member_metrics.proxy; })) {
+    text +=
+        "        # It lists only clusters with `member_metrics: {proxy: true}` in the "
+        "configuration of\n"
+        "        # etcd-warden. Add this key, or etcd-native.rules.yml gets no data.\n";
   }
   return text +
          "rule_files: [etcd-warden.rules.yml, etcd-native.rules.yml]\n"

@@ -4,6 +4,9 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "exporter/config/config.h"
 
 namespace warden::doctor {
 
@@ -17,7 +20,8 @@ struct Served {
 // Up to so many clusters are scraped as one page; of more each gets a scrape of its own.
 inline constexpr std::size_t kClustersOnOnePage = 10;
 
-std::string PrometheusSnippet(const Served& served, std::size_t clusters);
+std::string PrometheusSnippet(const Served& served,
+                              const std::vector<config::ClusterConfig>& clusters);
 // alerts/alertmanager.yml, with this daemon for its receiver.
 std::string AlertmanagerSnippet(const Served& served);
 std::string_view AlertmanagerExample();

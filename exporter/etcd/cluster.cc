@@ -11,6 +11,7 @@
 #include "exporter/etcd/convert.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/fan_out.h"
+#include "exporter/etcd/metrics_reader.h"
 #include "exporter/etcd/snapshot_stream.h"
 
 namespace warden::etcd {
@@ -19,7 +20,9 @@ namespace {
 class GrpcCluster final : public Cluster {
  public:
   GrpcCluster(const ClusterOptions& options, const Clock& clock)
-      : connections_(std::make_shared<Connections>(options, clock)) {}
+      : options_(options),
+        connections_(std::make_shared<Connections>(options, clock)),
+        http_(options.tls, clock) {}
 
   ~GrpcCluster() override {
     for (const auto& fan_out : in_flight_) {
@@ -75,6 +78,19 @@ class GrpcCluster final : public Cluster {
     return newest;
   }
 
+  MetricsPage ReadMetrics(const config::Endpoint& endpoint, const Deadline& deadline) override {
+    MetricsPage page = FetchMetrics(http_, options_, endpoint, connections_->clock(), deadline);
+    if (const auto& metrics = page.reading.metrics; metrics.ok() && metrics->Quota()) {
+      connections_->memory().SawQuota(metrics->member_id, *metrics->Quota(), page.reading.finished);
+    }
+    return page;
+  }
+
+  Result<WallTime> ReadPeerCertificate(const config::Endpoint& peer,
+                                       const Deadline& deadline) override {
+    return http_.GetCertificateExpiry(peer, deadline);
+  }
+
   void Discover(const MemberList& members) override { connections_->Discover(members); }
   ChannelStates CountChannels() const override { return connections_->CountChannels(); }
 
@@ -122,7 +138,9 @@ class GrpcCluster final : public Cluster {
     return health;
   }
 
+  const ClusterOptions options_;
   const std::shared_ptr<Connections> connections_;
+  http_client::Client http_;
   Mutex mutex_;
   // Kept until gRPC is done with them, even if nobody waits any more.
   std::vector<std::shared_ptr<FanOut>> in_flight_ WARDEN_GUARDED_BY(mutex_);
@@ -135,7 +153,8 @@ ClusterOptions OptionsOf(const config::ClusterConfig& config) {
           .tls = config.tls,
           .auth = config.auth,
           .backup_auth = config.backup_auth,
-          .on_token_refresh = {}};
+          .on_token_refresh = {},
+          .member_metrics = config.member_metrics};
 }
 
 std::unique_ptr<Cluster> MakeCluster(const ClusterOptions& options, const Clock& clock) {

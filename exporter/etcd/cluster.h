@@ -11,6 +11,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/config/config.h"
+#include "exporter/etcd/member_metrics.h"
 #include "exporter/etcd/view.h"
 
 namespace warden::etcd {
@@ -52,6 +53,11 @@ struct KvHash {
   std::int64_t current_revision = 0;  // of the member when it answered
 };
 
+struct MetricsPage {
+  MetricsReading reading;
+  std::string text;  // as the member has sent it
+};
+
 // Channels by their state, for exporter_grpc_channels.
 using ChannelStates = std::map<std::string_view, int>;  // "idle", "connecting", "ready", ...
 
@@ -60,9 +66,9 @@ class Cluster {
  public:
   virtual ~Cluster() = default;
 
-  // Asks every endpoint for Status, and those that are no learners for MemberList, all at once: in
-  // one round trip those that were none the last time, the others in two. One
-  // member's failure is data in the view, not an error. Returns at once.
+  // Asks every endpoint for Status and a read, and the voters for MemberList, all at once: known
+  // voters in one round trip, the others in two. One member's failure is data in the view, not an
+  // error. Returns at once.
   virtual std::shared_ptr<Observation> Observe(const Deadline& deadline) = 0;
 
   // Streams one member's database into `sink`, on a connection of its own, until the server closes
@@ -82,6 +88,14 @@ class Cluster {
   virtual RpcOutcome<KvHash> HashKv(const config::Endpoint& endpoint, std::int64_t revision,
                                     const Deadline& deadline) = 0;
 
+  // Fetches the /metrics page of the member behind the endpoint; blocks. Later views have the quota
+  // that the page shows.
+  virtual MetricsPage ReadMetrics(const config::Endpoint& endpoint, const Deadline& deadline) = 0;
+
+  // When the certificate at a peer URL expires; blocks. The member logs a rejected connection.
+  virtual Result<WallTime> ReadPeerCertificate(const config::Endpoint& peer,
+                                               const Deadline& deadline) = 0;
+
   // From the next Observe on, dials every client URL of these members besides the configured
   // endpoints and forgets those discovered earlier that are not among them. A URL that cannot be
   // dialled (no port, 0.0.0.0) is left out, and one in clear text where all configured are TLS.
@@ -97,6 +111,7 @@ struct ClusterOptions {
   std::optional<config::AuthConfig> auth;
   std::optional<config::AuthConfig> backup_auth;  // for Snapshot and HashKv; nullopt: `auth`
   std::function<void()> on_token_refresh;  // told of every Authenticate that is sent; may be empty
+  config::MemberMetricsConfig member_metrics;
 };
 
 ClusterOptions OptionsOf(const config::ClusterConfig& config);

@@ -77,11 +77,11 @@ Connection::Connection(config::Endpoint dialled, std::shared_ptr<grpc::Channel> 
       kv(etcdserverpb::KV::NewStub(channel)),
       auth(etcdserverpb::Auth::NewStub(channel)) {}
 
-void Connection::Remember(const EndpointView& view, std::optional<std::uint64_t> main) {
+void Connection::Remember(const EndpointView& view) {
   if (const auto identity = IdentityOf(view)) cluster_id = identity->cluster_id;
-  const Seen now = SeenIn(view.status);
-  // Nothing is proven by a stranger.
-  seen = IsStranger(view, main) ? std::min(now, Seen::kVoter) : now;
+  // A voter whose status hangs is still asked the rest, which shows whether it answers at all.
+  const bool hangs = view.status.error && view.status.error->reason == Reason::kTimeout;
+  if (!hangs || !view.has_answered) seen = SeenIn(view.status);
 }
 
 bool Connection::IsOutdated(SteadyTime now) const {

@@ -29,8 +29,8 @@ struct Connection {
   Connection(config::Endpoint dialled, std::shared_ptr<grpc::Channel> over, SteadyTime now,
              bool found = false);
 
-  // Keeps of its answers what the next fan-out wants to know; `main` is the cluster of the view.
-  void Remember(const EndpointView& view, std::optional<std::uint64_t> main);
+  // Keeps of its answers what the next fan-out wants to know.
+  void Remember(const EndpointView& view);
   // Whether the connection must be replaced by a new one before the next call.
   bool IsOutdated(SteadyTime now) const;
 

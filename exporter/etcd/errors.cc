@@ -271,6 +271,10 @@ bool IsRefusal(const RpcError& error) {
   return error.reason == Reason::kUnauthenticated || error.reason == Reason::kPermissionDenied;
 }
 
+bool SaysNoAnswer(const RpcError& error) {
+  return error.reason == Reason::kTimeout || error.message.starts_with(kNoAnswer.cause);
+}
+
 bool SaysNoSpace(const RpcError& error) {
   return Has(error.message, "database space exceeded");
 }

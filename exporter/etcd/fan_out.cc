@@ -7,11 +7,16 @@
 #include "exporter/etcd/convert.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/handshake.h"
-#include "exporter/etcd/membership.h"
 #include "exporter/etcd/view.h"
 
 namespace warden::etcd {
 namespace {
+
+// A healthy member answers a read in milliseconds, and an election takes up to two seconds.
+constexpr Seconds kReadTimeout{3};
+// A member without a leader is asked again for so long, because it may be in an election.
+constexpr Milliseconds kElectionPause{250};
+constexpr int kElectionRepeats = 6;
 
 template <typename T>
 RpcOutcome<T> Failure(const RpcError& error, SteadyTime started, SteadyTime finished) {
@@ -61,6 +66,14 @@ void CloseEndpoint(EndpointView& endpoint, const Closing& closing, bool early) {
     list = Failure<MemberList>(closing.missing, early ? closing.started : status.finished,
                                closing.now);
   }
+  // A proxy passes Status on to a member, but lists itself with the id 0. kine has both ids 0.
+  if (list && list->ok() && status.ok() && status.value->member_id != 0 &&
+      std::ranges::count(*list->value, 0U, &Member::id) > 0) {
+    list->value.reset();
+    list->error = RpcError{
+        Reason::kOther, Code::kFailedPrecondition,
+        "the endpoint is a gRPC proxy, which hides the members; use their own client URLs"};
+  }
   if (!list || !list->ok()) endpoint.list_sender.reset();
 }
 
@@ -97,6 +110,7 @@ FanOut::FanOut(std::shared_ptr<Connections> connections, const Deadline& deadlin
       started_(connections_->clock().Steady()),
       deadline_(deadline.at),
       listing_(members_.size()),
+      reading_(members_.size()),
       handshakes_(members_.size()) {
   view_.started = connections_->clock().Now();
   view_.began = started_;
@@ -113,7 +127,7 @@ const ClusterView& FanOut::Wait() {
   std::vector<std::shared_ptr<grpc::ClientContext>> finished;
   MutexLock lock(mutex_);
   while (!closed_) {
-    if (Settled() || connections_->clock().Steady() >= deadline_) {
+    if (pending_ == 0 || connections_->clock().Steady() >= deadline_) {
       Close();
     } else {
       changed_.WaitUntil(mutex_, deadline_);
@@ -125,7 +139,7 @@ const ClusterView& FanOut::Wait() {
 
 bool FanOut::done() const {
   MutexLock lock(mutex_);
-  return closed_ || Settled();
+  return closed_ || pending_ == 0;
 }
 
 void FanOut::Cancel() {
@@ -159,37 +173,41 @@ std::size_t FanOut::calls_kept() const {
 template <typename Request, typename Response, typename Method, typename Answered, typename Failed>
 void FanOut::Ask(std::size_t index, Request request, Method method, Answered answered,
                  Failed failed, CallKind kind) {
-  const Token token = connections_->TokenFor(members_[index]->endpoint, connections_->tokens());
+  const Token token =
+      kind.sends_token ? connections_->TokenFor(members_[index]->endpoint, connections_->tokens())
+                       : Token();
   const auto owned = std::make_shared<Call<Request, Response>>();
   Call<Request, Response>* const call = owned.get();
   call->request = request;
   call->started = connections_->clock().Steady();
-  Prepare(call->context, deadline_ - call->started, token.text);
+  const Nanoseconds left = deadline_ - call->started;
+  Prepare(call->context, kind.is_read ? std::min<Nanoseconds>(left, kReadTimeout) : left,
+          token.text);
+  if (kind.is_read) call->context.AddMetadata("hasleader", "true");
   bool cancelled = false;
   {
     MutexLock lock(mutex_);
     ++pending_;
-    if (kind.proves_quorum) quorum_.Sent(index);
     contexts_.emplace_back(owned, &call->context);
     cancelled = cancelled_;
   }
   auto finish = [this, call, index, request, method, answered, failed, kind,
                  token](const grpc::Status& status) {
-    if (kind.proves_quorum) {
-      // The call itself is pending until Finished: what it sets going is not to be missed.
-      MutexLock lock(mutex_);
-      quorum_.CameBack(index);
-    }
     const config::Endpoint& endpoint = members_[index]->endpoint;
     const Trip trip{.started = call->started,
                     .finished = connections_->clock().Steady(),
                     .anonymous = token.text.empty() && !connections_->ShowsCertificate(endpoint)};
     if (endpoint.tls) NoteCertificate(index, call->context);
     if (status.ok()) {
+      Record([index](ClusterView& view) { view.endpoints[index].has_answered = true; });
       answered(call->response, trip);
       return Finished();
     }
     const RpcError error = Classify(status, endpoint);
+    if (kind.is_read) {
+      failed(error, trip);
+      return Finished();
+    }
     NoteFailure(index, error.reason, token);
     if (error.reason == Reason::kDns) members_[index]->unresolved = true;
     if (error.reason == Reason::kTls) FindOutWhy(index, error);
@@ -205,7 +223,7 @@ void FanOut::Ask(std::size_t index, Request request, Method method, Answered ans
       ++again.repeats;
       Later(*pause, [retry, again] { retry(again); });
     } else if (kind.may_authenticate && connections_->tokens().MayHelp(error.reason, token)) {
-      const CallKind again{.may_authenticate = false, .proves_quorum = kind.proves_quorum};
+      const CallKind again{.may_authenticate = false};
       OnRefused(
           index, token.generation, [retry, again] { retry(again); },
           [failed, error, trip](const std::string& why) {
@@ -224,13 +242,9 @@ void FanOut::Ask(std::size_t index, Request request, Method method, Answered ans
 void FanOut::Finished() {
   MutexLock lock(mutex_);
   --pending_;
-  if (!Settled()) return;
+  if (pending_ > 0) return;
   if (!closed_) Close();
   changed_.NotifyAll();
-}
-
-bool FanOut::Settled() const {
-  return pending_ == quorum_.in_flight() && !quorum_.IsOpen();
 }
 
 void FanOut::NoteCertificate(std::size_t index, const grpc::ClientContext& context) {
@@ -246,43 +260,54 @@ void FanOut::SendFirst(std::size_t index) {
   SendStatus(index);
   if (seen_[index] == Seen::kNoVoter) return;
   SendMemberList(index);
-  // The leader answers soonest.
-  const auto best = std::max_element(seen_.begin(), seen_.end());
-  const bool is_best = best == seen_.begin() + static_cast<std::ptrdiff_t>(index);
-  if (is_best && *best >= Seen::kReader) SendQuorumRead(index);
+  SendReadOnce(index, seen_[index], false);
 }
 
-void FanOut::SendStatus(std::size_t index) {
+void FanOut::SendStatus(std::size_t index, int repeats) {
   Ask<etcdserverpb::StatusRequest, etcdserverpb::StatusResponse>(
       index, {},
       [this, index](auto* context, auto* request, auto* response, auto done) {
         members_[index]->maintenance->async()->Status(context, request, response, std::move(done));
       },
-      [this, index](const auto& response, const Trip& trip) {
-        const MemberStatus status = ToMemberStatus(response);
+      [this, index, repeats](const auto& response, const Trip& trip) {
+        MemberStatus status = ToMemberStatus(response);
+        if (!status.quota_bytes) {
+          status.quota_bytes = connections_->memory().QuotaOf(status.member_id, trip.finished);
+        }
         Record([&](ClusterView& view) {
           view.endpoints[index].status = Success(status, trip.started, trip.finished);
         });
         AfterStatus(index, status, trip);
+        // kine has the id 0, and never a leader.
+        if (status.leader_id != 0 || status.member_id == 0 || repeats == kElectionRepeats) return;
+        Later(kElectionPause, [this, index, repeats] { SendStatus(index, repeats + 1); });
       },
-      [this, index](const RpcError& error, const Trip& trip) {
+      [this, index, repeats](const RpcError& error, const Trip& trip) {
+        if (repeats > 0) return;  // the earlier answer counts
         Record([&](ClusterView& view) {
           view.endpoints[index].status = Failure<MemberStatus>(error, trip.started, trip.finished);
         });
         // Who may not see the Status may yet see the list, which says who the member is.
         if (error.reason == Reason::kPermissionDenied) SendMemberList(index);
+        if (IsRefusal(error)) SendReadOnce(index, Seen::kVoter, false);
       });
 }
 
 void FanOut::AfterStatus(std::size_t index, const MemberStatus& status, const Trip& trip) {
-  bool read = false;
   {
     MutexLock lock(mutex_);
+    if (closed_) return;
     if (trip.anonymous) evidence_.AnsweredAnybody(index);
-    read = !status.is_learner && !closed_ && quorum_.Choose(index, status);
+    // A read that left before the member was ready, or before it was known as a learner, does not
+    // count. The verdict takes a refusal by a learner that comes later for unknown.
+    auto& read = view_.endpoints[index].read;
+    const bool is_early =
+        read && read->error && read->finished < trip.finished &&
+        (read->error->reason == Reason::kLearner || trip.finished - trip.started > kReadTimeout);
+    if (is_early) reading_[index] = false;
   }
   if (!status.is_learner) SendMemberList(index);
-  if (read) SendQuorumRead(index);
+  SendReadOnce(index, SeenIn({.value = status}), status.is_learner);
 }
 
 void FanOut::SendMemberList(std::size_t index) {
@@ -311,23 +336,42 @@ void FanOut::SendMemberList(std::size_t index) {
       });
 }
 
-void FanOut::SendQuorumRead(std::size_t index) {
-  etcdserverpb::MemberListRequest linearizable;
-  linearizable.set_linearizable(true);
-  Ask<etcdserverpb::MemberListRequest, etcdserverpb::MemberListResponse>(
-      index, linearizable,
+void FanOut::SendReadOnce(std::size_t index, Seen seen, bool is_learner) {
+  {
+    MutexLock lock(mutex_);
+    if (reading_[index]) return;
+    reading_[index] = true;
+    if (!closed_) view_.endpoints[index].read.reset();
+  }
+  SendRead(index, seen, is_learner);
+}
+
+void FanOut::SendRead(std::size_t index, Seen seen, bool is_learner, int repeats) {
+  etcdserverpb::RangeRequest range;
+  range.set_key("health");
+  range.set_serializable(is_learner);
+  const auto store = [this, index](const RpcOutcome<ReadProof>& read) {
+    Record([&](ClusterView& view) { view.endpoints[index].read = read; });
+  };
+  Ask<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>(
+      index, range,
       [this, index](auto* context, auto* request, auto* response, auto done) {
-        members_[index]->cluster->async()->MemberList(context, request, response, std::move(done));
+        members_[index]->kv->async()->Range(context, request, response, std::move(done));
       },
-      [this, index](const auto&, const Trip&) {
-        MutexLock lock(mutex_);
-        quorum_.Succeeded(index);
+      [store](const auto&, const Trip& trip) {
+        store(Success(ReadProof(), trip.started, trip.finished));
       },
-      [this, index](const RpcError& error, const Trip&) {
-        MutexLock lock(mutex_);
-        quorum_.Failed(index, error.reason);
+      [=, this](const RpcError& error, const Trip& trip) {
+        if (IsRefusal(error)) {
+          return store(Success(ReadProof{.was_refused = true}, trip.started, trip.finished));
+        }
+        store(Failure<ReadProof>(error, trip.started, trip.finished));
+        const bool is_election = error.reason == Reason::kNoLeader || SaysLeaderChanged(error);
+        if (!is_election || repeats == kElectionRepeats) return;
+        Later(kElectionPause, [=, this] { SendRead(index, seen, is_learner, repeats + 1); });
       },
-      {.may_authenticate = true, .proves_quorum = true});
+      // A token from before a restore makes calls hang. This is noticed only if Status needs it.
+      {.is_read = true, .sends_token = seen == Seen::kGuardedVoter});
 }
 
 void FanOut::SendAuthenticate(std::size_t index) {
@@ -343,7 +387,7 @@ void FanOut::SendAuthenticate(std::size_t index) {
       [this, index](const RpcError& error, const Trip&) {
         OnAuthenticated(index, ToStatus(error));
       },
-      {.may_authenticate = false, .proves_quorum = false});
+      {.may_authenticate = false});
 }
 
 template <typename Store>
@@ -361,14 +405,17 @@ void FanOut::Close() {
                         .now = now};
   for (std::size_t i = 0; i < members_.size(); ++i) {
     CloseEndpoint(view_.endpoints[i], closing, seen_[i] != Seen::kNoVoter);
-    if (handshakes_[i]) Apply(*handshakes_[i], view_.endpoints[i]);
+    EndpointView& endpoint = view_.endpoints[i];
+    if (reading_[i] && !endpoint.read) {
+      const SteadyTime sent = seen_[i] == Seen::kNoVoter ? endpoint.status.finished : started_;
+      endpoint.read = Failure<ReadProof>(closing.missing, sent, now);
+    }
+    endpoint.is_connected =
+        endpoint.has_answered || members_[i]->channel->GetState(false) == GRPC_CHANNEL_READY;
+    if (handshakes_[i]) Apply(*handshakes_[i], endpoint);
   }
-  const auto main = MainClusterId(view_, connections_->memory().cluster_id());
-  const std::optional<bool> quorum = quorum_.Verdict(main);
-  if (quorum == true || !cancelled_) view_.quorum_read = quorum;
   if (!cancelled_) {
-    for (std::size_t i = 0; i < members_.size(); ++i)
-      members_[i]->Remember(view_.endpoints[i], main);
+    for (std::size_t i = 0; i < members_.size(); ++i) members_[i]->Remember(view_.endpoints[i]);
     connections_->LearnFrom(view_, token_, evidence_);
   }
   view_.duration = now - started_;

@@ -1,9 +1,7 @@
-// One observation of a cluster: Status to every endpoint at once, MemberList to each that turns out
-// to be no learner, and a linearizable MemberList as proof of quorum through two that know a
-// leader. Where the last observation found a voter, MemberList goes with Status and not after it,
-// and through one of those endpoints the proof of quorum too: mostly one round trip is all it
-// takes. All calls share one deadline and none is retried, but for a refused token and a read that
-// a new leader has overtaken.
+// One observation of a cluster: Status to every endpoint at once, then a read through each
+// endpoint, and MemberList to each voter. Where the last observation found a voter, all three calls
+// leave together, so that one round trip is enough. All calls share one deadline. A call is
+// repeated only after a refused token, and for a moment while the cluster elects a leader.
 #pragma once
 
 #include <grpcpp/alarm.h>
@@ -19,14 +17,14 @@
 #include "exporter/etcd/calls.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/handshake.h"
-#include "exporter/etcd/quorum_proof.h"
 
 namespace warden::etcd {
 
 struct CallKind {
   bool may_authenticate = true;
-  bool proves_quorum = false;
-  int repeats = 0;  // see PauseBeforeRepeat
+  int repeats = 0;       // see PauseBeforeRepeat
+  bool is_read = false;  // fails at once without a leader, and its caller handles all failures
+  bool sends_token = true;
 };
 
 // Driven by gRPC's callbacks, which never block; any number of threads wait. Its owner keeps it
@@ -70,14 +68,15 @@ class FanOut final : public Observation {
   void Ask(std::size_t index, Request request, Method method, Answered answered, Failed failed,
            CallKind kind = {}) WARDEN_EXCLUDES(mutex_);
   void Finished() WARDEN_EXCLUDES(mutex_);
-  // Whether the view waits for no call any more; reads that can prove nothing new do not count.
-  bool Settled() const WARDEN_REQUIRES(mutex_);
 
   // All that is to be asked of the endpoint right away.
   void SendFirst(std::size_t index);
-  void SendStatus(std::size_t index);
+  void SendStatus(std::size_t index, int repeats = 0);
   void SendMemberList(std::size_t index) WARDEN_EXCLUDES(mutex_);  // once
-  void SendQuorumRead(std::size_t index);
+  // `seen` is what the member is, by its status now or in the last observation.
+  void SendRead(std::size_t index, Seen seen, bool is_learner, int repeats = 0);
+  // Sends the read unless a read is in flight or has an outcome that still counts.
+  void SendReadOnce(std::size_t index, Seen seen, bool is_learner) WARDEN_EXCLUDES(mutex_);
   void AfterStatus(std::size_t index, const MemberStatus& status, const Trip& trip)
       WARDEN_EXCLUDES(mutex_);
   // After a call that carried `sent`.
@@ -117,9 +116,9 @@ class FanOut final : public Observation {
   bool cancelled_ WARDEN_GUARDED_BY(mutex_) = false;
   // Calls in flight or put off, and Start until it has sent the first ones.
   int pending_ WARDEN_GUARDED_BY(mutex_) = 1;
-  QuorumProof quorum_ WARDEN_GUARDED_BY(mutex_);
   AuthEvidence evidence_ WARDEN_GUARDED_BY(mutex_);
   std::vector<bool> listing_ WARDEN_GUARDED_BY(mutex_);  // who was asked for the member list
+  std::vector<bool> reading_ WARDEN_GUARDED_BY(mutex_);  // who was asked for a read
   // The cause of each endpoint's TLS failure; set once a second handshake looks for the cause.
   std::vector<std::optional<Explanation>> handshakes_ WARDEN_GUARDED_BY(mutex_);
   // Each keeps its whole call.

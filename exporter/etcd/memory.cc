@@ -2,14 +2,13 @@
 
 #include <utility>
 
-#include "exporter/base/version.h"
+#include "exporter/etcd/rights.h"
 
 namespace warden::etcd {
 Seen SeenIn(const RpcOutcome<MemberStatus>& status) {
   if (!status.ok() || status.value->is_learner) return Seen::kNoVoter;
-  const std::uint64_t leader = status.value->leader_id;
-  if (leader == 0 || !VersionAtLeast(status.value->version, 3, 5)) return Seen::kVoter;
-  return leader == status.value->member_id ? Seen::kLeader : Seen::kReader;
+  const bool is_open = RightsOf(status.value->version).status == Asker::kAnybody;
+  return is_open ? Seen::kVoter : Seen::kGuardedVoter;
 }
 
 std::optional<bool> ClusterMemory::auth_enabled() const {
@@ -52,6 +51,19 @@ bool ClusterMemory::MayBeOurs(std::uint64_t cluster_id) const {
 void ClusterMemory::ForgetAuthentication() {
   MutexLock lock(mutex_);
   auth_enabled_.reset();
+}
+
+void ClusterMemory::SawQuota(std::uint64_t member_id, std::int64_t bytes, SteadyTime now) {
+  MutexLock lock(mutex_);
+  std::erase_if(quotas_, [now](const auto& each) { return now - each.second.at > kQuotaAgeMax; });
+  quotas_[member_id] = {.bytes = bytes, .at = now};
+}
+
+std::optional<std::int64_t> ClusterMemory::QuotaOf(std::uint64_t member_id, SteadyTime now) const {
+  MutexLock lock(mutex_);
+  const auto found = quotas_.find(member_id);
+  if (found == quotas_.end() || now - found->second.at > kQuotaAgeMax) return std::nullopt;
+  return found->second.bytes;
 }
 
 }  // namespace warden::etcd

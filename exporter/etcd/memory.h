@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "exporter/base/mutex.h"
@@ -14,8 +15,7 @@ namespace warden::etcd {
 enum class Seen {
   kNoVoter,  // or nothing
   kVoter,
-  kReader,  // a voter through which the quorum can be proven: 3.5 or later, and it knew a leader
-  kLeader,  // and was it
+  kGuardedVoter,  // its version shows the status only to users, once authentication is on
 };
 Seen SeenIn(const RpcOutcome<MemberStatus>& status);
 
@@ -43,8 +43,21 @@ class ClusterMemory {
   // What is known of authentication was of another cluster.
   void ForgetAuthentication() WARDEN_EXCLUDES(mutex_);
 
+  // The quota that a member's metrics page has shown within kQuotaAgeMax.
+  void SawQuota(std::uint64_t member_id, std::int64_t bytes, SteadyTime now)
+      WARDEN_EXCLUDES(mutex_);
+  std::optional<std::int64_t> QuotaOf(std::uint64_t member_id, SteadyTime now) const
+      WARDEN_EXCLUDES(mutex_);
+  static constexpr Seconds kQuotaAgeMax{360};
+
  private:
+  struct SeenQuota {
+    std::int64_t bytes = 0;
+    SteadyTime at;
+  };
+
   mutable Mutex mutex_;
+  std::map<std::uint64_t, SeenQuota> quotas_ WARDEN_GUARDED_BY(mutex_);
   std::optional<bool> auth_enabled_ WARDEN_GUARDED_BY(mutex_);
   std::optional<std::uint64_t> cluster_id_ WARDEN_GUARDED_BY(mutex_);
   bool doubted_ WARDEN_GUARDED_BY(mutex_) = false;

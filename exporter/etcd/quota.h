@@ -14,7 +14,7 @@ struct Quota {
   bool is_known() const { return bytes.has_value() || is_disabled; }
 };
 
-// `reported` is the value in the member's status, which etcd sends from 3.6 on. `configured` is
+// `reported` is the value in the member's status or on its metrics page. `configured` is
 // `quota_backend_bytes` of the cluster, and counts only if the member reports nothing.
 Quota ResolveQuota(std::optional<std::int64_t> reported, std::optional<std::uint64_t> configured);
 

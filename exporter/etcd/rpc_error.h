@@ -47,6 +47,9 @@ struct RpcError {
   std::string remedy;                     // what to do; empty: nothing is known to help
   std::string detail;                     // the text of libgrpc, for the log; empty: `message`
 };
+// Whether the time ran out, before or after the connection was made.
+bool SaysNoAnswer(const RpcError& error);
+
 // "cause; what to do", with the same code.
 Status ToStatus(const RpcError& error);
 

@@ -3,7 +3,6 @@
 #include <set>
 #include <utility>
 
-#include "exporter/base/text.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 
@@ -30,15 +29,6 @@ std::vector<config::Endpoint> Unasked(const MemberList& members,
   return endpoints;
 }
 
-// A read succeeds although an alarm stops all writes, so the alarms come from the status.
-std::optional<std::string> DescribeAlarms(const EndpointView& endpoint) {
-  if (!endpoint.status.ok() || endpoint.status.value->alarms.empty()) return std::nullopt;
-  std::vector<std::string> names;
-  for (const Alarm& alarm : endpoint.status.value->alarms)
-    names.emplace_back(AlarmName(alarm.type));
-  return "active alarms: " + Join(names, ", ");
-}
-
 Status ExplainMissingList(const ClusterView& view) {
   Reasons reasons;
   for (const EndpointView& endpoint : view.endpoints) {
@@ -56,41 +46,25 @@ Status ExplainMissingList(const ClusterView& view) {
 
 }  // namespace
 
-std::vector<MemberReport> SurveyMembers(const ClusterOptions& options, const Clock& clock,
-                                        const Deadline& deadline) {
+ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
+                          const Deadline& deadline, const OnRound& on_round) {
   // One endpoint that hangs must leave time to ask the members that only the list names.
   const SteadyTime now = clock.Steady();
   const Deadline first_half{.at = now + (deadline.at - now) / 2, .stop = deadline.stop};
+  on_round(options.endpoints);
   const auto cluster = MakeCluster(options, clock);
-  const auto first = cluster->Observe(first_half);
-  const ClusterView& view = first->Wait();
-  std::vector<EndpointView> answers = view.endpoints;
-  const KnownCluster known{.cluster_id = MainClusterId(view),
-                           .members = AgreedMembers(view).value_or(MemberList())};
-  const std::vector<config::Endpoint> unasked = Unasked(known.members, answers);
-  if (!unasked.empty()) {
-    ClusterOptions rest = options;
-    rest.endpoints = unasked;
-    const auto others = MakeCluster(rest, clock);
-    const auto second = others->Observe(deadline);
-    for (const EndpointView& answer : second->Wait().endpoints) answers.push_back(answer);
-  }
-  return ReportMembers(answers, known);
-}
+  ClusterView view = cluster->Observe(first_half)->Wait();
 
-std::vector<EndpointReport> CheckEndpoints(Cluster& cluster, const Deadline& deadline) {
-  const auto observation = cluster.Observe(deadline);
-  const std::vector<EndpointHealth> answers = cluster.CheckHealth(deadline);
-  const ClusterView& view = observation->Wait();
-  std::vector<EndpointReport> reports;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    const EndpointHealth& answer = answers[i];
-    reports.push_back(
-        {.endpoint = answer.endpoint.url,
-         .duration = answer.duration,
-         .fault = answer.error ? answer.error->message : DescribeAlarms(view.endpoints[i])});
+  ClusterOptions rest = options;
+  rest.endpoints = Unasked(AgreedMembers(view).value_or(MemberList()), view.endpoints);
+  if (rest.endpoints.empty()) return view;
+  on_round(rest.endpoints);
+  const auto others = MakeCluster(rest, clock);
+  const auto second = others->Observe(deadline);
+  for (const EndpointView& answer : second->Wait().endpoints) {
+    view.endpoints.emplace_back(answer).discovered = true;
   }
-  return reports;
+  return view;
 }
 
 Result<MemberList> ListMembers(Cluster& cluster, const Deadline& deadline) {

@@ -56,7 +56,7 @@ struct MemberStatus {
   std::optional<std::string> storage_version;
   std::int64_t db_bytes = 0;
   std::int64_t db_in_use_bytes = 0;
-  std::optional<std::int64_t> quota_bytes;
+  std::optional<std::int64_t> quota_bytes;  // from the status, or else from the metrics page
   bool is_learner = false;
   std::vector<std::string> errors;  // as sent
   std::vector<Alarm> alarms;        // parsed from `errors`
@@ -71,6 +71,13 @@ struct ServerCertificate {
   std::optional<WallTime> ca_not_after;
 };
 
+// A read that went through the member: linearizable, or serializable if the member is a learner.
+struct ReadProof {
+  // etcd checks the rights of the user after the quorum has confirmed the read. So a refusal is a
+  // proof, too, and the read needs no login, which would cost a raft entry.
+  bool was_refused = false;
+};
+
 struct EndpointView {
   config::Endpoint endpoint;
   bool discovered = false;  // from the member list, not configured
@@ -80,6 +87,9 @@ struct EndpointView {
   // versions show the list to every user and Status to root only.
   std::optional<RpcOutcome<MemberList>> member_list;
   std::optional<MemberIdentity> list_sender;  // set with a list
+  std::optional<RpcOutcome<ReadProof>> read;  // nullopt: not sent, because Status has failed
+  bool is_connected = false;                  // gRPC had a connection when the view was closed
+  bool has_answered = false;                  // the server has answered a call, if not Status
   // Set if a call over TLS was answered, or if the TLS handshake failed.
   std::optional<ServerCertificate> certificate;
 };
@@ -89,9 +99,6 @@ struct ClusterView {
   SteadyTime began{};  // the same moment; tells which of two views is the newer one
   Nanoseconds duration{};
   std::vector<EndpointView> endpoints;  // in configured order, then the discovered ones by URL
-  // A linearizable MemberList through up to two members that know a leader: proof of quorum. False
-  // if no member of 3.5 or later knows a leader; nullopt if no such member answered.
-  std::optional<bool> quorum_read;
   // Whether etcd asks for users, as far as the answers tell; nullopt if they do not.
   std::optional<bool> auth_enabled;
 };

@@ -11,6 +11,8 @@ namespace warden::health {
 
 // Everything but its backups.
 Cluster AssessEtcd(const EtcdFacts& facts);
+// Adds the last hour, as the daemon remembers it.
+void AddTimeline(Cluster& cluster, diagnosis::Timeline timeline);
 // Adds the cluster's backups and what there is to say of them.
 void AddBackups(Cluster& cluster, const BackupFacts& facts);
 

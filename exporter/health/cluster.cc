@@ -42,7 +42,13 @@ const drill::DrillReceipt* Backups::LastDrill() const {
 
 bool Cluster::NeedsAttention(std::string_view subject) const {
   return std::ranges::any_of(findings, [subject](const Finding& finding) {
-    return finding.subject == subject && finding.severity > Severity::kNote;
+    return finding.subject == subject && finding.severity >= Severity::kWarning;
+  });
+}
+
+bool Cluster::HasNotes() const {
+  return std::ranges::any_of(findings, [](const Finding& finding) {
+    return finding.severity < Severity::kWarning && !finding.alert.empty();
   });
 }
 

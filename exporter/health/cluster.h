@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "exporter/backup/jobs.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/finding.h"
+#include "exporter/diagnosis/history.h"
 #include "exporter/drill/receipt.h"
 #include "exporter/drill/render.h"
 #include "exporter/etcd/quota.h"
@@ -26,7 +28,7 @@ namespace warden::health {
 enum class State {
   kDown,      // nobody answers, or there is no quorum as seen from here
   kDegraded,  // it works, and something is wrong with it
-  kUnknown,   // its servers run and tell us nothing
+  kUnknown,   // a member could not be checked, and nothing else is wrong
   kOk,
 };
 std::string_view StateName(State state);  // "down", "degraded", "unknown", "ok"
@@ -42,10 +44,14 @@ struct Member {
   std::string role;  // "leader", "follower", "learner"; empty: unknown
   std::optional<etcd::MemberStatus> status;
   etcd::Quota quota;
-  // Raft entries that it is behind the newest that some member knows to be committed.
-  std::optional<std::uint64_t> lag;
+  std::optional<std::uint64_t> lag;           // committed raft entries that it has not applied
   std::optional<WallTime> certificate_until;  // the earliest of its chain
   std::vector<std::string> faults;
+  std::vector<std::string> warnings;
+  diagnosis::MemberState state = diagnosis::MemberState::kUnknown;
+  bool answers = false;
+  diagnosis::Figures figures;
+  std::deque<diagnosis::Sample> samples;  // of the last hour; only a daemon has them
 
   // What people call it.
   std::string Label() const;
@@ -93,15 +99,21 @@ struct Cluster {
   std::optional<WallTime> listed;  // when the member list was fetched; nullopt: none is known
   int voters = 0;
   int voters_reachable = 0;
+  int voters_working = 0;
   std::optional<bool> quorum_read;
+  bool is_kine = false;
   std::vector<std::string> alarms;
   std::optional<WallTime> client_certificate_until;
   std::optional<WallTime> ca_until;
   std::optional<Consistency> consistency;  // nullopt: it is not configured
+  std::deque<diagnosis::Event> events;     // of the last hour; only a daemon has them
+  std::deque<diagnosis::Election> elections;
   std::optional<Backups> backups;          // nullopt: no section `backup`
 
   // Whether something is wrong with it that belongs to the subject.
   bool NeedsAttention(std::string_view subject) const;
+  // Whether it has a note that an alert reports if it lasts.
+  bool HasNotes() const;
   const Member* Leader() const;
 };
 

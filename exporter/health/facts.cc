@@ -78,7 +78,6 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
       .subject = {.cluster = config.name,
                   .view = view,
                   .known = sources.observer ? sources.observer->Known() : KnownFrom(view, now),
-                  .quota_backend_bytes = config.quota_backend_bytes,
                   .expected_members = config.expected_members,
                   .certificates = sources.certificates.Read(view)},
       .now = now};
@@ -86,7 +85,12 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
     facts.check_interval = sources.hash_checker->interval();
     facts.check = sources.hash_checker->Latest();
   }
-  if (const auto members = etcd::AgreedMembers(view)) {
+  diagnosis::Evidence evidence = facts.subject.evidence();
+  evidence.configured_quota = config.quota_backend_bytes;
+  evidence.mismatched = facts.check.mismatched_ids;
+  facts.subject.verdict = sources.monitor != nullptr ? sources.monitor->Diagnose(evidence)
+                                                     : diagnosis::Diagnose(evidence);
+  if (const auto members = installed.empty() ? std::nullopt : etcd::AgreedMembers(view)) {
     facts.local_members = upkeep::FindLocalMembers(*members, installed);
   }
   return facts;

@@ -13,6 +13,7 @@
 #include "exporter/base/log.h"
 #include "exporter/collector/certificates.h"
 #include "exporter/collector/hashkv.h"
+#include "exporter/collector/monitor.h"
 #include "exporter/collector/observer.h"
 #include "exporter/collector/subject.h"
 #include "exporter/config/config.h"
@@ -35,6 +36,7 @@ struct Sources {
   Logger& log;
   collector::CertificateFiles& certificates;
   collector::ClusterObserver* observer = nullptr;
+  collector::Monitor* monitor = nullptr;
   const collector::HashChecker* hash_checker = nullptr;
   const backup::Worker* worker = nullptr;
   const offsite::Copier* copier = nullptr;

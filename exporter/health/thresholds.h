@@ -5,14 +5,9 @@
 #include <cstdint>
 
 #include "exporter/base/clock.h"
-#include "exporter/snapshot/source.h"
 
 namespace warden::health {
 
-inline constexpr std::uint64_t kLagEntries = snapshot::kLagMax;
-// Shares of the quota that the database uses.
-inline constexpr double kQuotaHigh = 0.8;
-inline constexpr double kQuotaCritical = 0.95;
 inline constexpr Seconds kCertificateWarning{14 * 24 * 3600};
 inline constexpr Seconds kCertificateCritical{2 * 24 * 3600};
 inline constexpr int kHashCheckIntervals = 3;

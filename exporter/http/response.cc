@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "exporter/base/http_date.h"
 #include "exporter/base/text.h"
-#include "exporter/http/date.h"
 
 namespace warden::http {
 namespace {

@@ -8,6 +8,7 @@
 #include "exporter/backup/queue.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/metrics_reader.h"
 #include "exporter/etcd/observe_all.h"
 #include "exporter/keys/forecast.h"
 #include "exporter/keys/room.h"
@@ -23,8 +24,10 @@ Pace MakePace(int keys_per_second, const Context& context) {
 }
 
 etcd::ClusterView ObserveCluster(const Context& context) {
-  return etcd::ObserveAll(context.cluster, context.clock, context.call_timeout, context.stop)
-      ->Wait();
+  etcd::ClusterView view =
+      etcd::ObserveAll(context.cluster, context.clock, context.call_timeout, context.stop)->Wait();
+  etcd::AddQuotas(context.cluster, context.clock, context.stop, view);
+  return view;
 }
 
 // Says why the snapshot seems to belong to another cluster. Empty: nothing suggests that.

@@ -22,7 +22,7 @@ using GaugeFamily = prometheus::Family<prometheus::Gauge>;
 using HistogramFamily = prometheus::Family<prometheus::Histogram>;
 
 // The names of each closed set, in the order of its enum.
-constexpr std::array<std::string_view, 3> kRpcs = {"status", "member_list", "hash_kv"};
+constexpr std::array<std::string_view, 4> kRpcs = {"status", "member_list", "hash_kv", "read"};
 constexpr std::array<std::string_view, 4> kRejections = {"overload", "unknown_cluster",
                                                          "target_not_allowed", "bad_timeout"};
 

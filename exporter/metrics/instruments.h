@@ -22,9 +22,9 @@ struct MetricFamily;
 
 namespace warden::metrics {
 
-enum class Rpc { kStatus, kMemberList, kHashKv };
-std::string_view RpcName(
-    Rpc rpc);  // "status", "member_list", "hash_kv": also what the pages' label `rpc` says
+enum class Rpc { kStatus, kMemberList, kHashKv, kRead };
+// The value of the label `rpc`: "status", "member_list", "hash_kv" or "read".
+std::string_view RpcName(Rpc rpc);
 
 // Why a scrape was refused; with kBadTimeout it was answered all the same, with the default budget.
 enum class Rejection { kOverload, kUnknownCluster, kTargetNotAllowed, kBadTimeout };

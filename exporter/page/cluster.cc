@@ -5,9 +5,12 @@ namespace warden::page {
 namespace {
 
 Html Quorum(const Cluster& cluster) {
+  if (cluster.is_kine) return "none: the server is kine";
   if (cluster.voters == 0) return "unknown: no member has sent its member list yet";
   std::string text = std::to_string(cluster.voters_reachable) + " of " +
                      Count(static_cast<std::uint64_t>(cluster.voters), "voter") + " reachable";
+  if (cluster.voters_working != cluster.voters_reachable)
+    text += ", " + std::to_string(cluster.voters_working) + " working";
   if (cluster.quorum_read) {
     text += *cluster.quorum_read ? ", confirmed by a read" : ", but a read failed";
   }
@@ -68,9 +71,10 @@ Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone) {
   const std::string heading = "heading-" + cluster.name;
   const Html name =
       alone ? Html(cluster.name) : Tag("a", {{"href", LinkTo(cluster)}}, cluster.name);
-  Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster.state)) +
-              FindingList(cluster) + Facts(cluster, reader.now);
+  Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) + FindingList(cluster) +
+              Facts(cluster, reader.now);
   if (!cluster.members.empty()) html += MembersTable(cluster, reader.now);
+  html += HistoryPart(cluster, reader.now);
   if (cluster.backups) {
     html += BackupsPart(cluster, reader, alone) + JobsPart(cluster, reader.now) +
             DrillsPart(cluster, reader.now);

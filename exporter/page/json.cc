@@ -15,7 +15,23 @@ Json ToJson(const Finding& finding) {
   return {{"weight", WordOf(finding.severity)},
           {"subject", finding.subject},
           {"text", finding.found},
-          {"alert", finding.alert}};
+          {"alert", finding.alert},
+          {"cause", finding.cause},
+          {"member", finding.member},
+          {"advice", finding.advice}};
+}
+
+Json ToJson(const diagnosis::Event& event) {
+  return {{"began", FormatTime(event.began)},
+          {"ended", TimeOrNull(event.ended)},
+          {"weight", WordOf(event.finding.severity)},
+          {"cause", diagnosis::CauseName(event.finding.cause)},
+          {"member", event.finding.member},
+          {"text", event.finding.text}};
+}
+
+Json ToJson(const diagnosis::Election& election) {
+  return {{"at", FormatTime(election.time)}, {"leader", election.winner}};
 }
 
 Json ToJson(const Member& member) {
@@ -24,7 +40,10 @@ Json ToJson(const Member& member) {
             {"endpoint", member.endpoint},
             {"role", member.role},
             {"answers", member.status.has_value()},
+            {"state", diagnosis::StateName(member.state)},
             {"faults", member.faults},
+            {"warnings", member.warnings},
+            {"metrics_read", TimeOrNull(member.figures.read)},
             {"certificate_until", TimeOrNull(member.certificate_until)}};
   if (!member.status) return json;
   const etcd::MemberStatus& status = *member.status;
@@ -69,10 +88,10 @@ Json ToJson(const offsite::DestinationSubject& each) {
 Json ToJson(const Cluster& cluster);
 Json ToJson(const ReceivedAlert& alert);
 
-template <typename T>
-Json ListOf(const std::vector<T>& values) {
+template <typename List>
+Json ListOf(const List& values) {
   Json list = Json::array();
-  for (const T& value : values) list.push_back(ToJson(value));
+  for (const auto& value : values) list.push_back(ToJson(value));
   return list;
 }
 
@@ -119,9 +138,12 @@ Json ToJson(const Cluster& cluster) {
             {"cluster_id", cluster.id ? Json(FormatId(*cluster.id)) : Json(nullptr)},
             {"voters", cluster.listed ? Json(cluster.voters) : Json(nullptr)},
             {"voters_reachable", cluster.listed ? Json(cluster.voters_reachable) : Json(nullptr)},
+            {"voters_working", cluster.listed ? Json(cluster.voters_working) : Json(nullptr)},
             {"quorum_read", OrNull(cluster.quorum_read)},
             {"alarms", cluster.alarms},
-            {"members", ListOf(cluster.members)}};
+            {"members", ListOf(cluster.members)},
+            {"events", ListOf(cluster.events)},
+            {"elections", ListOf(cluster.elections)}};
   if (cluster.consistency) {
     json["consistency"] = {{"finished", TimeOrNull(cluster.consistency->finished)},
                            {"compared", cluster.consistency->compared},

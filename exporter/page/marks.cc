@@ -2,6 +2,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/verdict.h"
 #include "exporter/page/sections.h"
 
 namespace warden::page {
@@ -39,20 +40,28 @@ Html StateMark(State state) {
   return Mark(kKinds.at(static_cast<std::size_t>(state)), StateName(state));
 }
 
+Html StateMark(const Cluster& cluster) {
+  const bool has_notes = cluster.state == State::kOk && cluster.HasNotes();
+  return has_notes ? Mark("note", "ok, with notes") : StateMark(cluster.state);
+}
+
 std::string_view WordOf(Severity severity) {
-  if (severity == Severity::kError) return "critical";
-  return severity == Severity::kWarning ? "warning" : "note";
+  return diagnosis::LevelName(severity);
+}
+
+Html SeverityMark(Severity severity) {
+  if (severity == Severity::kError) return Mark("bad", WordOf(severity));
+  return Mark(severity == Severity::kWarning ? "warn" : WordOf(severity), WordOf(severity));
 }
 
 Html FindingList(const Cluster& cluster) {
   if (cluster.findings.empty()) return {};
   Html items;
   for (const Finding& finding : cluster.findings) {
-    const std::string_view kind = finding.severity == Severity::kError     ? "bad"
-                                  : finding.severity == Severity::kWarning ? "warn"
-                                                                           : "note";
-    items += Tag("li", Mark(kind, WordOf(finding.severity)) + " " + finding.found +
-                           Runbook(finding.alert, cluster.name));
+    Html item =
+        SeverityMark(finding.severity) + " " + finding.found + Runbook(finding.alert, cluster.name);
+    if (!finding.advice.empty()) item += Tag("span", {{"class", "sub"}}, "Next: " + finding.advice);
+    items += Tag("li", item);
   }
   return Tag("ul", {{"class", "findings"}}, items);
 }

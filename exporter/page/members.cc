@@ -16,10 +16,20 @@ Html NameOf(const Member& member) {
   return html;
 }
 
-Html StateOf(const Member& member) {
-  if (member.faults.empty()) return Mark("ok", "ok");
-  const Html mark = member.status ? Mark("warn", "faulty") : Mark("bad", "no answer");
-  return mark + Line(Join(member.faults, "; "));
+Html MarkOf(const Member& member) {
+  if (member.state == diagnosis::MemberState::kUnknown) return Mark("unknown", "unknown");
+  if (member.state == diagnosis::MemberState::kUnreachable) return Mark("bad", "no answer");
+  if (member.state == diagnosis::MemberState::kFails) return Mark("bad", "faulty");
+  if (!member.faults.empty()) return Mark("warn", "faulty");
+  return member.warnings.empty() ? Mark("ok", "ok") : Mark("warn", "warning");
+}
+
+Html StateOf(const Member& member, WallTime now) {
+  Html html = MarkOf(member);
+  if (!member.faults.empty()) html += Line(Join(member.faults, "; "));
+  if (!member.warnings.empty()) html += Line(Join(member.warnings, "; "));
+  if (member.figures.read) html += Line("metrics read " + RelativeTime(*member.figures.read, now));
+  return html;
 }
 
 // How full the database is, as a bar too where its limit is known.
@@ -74,7 +84,7 @@ Html MembersTable(const Cluster& cluster, WallTime now) {
   Html rows;
   for (const Member& member : cluster.members) {
     const bool told = member.status.has_value();
-    const Html cells[] = {StateOf(member),
+    const Html cells[] = {StateOf(member, now),
                           told ? Html(member.status->version) : "unknown",
                           told ? DatabaseOf(member) : "unknown",
                           told ? RaftOf(member) : "unknown",

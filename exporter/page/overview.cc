@@ -63,7 +63,12 @@ Html Figures(const Model& model, const Reader& reader) {
   for (const State state : {State::kOk, State::kDegraded, State::kDown, State::kUnknown}) {
     const std::size_t count = counts.by_state[static_cast<std::size_t>(state)];
     if (count == 0 && state == State::kUnknown) continue;
-    items += Figure(count, StateMark(state), std::string(StateName(state)), reader);
+    const bool has_notes =
+        state == State::kOk && std::ranges::any_of(model.clusters, [](const Cluster& each) {
+          return each.state == State::kOk && each.HasNotes();
+        });
+    items += Figure(count, has_notes ? Mark("note", "ok") : StateMark(state),
+                    std::string(StateName(state)), reader);
   }
   items += Figure(counts.backups, "with backup problems", "backups", reader);
   if (counts.overdue > 0) items += Figure(counts.overdue, "without a current backup", "", reader);
@@ -128,7 +133,7 @@ std::string Versions(const Cluster& cluster) {
 Html Attention(const Cluster& cluster) {
   std::vector<std::string> texts;
   for (const Finding& finding : cluster.findings) {
-    if (finding.severity > Severity::kNote) texts.push_back(finding.found);
+    if (finding.severity >= Severity::kWarning) texts.push_back(finding.found);
   }
   if (texts.empty()) return "";
   constexpr std::size_t kBytesMax = 160;
@@ -139,7 +144,7 @@ Html Attention(const Cluster& cluster) {
 
 Html Voters(const Cluster& cluster) {
   if (cluster.voters == 0) return "unknown";
-  return std::to_string(cluster.voters_reachable) + " of " + std::to_string(cluster.voters);
+  return std::to_string(cluster.voters_working) + " of " + std::to_string(cluster.voters);
 }
 
 Html Saved(const Cluster& cluster, WallTime now) {
@@ -160,8 +165,8 @@ Html Row(const Cluster& cluster, std::span<const Column> columns, WallTime now) 
                         Versions(cluster),   Database(cluster),
                         Saved(cluster, now), Next(cluster, now),
                         Attention(cluster)};
-  Html row = HeadCell(Tag("a", {{"href", LinkTo(cluster)}}, cluster.name) + " " +
-                      StateMark(cluster.state));
+  Html row =
+      HeadCell(Tag("a", {{"href", LinkTo(cluster)}}, cluster.name) + " " + StateMark(cluster));
   for (std::size_t i = 0; i < std::size(cells); ++i) row += Cell(columns[i + 1], cells[i]);
   return Tag("tr", {{"id", "row-" + cluster.name}, {"role", "row"}, {"data-name", cluster.name}},
              row);
@@ -194,7 +199,7 @@ std::string HeadlineOf(const Cluster& cluster) {
     case Condition::kBackups:
       return cluster.name + " works, but its backups need attention";
     case Condition::kRight:
-      return cluster.name + " is all right";
+      return cluster.name + (cluster.HasNotes() ? " works, and has notes" : " is all right");
     case Condition::kDegraded:
       break;
   }
@@ -210,6 +215,9 @@ std::string Headline(const Model& model) {
   }
   const auto of = [&](Condition condition) { return counts[static_cast<std::size_t>(condition)]; };
   const std::size_t needing = all - of(Condition::kRight);
+  if (needing == 0 && std::ranges::any_of(model.clusters, &Cluster::HasNotes)) {
+    return "All " + Count(all, "cluster") + " work, with notes";
+  }
   if (needing == 0) return "All " + Count(all, "cluster") + " are all right";
   const bool one = needing == 1;
   std::string text = std::to_string(needing) + " of " + Count(all, "cluster") +

@@ -25,7 +25,9 @@ std::string FrameDocument(const Frame& frame, const Html& main);
 // marks.cc: small things that say how something is: by a word, with a shape beside it.
 Html Mark(std::string_view kind, std::string_view word);
 Html StateMark(State state);
-std::string_view WordOf(Severity severity);  // "critical", "warning", "note"
+Html StateMark(const Cluster& cluster);  // not green while the cluster has notes
+Html SeverityMark(Severity severity);
+std::string_view WordOf(Severity severity);  // "critical", "warning", "note", "unknown"
 Html FindingList(const Cluster& cluster);
 // <time> with the time as people say it.
 Html RelativeTime(WallTime time, WallTime now);  // "5 min ago", the other as a tool tip
@@ -67,9 +69,10 @@ std::string HeadlineOf(const Cluster& cluster);
 Html Overview(const Model& model, const Reader& reader);
 Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& reader);
 
-// cluster.cc, members.cc, backups.cc, timeline.cc, events.cc: one cluster.
+// cluster.cc, members.cc, history.cc, backups.cc, timeline.cc, events.cc: one cluster.
 Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone);
 Html MembersTable(const Cluster& cluster, WallTime now);
+Html HistoryPart(const Cluster& cluster, WallTime now);
 Html BackupsPart(const Cluster& cluster, const Reader& reader, bool alone);
 Html Timeline(const Cluster& cluster, WallTime now);
 Html TimelineSymbols();  // what timelines refer to; once in a page

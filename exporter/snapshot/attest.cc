@@ -102,6 +102,8 @@ void Judge(Attestation& attestation, std::vector<std::string> reasons) {
     attestation.verdict = Verdict::kAttested;
   } else if (differing > 0 && attestation.voters - differing < quorum) {
     attestation.verdict = Verdict::kMismatch;
+  } else if (attestation.voters == 1) {
+    reasons.emplace_back("the cluster has no second voter to compare with");
   } else {
     reasons.push_back(std::to_string(attestation.agreed) + " of " +
                       std::to_string(attestation.voters) + " voters agree, but a quorum is " +

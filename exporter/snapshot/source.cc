@@ -4,6 +4,8 @@
 #include <tuple>
 
 #include "exporter/base/version.h"
+#include "exporter/diagnosis/diagnose.h"
+#include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/membership.h"
 
 namespace warden::snapshot {
@@ -14,9 +16,9 @@ bool ServesSnapshots(const etcd::MemberStatus& status) {
   return !status.is_learner || VersionAtLeast(status.version, 3, 4, 28);
 }
 
-Role RoleOf(const etcd::MemberStatus& status) {
+Role RoleOf(const etcd::MemberStatus& status, const diagnosis::MemberVerdict* member) {
   if (status.is_learner) return Role::kLearner;
-  return status.leader_id == status.member_id ? Role::kLeader : Role::kFollower;
+  return member != nullptr && member->is_leader ? Role::kLeader : Role::kFollower;
 }
 
 }  // namespace
@@ -45,30 +47,30 @@ std::vector<Source> RankSources(const etcd::ClusterView& view,
   const auto by_member = etcd::StatusByMember(view, cluster_id);
   const etcd::MemberList members =
       etcd::AgreedMembers(view, cluster_id).value_or(etcd::MemberList());
-  std::uint64_t index_max = 0;
-  for (const auto& [id, endpoint] : by_member) {
-    index_max = std::max(index_max, endpoint->status.value->raft_index);
-  }
+  const diagnosis::Verdict verdict =
+      diagnosis::Diagnose({.view = view, .cluster_id = cluster_id, .members = &members});
   using Rank = std::tuple<bool, bool, bool, bool, bool, std::uint64_t, Nanoseconds>;
   std::vector<std::pair<Rank, Source>> ranked;
   for (const auto& [id, endpoint] : by_member) {
     const etcd::MemberStatus& status = *endpoint->status.value;
     if (!ServesSnapshots(status)) continue;
-    const std::uint64_t applied = std::min(status.raft_applied_index, index_max);
+    const diagnosis::MemberVerdict* member = verdict.Find(id);
     const bool is_listed = std::ranges::count(members, id, &etcd::Member::id) > 0;
     Source source{.endpoint = endpoint->endpoint,
                   .member_name = etcd::MemberName(members, id),
                   .members = is_listed ? members : etcd::MemberList(),
-                  .role = RoleOf(status),
+                  .role = RoleOf(status, member),
                   .status = status,
-                  .raft_lag = index_max - applied};
-    const bool far_behind = source.raft_lag > kLagMax;
-    const Rank rank{IsCorrupt(status), status.leader_id == 0, far_behind,
+                  .raft_lag = member == nullptr ? 0 : member->lag.value_or(0),
+                  .works = verdict.Works(id)};
+    const bool far_behind = source.raft_lag > diagnosis::kLagEntries;
+    const Rank rank{IsCorrupt(status), !source.works, far_behind,
                     // Where etcd asks for users, it gives a snapshot to none but root.
                     view.auth_enabled != false && !endpoint->knows_user,
-                    source.role == Role::kLeader,
+                    source.works && source.role == Role::kLeader,
                     // A few entries are the skew of asking, not a lag.
-                    source.raft_lag / 100, endpoint->status.duration};
+                    source.works ? source.raft_lag / 100 : source.raft_lag,
+                    endpoint->status.duration};
     ranked.emplace_back(rank, std::move(source));
   }
   std::stable_sort(ranked.begin(), ranked.end(),

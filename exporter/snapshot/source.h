@@ -24,17 +24,14 @@ struct Source {
   etcd::MemberStatus status;  // as it was before the snapshot
   // Entries that the member has still to apply, against the highest committed index seen.
   std::uint64_t raft_lag = 0;
+  bool works = true;  // by the diagnosis
 };
-
-// A member more entries behind than this is worse than the leader; a healthy one is a handful
-// behind.
-inline constexpr std::uint64_t kLagMax = 1'000;
 
 // Whether CORRUPT is raised for the member, or for the whole cluster.
 bool IsCorrupt(const etcd::MemberStatus& status);
 
-// Every member that can serve a snapshot, best first: one without a CORRUPT alarm, that knows a
-// leader, not far behind, that may get our password if etcd asks for it, rather a follower or
+// Every member that can serve a snapshot, best first: one without a CORRUPT alarm, that
+// works, not far behind, that may get our password if etcd asks for it, rather a follower or
 // learner than the leader (a snapshot costs the member disk and memory), then the least lag, then
 // the fastest to answer. Members of a foreign cluster and learners of versions that refuse
 // (below 3.4.28) are left out; `cluster_id` is the cluster known from before, as in

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/errors.h"
+#include "exporter/etcd/metrics_reader.h"
 
 namespace warden::snapshot {
 namespace {
@@ -80,8 +82,13 @@ bool IsHopeless(const Tools& tools, const TakeError& error, const Deadline& dead
 
 std::vector<std::string> FlawsOf(const Tools& tools, const Source& source) {
   std::vector<std::string> flaws;
-  if (source.status.leader_id == 0) flaws.emplace_back("the member has no leader");
-  if (source.raft_lag > kLagMax) flaws.emplace_back("the member is far behind the other members");
+  if (source.status.leader_id == 0) {
+    flaws.emplace_back("the member has no leader");
+  } else if (!source.works) {
+    flaws.emplace_back("no read goes through the member");
+  }
+  if (source.raft_lag > diagnosis::kLagEntries)
+    flaws.emplace_back("the member is far behind the other members");
   if (IsCorrupt(source.status)) flaws.emplace_back("the alarm CORRUPT is raised");
   if (IsBehind(tools, source)) {
     flaws.push_back("the member is at revision " + std::to_string(source.status.revision) +
@@ -94,8 +101,8 @@ std::vector<std::string> FlawsOf(const Tools& tools, const Source& source) {
 Result<std::vector<Source>> FindSources(const Tools& tools, const Deadline& deadline) {
   const Deadline observe{.at = std::min(deadline.at, tools.clock.Steady() + kObserveTimeout),
                          .stop = deadline.stop};
-  const auto observation = tools.cluster.Observe(observe);
-  const etcd::ClusterView& view = observation->Wait();
+  etcd::ClusterView view = tools.cluster.Observe(observe)->Wait();
+  etcd::AddQuotas(tools.cluster, tools.clock, deadline.stop, view);
   std::vector<Source> sources = RankSources(view, tools.cluster_id);
   if (sources.empty()) {
     // Too few endpoints may answer to outvote the cluster of the newest backup. A cluster that may

@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/snapshot/source.h"
+#include "exporter/etcd/metrics_reader.h"
 
 namespace warden::upkeep {
 namespace {
@@ -84,12 +85,14 @@ class Work {
 
   Result<SpaceLook> GiveAwayLeadership(const SpaceLook& look, const etcd::Member& leader) {
     const MemberSpace* heir = nullptr;
+    const diagnosis::Verdict verdict = look.Diagnose();
     for (const MemberSpace& each : look.spaces) {
-      if (!each.member.is_learner && each.member.id != leader.id) heir = &each;
+      const bool can_lead = !each.member.is_learner && verdict.Works(each.member.id);
+      if (can_lead && each.member.id != leader.id) heir = &each;
     }
     const std::string what = "move the leadership away from " + etcd::Describe(leader);
     if (heir == nullptr) {
-      return Status(Code::kFailedPrecondition, what + ": no other voter answers");
+      return Status(Code::kFailedPrecondition, what + ": no other voter works");
     }
     tools_.progress.Step("move the leadership from " + etcd::Describe(leader) + " to " +
                          etcd::Describe(heir->member));
@@ -175,17 +178,8 @@ class Work {
   }
 
   static bool HasCaughtUp(const SpaceLook& look, std::uint64_t id) {
-    std::uint64_t newest = 0;
-    std::uint64_t own = 0;
-    std::uint64_t leader = 0;
-    for (const auto& [member, endpoint] : etcd::StatusByMember(look.view)) {
-      const etcd::MemberStatus& status = *endpoint->status.value;
-      newest = std::max(newest, status.raft_index);
-      if (member != id) continue;
-      own = status.raft_applied_index;
-      leader = status.leader_id;
-    }
-    return leader != 0 && newest - std::min(newest, own) <= snapshot::kLagMax;
+    const diagnosis::Verdict verdict = look.Diagnose();
+    return verdict.Works(id) && verdict.Find(id)->lag <= diagnosis::kLagEntries;
   }
 
   const DefragmentWishes& wishes_;
@@ -197,6 +191,7 @@ class Work {
 Result<SpaceLook> LookAtSpace(const DefragmentTools& tools) {
   WARDEN_ASSIGN_OR_RETURN(
       Look look, LookAtMembers(tools.cluster, tools.clock, tools.look_timeout, tools.stop));
+  etcd::AddQuotas(tools.cluster, tools.clock, tools.stop, look.view);
   std::vector<MemberSpace> spaces = MeasureSpace(look.view, look.members, tools.quota_bytes);
   return SpaceLook{std::move(look), std::move(spaces)};
 }
@@ -234,14 +229,9 @@ Status CheckMayBeAway(const SpaceLook& look, const etcd::Member& member,
                       const DefragmentWishes& wishes) {
   // One or two voters can never spare a member, so a full cluster of this size may pause. It must
   // have its quorum now, or the member would never catch up afterwards.
-  const auto answers = etcd::StatusByMember(look.view);
-  const bool all_voters_work = std::ranges::all_of(look.members, [&](const etcd::Member& each) {
-    const auto answer = answers.find(each.id);
-    return each.is_learner ||
-           (answer != answers.end() && answer->second->status.value->leader_id != 0);
-  });
-  const bool needs_quorum = etcd::CountVoters(look.members, {}).listed > 2 ||
-                            FindNoSpace(look.view).empty() || !all_voters_work;
+  const diagnosis::Verdict verdict = look.Diagnose();
+  const bool needs_quorum = verdict.voters > 2 || FindNoSpace(look.view).empty() ||
+                            verdict.voters_working < verdict.voters;
   std::vector<std::string> reasons;
   for (const Obstacle& obstacle : FindObstacles(look.view, look.members, member.id)) {
     if (wishes.ignored.contains(obstacle.check)) continue;

@@ -5,33 +5,26 @@
 #include <set>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/diagnose.h"
+#include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/snapshot/source.h"
 
 namespace warden::upkeep {
 namespace {
 
 using StatusMap = std::map<std::uint64_t, const etcd::EndpointView*>;
 
-std::uint64_t NewestEntry(const StatusMap& answers) {
-  std::uint64_t newest = 0;
-  for (const auto& [id, endpoint] : answers) {
-    newest = std::max(newest, endpoint->status.value->raft_index);
-  }
-  return newest;
-}
-
 // Says why another member does not count as healthy; empty if it does.
-std::string FaultOf(const etcd::Member& member, const StatusMap& answers, std::uint64_t newest) {
-  if (member.name.empty()) return "was added and has not started yet";
-  if (member.is_learner) return "is a learner and joins the cluster";
-  const auto answer = answers.find(member.id);
-  if (answer == answers.end()) return "does not answer";
-  const etcd::MemberStatus& status = *answer->second->status.value;
-  if (status.leader_id == 0) return "has no leader";
-  // A member that applies no more entries has the same commit index as the others.
-  const std::uint64_t behind = newest - std::min(newest, status.raft_applied_index);
-  return behind > snapshot::kLagMax ? "is " + std::to_string(behind) + " raft entries behind" : "";
+std::string FaultOf(const diagnosis::MemberVerdict& member) {
+  if (member.listed->name.empty()) return "was added and has not started yet";
+  if (!member.is_voter()) return "is a learner and joins the cluster";
+  if (member.state == diagnosis::MemberState::kFails) return member.faults.front();
+  if (!member.status || member.state == diagnosis::MemberState::kUnreachable)
+    return "does not answer";
+  if (!member.works()) return member.faults.front();
+  const std::uint64_t behind = member.lag.value_or(0);
+  return behind > diagnosis::kLagEntries ? "is " + std::to_string(behind) + " raft entries behind"
+                                         : "";
 }
 
 // "3.5" for "3.5.12".
@@ -72,13 +65,13 @@ std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::M
     obstacles.push_back(
         {kCorruptCheck, "the alarm CORRUPT is raised: a member has different data"});
   }
-  const std::uint64_t newest = NewestEntry(answers);
-  int voters = 0;
+  const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .members = &members});
+  const int voters = verdict.voters;
   int healthy = 0;
-  for (const etcd::Member& member : members) {
-    if (!member.is_learner) ++voters;
-    if (member.id == member_id) continue;
-    const std::string fault = FaultOf(member, answers, newest);
+  for (const diagnosis::MemberVerdict& each : verdict.members) {
+    if (!each.listed || each.id == member_id) continue;
+    const etcd::Member& member = *each.listed;
+    const std::string fault = FaultOf(each);
     if (!fault.empty()) {
       obstacles.push_back({kMembersCheck, "member " + etcd::Describe(member) + " " + fault});
     } else if (!member.is_learner) {

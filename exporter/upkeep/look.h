@@ -5,6 +5,7 @@
 
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/etcd/cluster.h"
 
 namespace warden::upkeep {
@@ -12,6 +13,10 @@ namespace warden::upkeep {
 struct Look {
   etcd::ClusterView view;
   etcd::MemberList members;
+
+  diagnosis::Verdict Diagnose() const {
+    return diagnosis::Diagnose({.view = view, .members = &members});
+  }
 };
 
 // Blocks for `timeout` at most. kUnavailable: no member told the member list.

@@ -97,13 +97,17 @@ class Run {
     return LookAtMembers(tools_.cluster, tools_.clock, tools_.look_timeout, tools_.stop);
   }
 
-  // The endpoint of the leader or, without one, of any member that answers. Never that of the
-  // member that is replaced.
+  // The endpoint of the leader or, without one, of any member that works, or else answers. Never
+  // that of the member that is replaced.
   Result<config::Endpoint> Leader(const Look& look) const {
+    const diagnosis::Verdict verdict = look.Diagnose();
     const config::Endpoint* found = nullptr;
+    int best = 0;
     for (const auto& [id, endpoint] : etcd::StatusByMember(look.view)) {
-      if (id == journal_.old_id || id == journal_.new_id) continue;
-      if (found == nullptr || endpoint->status.value->leader_id == id) found = &endpoint->endpoint;
+      const int rank = !verdict.Works(id) ? 1 : verdict.leader_id == id ? 3 : 2;
+      if (id == journal_.old_id || id == journal_.new_id || rank <= best) continue;
+      found = &endpoint->endpoint;
+      best = rank;
     }
     if (found == nullptr) return Status(Code::kUnavailable, "no other member answers");
     return *found;
@@ -189,11 +193,12 @@ class Run {
     WARDEN_ASSIGN_OR_RETURN(const Look look, LookNow());
     const auto answers = etcd::StatusByMember(look.view);
     const auto old = answers.find(journal_.old_id);
-    if (old == answers.end() || old->second->status.value->leader_id != journal_.old_id) return {};
+    const diagnosis::Verdict verdict = look.Diagnose();
+    if (old == answers.end() || verdict.leader_id != journal_.old_id) return {};
     const auto heir = std::ranges::find_if(look.members, [&](const etcd::Member& each) {
-      return each.id != journal_.old_id && !each.is_learner && answers.contains(each.id);
+      return each.id != journal_.old_id && !each.is_learner && verdict.Works(each.id);
     });
-    if (heir == look.members.end()) return {Code::kUnavailable, "no other voter answers"};
+    if (heir == look.members.end()) return {Code::kUnavailable, "no other voter works"};
     tools_.say("move the leadership to " + etcd::Describe(*heir));
     const auto error =
         tools_.upkeep.MoveLeader(old->second->endpoint, heir->id, Within(tools_.look_timeout));

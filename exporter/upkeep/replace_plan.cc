@@ -150,6 +150,22 @@ Result<Found> FindFault(const Look& look, const etcd::Member* member,
     return Found{Fault::kDataLost, "its data is lost, and its etcd has founded another cluster"};
   }
   const auto answers = etcd::StatusByMember(look.view);
+  const diagnosis::Verdict verdict = look.Diagnose();
+  const diagnosis::MemberVerdict* own = verdict.Find(member->id);
+  // Its hash proves nothing, and a member that hangs would not send it.
+  if (own != nullptr && own->state == diagnosis::MemberState::kFails &&
+      !CorruptMembers(look).contains(member->id)) {
+    return Found{Fault::kSilent, "it answers, but " + own->faults.front() +
+                                     "; `etcd-warden status` names the cause"};
+  }
+  // Its files can look abandoned, for example during a defragmentation.
+  if (std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& each) {
+        return each.member_id == member->id && each.cause == diagnosis::Cause::kCallHangs;
+      })) {
+    return Found{
+        Fault::kSilent,
+        "its etcd accepts connections, but does not answer; `etcd-warden status` names the cause"};
+  }
   if (answers.contains(member->id)) return JudgeData(look, member->id, tools);
   return JudgeFiles(look, member->id, etcd, tools);
 }
@@ -187,9 +203,7 @@ Result<Replacement> FindPlace(const Look& look, const machine::InstalledEtcd& et
     replacement.old_id = member->id;
     replacement.has_vote = !member->is_learner;
     if (replacement.peer_urls.empty()) replacement.peer_urls = member->peer_urls;
-    replacement.is_leader = std::ranges::any_of(
-        etcd::StatusByMember(look.view),
-        [&](const auto& answer) { return answer.second->status.value->leader_id == member->id; });
+    replacement.is_leader = look.Diagnose().leader_id == member->id;
   }
   if (replacement.peer_urls.empty()) {
     return Status(Code::kFailedPrecondition,

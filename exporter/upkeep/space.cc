@@ -4,6 +4,7 @@
 #include <set>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/etcd/membership.h"
 
 namespace warden::upkeep {
@@ -33,17 +34,19 @@ std::vector<MemberSpace> MeasureSpace(const etcd::ClusterView& view,
                                       std::optional<std::uint64_t> configured_quota) {
   std::vector<MemberSpace> spaces;
   const auto answers = etcd::StatusByMember(view);
+  const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .members = &members});
   for (const etcd::Member& member : members) {
     const auto answer = answers.find(member.id);
     if (answer == answers.end()) continue;
     const etcd::MemberStatus& status = *answer->second->status.value;
     const std::uint64_t file = AtLeastZero(status.db_bytes);
-    spaces.push_back({.member = member,
-                      .endpoint = answer->second->endpoint,
-                      .file_bytes = file,
-                      .free_bytes = file - std::min(file, AtLeastZero(status.db_in_use_bytes)),
-                      .quota = etcd::ResolveQuota(status.quota_bytes, configured_quota),
-                      .is_leader = status.leader_id == member.id});
+    spaces.push_back(
+        {.member = member,
+         .endpoint = answer->second->endpoint,
+         .file_bytes = file,
+         .free_bytes = file - std::min(file, AtLeastZero(status.db_in_use_bytes)),
+         .quota = etcd::ResolveQuota(status.quota_bytes, configured_quota),
+         .is_leader = verdict.leader_id == member.id && status.leader_id == member.id});
   }
   std::ranges::stable_sort(spaces, {}, &MemberSpace::is_leader);
   return spaces;

@@ -80,6 +80,7 @@ Result<Notification> ParseNotification(std::string_view body) {
   const std::int64_t truncated = FindInteger(json, "truncatedAlerts").value_or(0);
   notification.truncated_alerts =
       static_cast<std::uint64_t>(std::max<std::int64_t>(truncated, 0)) + (alerts->size() - count);
+  notification.is_over_limit = count < alerts->size();
   return notification;
 }
 

@@ -29,6 +29,7 @@ struct Alert {
 struct Notification {
   std::vector<Alert> alerts;
   std::uint64_t truncated_alerts = 0;  // left out by Alertmanager, or above kAlertsMax
+  bool is_over_limit = false;          // it had more than kAlertsMax alerts
 };
 
 // Bodies above the first are refused by the HTTP server. Alerts above the second are left out here:

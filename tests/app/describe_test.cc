@@ -15,6 +15,11 @@ bool Contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+std::string Describe(collector::Subject subject) {
+  subject.verdict = diagnosis::Diagnose(subject.evidence());
+  return DescribeObservation(subject);
+}
+
 TEST(DescribeObservation, TellsWhatWasAskedAndAnswered) {
   etcd::ClusterView view = MakeView(3, "3.6.14");
   view.auth_enabled = true;
@@ -24,8 +29,8 @@ TEST(DescribeObservation, TellsWhatWasAskedAndAnswered) {
   const collector::KnownMembers known{.cluster_id = warden::testing::kClusterId,
                                       .members = MakeList(3),
                                       .fetched = warden::testing::kViewTime};
-  const std::string text = DescribeObservation(
-      {.cluster = "prod", .view = view, .known = known, .budget = Milliseconds(9500)});
+  const std::string text =
+      Describe({.cluster = "prod", .view = view, .known = known, .budget = Milliseconds(9500)});
   for (const char* part :
        {"Cluster prod at 2026-11-23T10:15:00.000Z", "budget 9.500 s, took 0.007 s",
         "quorum read: succeeded", "authentication: on",
@@ -47,10 +52,9 @@ TEST(DescribeObservation, SaysWhatIsNotKnown) {
   view.endpoints[0].status.value->is_learner = true;
   view.endpoints[0].status.value->errors = {"etcdserver: no leader"};
   view.endpoints[0].discovered = true;
-  const std::string text =
-      DescribeObservation({.cluster = "prod", .view = view, .known = {}, .shared = true});
+  const std::string text = Describe({.cluster = "prod", .view = view, .known = {}, .shared = true});
   for (const char* part :
-       {"shared with another scrape", "quorum read: not sent", "authentication: unknown",
+       {"shared with another scrape", "quorum read: not possible", "authentication: unknown",
         "member list: unknown, since no endpoint has sent it yet", "(discovered)",
         "learner, no leader", "error \"etcdserver: no leader\""}) {
     EXPECT_TRUE(Contains(text, part)) << part << "\nis not in\n" << text;

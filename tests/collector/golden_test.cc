@@ -7,6 +7,7 @@
 #include "exporter/collector/render.h"
 #include "exporter/etcd/membership.h"
 #include "tests/support/golden.h"
+#include "tests/support/incident.h"
 #include "tests/support/view_builder.h"
 
 namespace warden::collector {
@@ -33,6 +34,7 @@ struct Situation {
 
   std::optional<int> expected_members;
   CertificateTimes certificates;
+  std::optional<diagnosis::History> history;
 
   std::string Page() const {
     Subject subject{.cluster = "prod",
@@ -40,7 +42,6 @@ struct Situation {
                     .known = remembered,
                     .budget = Milliseconds(1500),
                     .shared = shared,
-                    .quota_backend_bytes = quota_backend_bytes,
                     .expected_members = expected_members,
                     .certificates = certificates};
     if (auto members = etcd::AgreedMembers(view, subject.cluster_id())) {
@@ -48,6 +49,10 @@ struct Situation {
                                    .members = *std::move(members),
                                    .fetched = view.started};
     }
+    diagnosis::Evidence evidence = subject.evidence();
+    evidence.configured_quota = quota_backend_bytes;
+    evidence.history = history ? &*history : nullptr;
+    subject.verdict = diagnosis::Diagnose(evidence);
     metrics::Page page;
     Render(page, subject);
     return page.Text();
@@ -64,7 +69,6 @@ KnownMembers Remembered(int count) {
 void FailAll(etcd::ClusterView& view, etcd::Reason reason) {
   for (etcd::EndpointView& endpoint : view.endpoints) FailStatus(endpoint, reason);
   view.duration = Milliseconds(1500);
-  view.quorum_read.reset();
 }
 
 Situation Healthy36() {
@@ -170,7 +174,6 @@ Situation ListDenied() {
                                                  .code = Code::kPermissionDenied,
                                                  .message = "etcdserver: permission denied"};
   }
-  situation.view.quorum_read.reset();
   return situation;
 }
 
@@ -222,11 +225,22 @@ Situation OnlyAStrayAnswers() {
   return situation;
 }
 
+// The disk of the second member hangs, and the pages of all members have been read.
+Situation HungDisk() {
+  testing::Incident incident;
+  incident.Pass(Seconds(30));
+  testing::FailRead(incident.view.endpoints[1]);
+  incident.sync_seconds[1] = 0;
+  incident.Pass(Seconds(90));
+  return {.view = incident.view, .history = incident.history};
+}
+
 const std::map<std::string, Situation>& Situations() {
   static const std::map<std::string, Situation> situations = {
       {"healthy-3.4", {.view = MakeView()}},
       {"healthy-3.6", Healthy36()},
       {"one-down", OneDown()},
+      {"hung-disk", HungDisk()},
       {"all-down", AllDown()},
       {"nothing-known", NothingKnown()},
       {"learner", Learner()},

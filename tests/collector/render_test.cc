@@ -24,12 +24,15 @@ using testing::SetList;
 
 std::string PageOf(const etcd::ClusterView& view,
                    std::optional<std::uint64_t> quota = std::nullopt) {
-  Subject subject{.cluster = "prod", .view = view, .quota_backend_bytes = quota};
+  Subject subject{.cluster = "prod", .view = view};
   if (auto members = etcd::AgreedMembers(view)) {
     subject.known = KnownMembers{.cluster_id = *etcd::MainClusterId(view),
                                  .members = *std::move(members),
                                  .fetched = view.started};
   }
+  diagnosis::Evidence evidence = subject.evidence();
+  evidence.configured_quota = quota;
+  subject.verdict = diagnosis::Diagnose(evidence);
   metrics::Page page;
   Render(page, subject);
   return page.Text();

@@ -75,7 +75,8 @@ TEST_F(BadConfigFile, HasUnknownOrDuplicateKeys) {
        {"4:5: clusters[0].name: the key is given twice, first on line 2"}},
       {Cluster("    <<: {tls: {}}\n"),
        {"4:5: clusters[0].<<: unknown key; known here: name, endpoints, discover, "
-        "expected_members, tls, auth, hashkv, backup, space, quota_backend_bytes"}},
+        "expected_members, tls, auth, hashkv, "
+        "member_metrics, backup, space, quota_backend_bytes"}},
       {Cluster("scrape: {}\nscrape: {}\n"),
        {"5:1: scrape: the key is given twice, first on line 4"}},
   });

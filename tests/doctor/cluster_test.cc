@@ -6,6 +6,7 @@
 
 #include "exporter/health/assess.h"
 #include "tests/support/fake_clock.h"
+#include "tests/support/incident.h"
 #include "tests/support/view_builder.h"
 
 namespace warden::doctor {
@@ -39,6 +40,10 @@ class ClusterCheck : public ::testing::Test {
         {.config = config_, .files = files, .clock = clock, .log = *log, .certificates = none},
         view_, {});
     facts.subject.certificates = certificates_;
+    if (history_) {
+      facts.subject.verdict = diagnosis::Diagnose(
+          {.view = view_, .history = &*history_, .configured_quota = config_.quota_backend_bytes});
+    }
     return {
         .config = config_, .view = view_, .health = health::AssessEtcd(facts), .now = kViewTime};
   }
@@ -47,6 +52,7 @@ class ClusterCheck : public ::testing::Test {
   config::ClusterConfig config_{.name = "prod"};
   etcd::ClusterView view_ = MakeView(3, "3.6.1");
   collector::CertificateTimes certificates_;
+  std::optional<diagnosis::History> history_;
 };
 
 TEST_F(ClusterCheck, SaysWhoAnswersAtEachEndpoint) {
@@ -159,11 +165,12 @@ TEST_F(ClusterCheck, SaysWhenNobodyKnowsTheQuota) {
     }
     return found;
   };
+  history_.emplace();
   config_.quota_backend_bytes = 2'000'000'000;
   EXPECT_EQ(quota(), "");
   config_.quota_backend_bytes.reset();
   for (auto& endpoint : view_.endpoints) endpoint.status.value->quota_bytes.reset();
-  EXPECT_TRUE(quota().starts_with("unknown: etcd ")) << quota();
+  EXPECT_TRUE(quota().starts_with("m2 has an unknown quota")) << quota();
 }
 
 TEST_F(ClusterCheck, TellsWhomThisVersionAnswers) {
@@ -191,19 +198,24 @@ TEST_F(ClusterCheck, WantsSnapshotsWhereBackupsAreTaken) {
   EXPECT_EQ(CheckRights(Facts(), refused).back().severity, Severity::kError);
 }
 
-TEST(ClockCheck, TellsWhoseClockIsWrongAndHow) {
-  EXPECT_EQ(Text(CheckClocks({{"m1", Seconds(0)}, {"m2", Seconds(0)}})),
+TEST_F(ClusterCheck, TellsWhoseClockIsWrongAndHow) {
+  EXPECT_TRUE(CheckClocks(Facts()).empty()) << "no page was read";
+  testing::Incident incident;
+  incident.clock_offsets = {Seconds(37), Seconds(0), Seconds(0)};
+  incident.Pass(Seconds(15));
+  view_ = incident.view;
+  history_ = incident.history;
+  EXPECT_EQ(Text(CheckClocks(Facts())),
+            "warning clock: m1 has a clock that is at least 37 s ahead of this machine -> "
+            "synchronize both machines with NTP, because the age of backups and the validity of "
+            "certificates depend on the clocks; see the runbook of EtcdMemberAtRisk\n"
             "ok clock: the clock of 2 members agrees with the clock of this machine\n");
-  EXPECT_EQ(
-      Text(CheckClocks({{"m1", Seconds(37)},
-                        {"m2", -Seconds(7200)},
-                        {"m3", Status(Code::kUnavailable, "no way")}})),
-      "warning clock: m1 is at least 37 s ahead of this machine -> synchronize both machines with "
-      "NTP, because the age of backups and the validity of certificates depend on the clocks\n"
-      "warning clock: m2 is at least 2 h behind this machine -> synchronize both machines with "
-      "NTP, because the age of backups and the validity of certificates depend on the clocks\n"
-      "note clock: unknown for m3 (no way)\n");
-  EXPECT_TRUE(CheckClocks({}).empty());
+}
+
+TEST_F(ClusterCheck, CallsNoEndpointOkWhoseMemberDoesNotWork) {
+  testing::FailRead(view_.endpoints[1]);
+  EXPECT_EQ(CheckEndpoints(Facts())[1].severity, Severity::kError);
+  EXPECT_EQ(CheckHealth(Facts()).front().member, "m2");
 }
 
 }  // namespace

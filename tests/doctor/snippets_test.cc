@@ -12,17 +12,28 @@ bool Has(const std::string& text, const std::string& part) {
 
 TEST(Snippets, KeepEtcdOutOfTheNameOfTheJob) {
   for (const std::size_t clusters : {1U, 11U}) {
-    const std::string text = PrometheusSnippet({.address = "node-1:12379"}, clusters);
+    const std::string text = PrometheusSnippet({.address = "node-1:12379"},
+                                               std::vector<config::ClusterConfig>(clusters));
     EXPECT_TRUE(Has(text, "- job_name: warden\n")) << text;
     EXPECT_TRUE(Has(text, "targets: ['node-1:12379']")) << text;
-    EXPECT_FALSE(Has(text, "job_name: etcd")) << text;
+    EXPECT_EQ(text.find("job_name: etcd"), text.find("job_name: etcd\n    http_sd_configs"))
+        << text;
     EXPECT_EQ(Has(text, "url: http://node-1:12379/sd\n"), clusters > kClustersOnOnePage) << text;
   }
 }
 
+TEST(Snippets, FeedTheRulesForEtcdsOwnMetrics) {
+  config::ClusterConfig cluster{.name = "prod"};
+  const auto snippet = [&] { return PrometheusSnippet({.address = "node-1:12379"}, {cluster}); };
+  EXPECT_TRUE(Has(snippet(), "url: http://node-1:12379/sd/members\n")) << snippet();
+  EXPECT_TRUE(Has(snippet(), "member_metrics: {proxy: true}")) << snippet();
+  cluster.member_metrics.proxy = true;
+  EXPECT_FALSE(Has(snippet(), "member_metrics")) << snippet();
+}
+
 TEST(Snippets, SayHowToGetPastTlsAndUsers) {
   const Served served{.address = "node-1:12379", .tls = true, .has_users = true};
-  const std::string prometheus = PrometheusSnippet(served, 1);
+  const std::string prometheus = PrometheusSnippet(served, {{.name = "prod"}});
   EXPECT_TRUE(Has(prometheus, "    scheme: https\n")) << prometheus;
   EXPECT_TRUE(Has(prometheus, "    tls_config: {ca_file: ")) << prometheus;
   EXPECT_TRUE(Has(prometheus, "    basic_auth: {")) << prometheus;

@@ -61,7 +61,7 @@ class Authentication : public ::testing::Test {
       ASSERT_TRUE(endpoint.status.ok()) << endpoint.status.error->message;
       ASSERT_TRUE(endpoint.member_list && endpoint.member_list->ok());
     }
-    EXPECT_EQ(view.quorum_read, true);
+    EXPECT_EQ(HasQuorum(view), true);
   }
 
   std::atomic<int> refreshes_ = 0;  // outlives the fake members, which outlive the clusters
@@ -85,7 +85,7 @@ TEST_F(Authentication, FetchesOneTokenForAllMembersAndAsksEachAgain) {
     EXPECT_EQ(Count(Rpc::kAuthenticate), round);
     EXPECT_EQ(refreshes_, round);
   }
-  EXPECT_LE(Count(Rpc::kQuorumRead), 20);
+  EXPECT_EQ(Count(Rpc::kRange), 30);
 }
 
 TEST_F(Authentication, AsksEachMemberOnceMoreWithTheToken) {
@@ -164,7 +164,6 @@ TEST_F(Authentication, IsNotRepeatedForATokenThatHasYetToReachAMember) {
 TEST_F(Authentication, IsNotRepeatedForATokenThatAnotherCallFetchedMomentsAgo) {
   const auto cluster = MakeCluster(Options("secret"), TestClock());
   ExpectAllAnswered(cluster->Observe(Within(kPlenty))->Wait());
-  // Both the member list and the proof of quorum may be refused first.
   for (FakeEtcd& member : members_) {
     member.NeedsNoToken(Rpc::kStatus);
     member.LearnTokenLate(4);

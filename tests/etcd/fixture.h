@@ -6,6 +6,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/etcd/cluster.h"
 #include "tests/support/fake_etcd.h"
 
@@ -48,6 +49,10 @@ inline ClusterOptions OptionsFor(std::initializer_list<config::Endpoint> endpoin
 // One observation of a cluster of its own.
 inline ClusterView ObserveOnce(const ClusterOptions& options, const Deadline& deadline) {
   return MakeCluster(options, TestClock())->Observe(deadline)->Wait();
+}
+
+inline std::optional<bool> HasQuorum(const ClusterView& view) {
+  return diagnosis::Diagnose({.view = view}).has_quorum;
 }
 
 inline std::optional<Reason> ReasonOf(const std::optional<RpcError>& error) {

@@ -153,7 +153,7 @@ TEST(Network, TakesTheOthersAnswersWhileOneStopsHalfWay) {
       ObserveOnce(OptionsFor({relay.endpoint(), member.endpoint()}), Within(kRoomy));
   EXPECT_EQ(ReasonOf(view.endpoints[0].status.error), Reason::kTimeout);
   EXPECT_TRUE(view.endpoints[1].status.ok());
-  EXPECT_EQ(view.quorum_read, true);
+  EXPECT_EQ(HasQuorum(view), true);
 }
 
 TEST(Network, ShowsAnEndpointOfAnotherClusterAndTwoOfOneMember) {

@@ -34,24 +34,16 @@ class ObserveAgain : public ::testing::Test {
     status.set_islearner(true);
     members_.at(i).SetStatus(status);
     members_.at(i).Fail(Rpc::kMemberList, kLearner);
-    members_.at(i).Fail(Rpc::kQuorumRead, kLearner);
+    members_.at(i).Fail(Rpc::kRange, kLearner);
   }
   void Promote(std::size_t i) {
     SetVersion(i, "3.5.16");
     members_.at(i).Fail(Rpc::kMemberList, grpc::Status::OK);
-    members_.at(i).Fail(Rpc::kQuorumRead, grpc::Status::OK);
+    members_.at(i).Fail(Rpc::kRange, grpc::Status::OK);
   }
 
   ClusterView See(Milliseconds patience = kPlenty) {
     return cluster_->Observe(Within(patience))->Wait();
-  }
-
-  // One observation that proves the quorum by exactly one read.
-  void SeeThroughTheLeaderOnly() {
-    for (const std::size_t i : {0U, 2U}) SetVersion(i, "3.5.16", 0);
-    EXPECT_EQ(See().quorum_read, true);
-    EXPECT_EQ(Count(Rpc::kQuorumRead), 1);
-    for (const std::size_t i : {0U, 2U}) SetVersion(i, "3.5.16");
   }
 
   int Count(Rpc rpc) const {
@@ -65,11 +57,11 @@ class ObserveAgain : public ::testing::Test {
 };
 
 TEST_F(ObserveAgain, AsksVotersEverythingAtOnce) {
-  SeeThroughTheLeaderOnly();
+  See();
   for (FakeEtcd& member : members_) member.Hang(Rpc::kStatus);
   const auto observation = cluster_->Observe(Within(kPlenty));
   for (FakeEtcd& member : members_) EXPECT_EQ(member.WaitForCalls(Rpc::kMemberList, 2), 2);
-  EXPECT_EQ(members_[1].WaitForCalls(Rpc::kQuorumRead, 2), 2);
+  for (FakeEtcd& member : members_) EXPECT_EQ(member.WaitForCalls(Rpc::kRange, 2), 2);
   for (FakeEtcd& member : members_) member.Release();
 
   const ClusterView& view = observation->Wait();
@@ -77,7 +69,7 @@ TEST_F(ObserveAgain, AsksVotersEverythingAtOnce) {
     EXPECT_TRUE(endpoint.status.ok());
     EXPECT_TRUE(endpoint.member_list && endpoint.member_list->ok());
   }
-  EXPECT_EQ(view.quorum_read, true);
+  EXPECT_EQ(HasQuorum(view), true);
   EXPECT_EQ(Count(Rpc::kMemberList), 6);
 }
 
@@ -86,13 +78,7 @@ TEST_F(ObserveAgain, AsksForStatusFirstWhereTheLastOneFailed) {
   See(kShort);
   See(kShort);
   EXPECT_EQ(Count(Rpc::kMemberList), 0);
-  EXPECT_EQ(Count(Rpc::kQuorumRead), 0);
-}
-
-TEST_F(ObserveAgain, ReadsTheQuorumThroughThreeMembersAtMost) {
-  // Counted at the end, since an observation does not wait for reads that it does not need.
-  for (int round = 0; round < 20; ++round) EXPECT_EQ(See().quorum_read, true);
-  EXPECT_LE(Count(Rpc::kQuorumRead), 2 + 19 * 3);
+  EXPECT_EQ(Count(Rpc::kRange), 0);
 }
 
 TEST_F(ObserveAgain, ForgetsTheRefusalsOfAMemberThatIsALearnerNow) {
@@ -103,7 +89,7 @@ TEST_F(ObserveAgain, ForgetsTheRefusalsOfAMemberThatIsALearnerNow) {
       const ClusterView view = See();
       EXPECT_TRUE(view.endpoints[i].status.value->is_learner) << when;
       EXPECT_FALSE(view.endpoints[i].member_list) << when;
-      EXPECT_EQ(view.quorum_read, true) << when;
+      EXPECT_EQ(HasQuorum(view), true) << when;
     }
     EXPECT_EQ(members_.at(i).Count(Rpc::kMemberList), 2 + (i == 1 ? 2 : 0));
   }
@@ -112,8 +98,8 @@ TEST_F(ObserveAgain, ForgetsTheRefusalsOfAMemberThatIsALearnerNow) {
 TEST_F(ObserveAgain, TakesNoLearnersRefusalForAnAnswerAboutTheQuorum) {
   See();
   Demote(1);
-  for (const std::size_t i : {0U, 2U}) members_.at(i).Fail(Rpc::kQuorumRead, kTimedOut);
-  EXPECT_EQ(See().quorum_read, false);
+  for (const std::size_t i : {0U, 2U}) members_.at(i).Fail(Rpc::kRange, kLeaderChanged);
+  EXPECT_EQ(HasQuorum(See()), false);
 }
 
 TEST_F(ObserveAgain, AsksALearnerThatWasPromoted) {
@@ -143,42 +129,19 @@ TEST_F(ObserveAgain, ShowsTheMemberThatTheEndpointReachesNow) {
   const ClusterView view = See();
   EXPECT_EQ(view.endpoints[1].status.value->member_id, 7U);
   EXPECT_EQ(view.endpoints[1].member_list->value->at(2).id, 7U);
-  EXPECT_EQ(view.quorum_read, true);
-}
-
-TEST_F(ObserveAgain, TakesTheWordOfNoOldVersionForAProofOfQuorum) {
-  SeeThroughTheLeaderOnly();
-  for (std::size_t i = 0; i < 3; ++i) SetVersion(i, "3.4.23");
-  EXPECT_EQ(See().quorum_read, std::nullopt);
-  EXPECT_EQ(members_[1].WaitForCalls(Rpc::kQuorumRead, 2), 2);
-  EXPECT_EQ(See().quorum_read, std::nullopt);
-  EXPECT_EQ(Count(Rpc::kQuorumRead), 2);
-}
-
-TEST_F(ObserveAgain, ProvesTheQuorumWithoutTheMemberThatItAskedFirst) {
-  See();
-  members_[1].Hang(Rpc::kQuorumRead);
-  ClusterView view = See();
-  EXPECT_EQ(view.quorum_read, true);
-  EXPECT_LT(view.duration, kPlenty);
-  members_[1].Hang(Rpc::kMemberList);
-  members_[1].Hang(Rpc::kStatus);
-  view = See(kRoomy);
-  EXPECT_EQ(view.quorum_read, true);
-  EXPECT_FALSE(view.endpoints[1].member_list);
+  EXPECT_EQ(HasQuorum(view), true);
 }
 
 TEST_F(ObserveAgain, ForgetsWhatItAskedBesideAStatusThatFailed) {
   See();
   members_[1].Fail(Rpc::kStatus, kTimedOut);
-  members_[1].Hang(Rpc::kQuorumRead);  // nor is that waited for
   const ClusterView view = See();
-  EXPECT_LT(view.duration, kPlenty);
   EXPECT_EQ(ReasonOf(view.endpoints[1].status.error), Reason::kTimeout);
   EXPECT_FALSE(view.endpoints[1].member_list);
-  EXPECT_EQ(view.quorum_read, true);
-  See();
-  EXPECT_EQ(members_[1].Count(Rpc::kMemberList), 2);
+  EXPECT_EQ(HasQuorum(view), true);
+  // The member has answered the other calls, so they are sent again, and show that it is stuck.
+  EXPECT_TRUE(See().endpoints[1].has_answered);
+  EXPECT_EQ(members_[1].Count(Rpc::kMemberList), 3);
 }
 
 }  // namespace

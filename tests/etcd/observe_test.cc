@@ -57,8 +57,8 @@ TEST_F(Observe, GathersStatusAndMemberListOfEveryMember) {
     EXPECT_EQ(members_.at(i).Count(Rpc::kStatus), 1);
     EXPECT_EQ(members_.at(i).Count(Rpc::kMemberList), 1);
   }
-  EXPECT_EQ(view.quorum_read, true);
-  EXPECT_LE(Count(Rpc::kQuorumRead), 2);
+  EXPECT_EQ(HasQuorum(view), true);
+  EXPECT_EQ(Count(Rpc::kRange), 3);
   EXPECT_EQ(Count(Rpc::kAuthenticate), 0);
   EXPECT_GT(view.duration, Nanoseconds(0));
   EXPECT_GE(view.began, before);
@@ -72,7 +72,7 @@ TEST_F(Observe, IsDoneAtOnceWithoutEndpoints) {
   EXPECT_TRUE(observation->Wait().endpoints.empty());
 }
 
-TEST_F(Observe, AsksALearnerForItsStatusOnly) {
+TEST_F(Observe, AsksALearnerOnlyWhatItCanAnswer) {
   etcdserverpb::StatusResponse learner = MakeStatusResponse(3, 1, "3.5.16");
   learner.set_islearner(true);
   members_[2].SetStatus(learner);
@@ -83,7 +83,7 @@ TEST_F(Observe, AsksALearnerForItsStatusOnly) {
   EXPECT_FALSE(view.endpoints[2].member_list);
   EXPECT_EQ(members_[2].Count(Rpc::kStatus), 1);
   EXPECT_EQ(members_[2].Count(Rpc::kMemberList), 0);
-  EXPECT_EQ(members_[2].Count(Rpc::kQuorumRead), 0);
+  EXPECT_TRUE(members_[2].last_range().serializable());
   EXPECT_EQ(Count(Rpc::kMemberList), 2);
 }
 
@@ -97,7 +97,7 @@ TEST_F(Observe, ReportsAMemberThatHangsWithTheValuesOfTheOthers) {
   EXPECT_EQ(ReasonOf(view.endpoints[1].status.error), Reason::kTimeout);
   EXPECT_EQ(view.endpoints[1].status.error->code, Code::kDeadlineExceeded);
   EXPECT_FALSE(view.endpoints[1].member_list);
-  EXPECT_EQ(view.quorum_read, true);
+  EXPECT_EQ(HasQuorum(view), true);
 }
 
 TEST_F(Observe, ReportsAMemberListThatHangsBesideTheStatus) {

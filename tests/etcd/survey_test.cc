@@ -33,26 +33,18 @@ class SurveyTest : public ::testing::Test {
 };
 
 TEST_F(SurveyTest, AsksAMemberThatOnlyTheListNames) {
-  const auto reports = SurveyMembers(options_, TestClock(), Within(kPlenty));
-  ASSERT_EQ(reports.size(), 2U);
-  EXPECT_TRUE(AllHealthy(reports));
+  std::vector<std::vector<config::Endpoint>> rounds;
+  const auto survey = [&] {
+    const ClusterView view = SurveyMembers(options_, TestClock(), Within(kPlenty),
+                                           [&](const auto& round) { rounds.push_back(round); });
+    return diagnosis::Diagnose({.view = view});
+  };
+  EXPECT_EQ(survey().voters_working, 2);
+  EXPECT_EQ(rounds, (decltype(rounds){{servers_[0].endpoint()}, {servers_[1].endpoint()}}));
   EXPECT_EQ(servers_[0].Count(Rpc::kStatus), 1);
   EXPECT_EQ(servers_[1].Count(Rpc::kStatus), 1);
   servers_[1].Fail(Rpc::kStatus, failure_);
-  EXPECT_FALSE(AllHealthy(SurveyMembers(options_, TestClock(), Within(kPlenty))));
-}
-
-TEST_F(SurveyTest, AnEndpointWithAnAlarmIsNotHealthy) {
-  EXPECT_TRUE(CheckEndpoints(*cluster_, Within(kPlenty)).at(0).is_healthy());
-  auto status = testing::MakeStatusResponse(1, 1, "3.6.4");
-  status.add_errors("memberID:1 alarm:NOSPACE ");
-  servers_[0].SetStatus(status);
-  EXPECT_EQ(CheckEndpoints(*cluster_, Within(kPlenty)).at(0).fault, "active alarms: NOSPACE");
-}
-
-TEST_F(SurveyTest, AnEndpointWhoseReadFailsIsNotHealthy) {
-  servers_[0].Fail(Rpc::kRange, failure_);
-  EXPECT_FALSE(AllHealthy(CheckEndpoints(*cluster_, Within(kPlenty))));
+  EXPECT_EQ(survey().voters_working, 1);
 }
 
 TEST_F(SurveyTest, SaysWhyThereIsNoMemberList) {

@@ -11,6 +11,7 @@ namespace {
 
 using testing::ClusterOf;
 using testing::kNow;
+using warden::testing::FailRead;
 using warden::testing::FailStatus;
 using warden::testing::kMemberIds;
 using warden::testing::MakeList;
@@ -42,38 +43,39 @@ const Situation kSituations[] = {
      [](auto& view) {
        FailStatus(view.endpoints[1]);
        FailStatus(view.endpoints[2]);
-       view.quorum_read.reset();
+       FailRead(view.endpoints[0]);
      },
      State::kDown,
      "error EtcdQuorumLost, warning EtcdMemberUnreachable, warning EtcdMemberUnreachable"},
     {"all are silent",
      [](auto& view) {
        for (auto& endpoint : view.endpoints) FailStatus(endpoint);
-       view.quorum_read.reset();
      },
      State::kDown,
      "error EtcdClusterUnreachable, warning EtcdMemberUnreachable, "
      "warning EtcdMemberUnreachable, warning EtcdMemberUnreachable"},
-    {"a read needs a quorum and finds none", [](auto& view) { view.quorum_read = false; },
+    {"no member has a leader",
+     [](auto& view) {
+       for (auto& endpoint : view.endpoints) endpoint.status.value->leader_id = 0;
+     },
      State::kDown, "error EtcdQuorumLost"},
     {"a user without rights",
      [](auto& view) {
        for (auto& endpoint : view.endpoints) {
          FailStatus(endpoint, etcd::Reason::kPermissionDenied);
        }
-       view.quorum_read.reset();
      },
      State::kUnknown,
-     "warning EtcdWardenAuthFailing, warning EtcdWardenAuthFailing, "
-     "warning EtcdWardenAuthFailing"},
+     "unknown EtcdWardenAuthFailing, unknown EtcdWardenAuthFailing, "
+     "unknown EtcdWardenAuthFailing"},
     {"no space",
      [](auto& view) {
        warden::testing::ReportError(view, "memberID:9372538179322589801 alarm:NOSPACE ");
      },
      State::kDegraded, "error EtcdAlarmNoSpace"},
     {"a member knows no leader", [](auto& view) { view.endpoints[0].status.value->leader_id = 0; },
-     State::kDegraded, "warning EtcdMemberNoLeader"},
-    {"a member lags", [](auto& view) { view.endpoints[1].status.value->raft_index = 3000; },
+     State::kDegraded, "error EtcdMemberNotWorking, warning EtcdNoFaultTolerance"},
+    {"a member lags", [](auto& view) { view.endpoints[1].status.value->raft_applied_index = 3000; },
      State::kDegraded, "warning EtcdMemberLagging"},
     {"the quota is nearly used",
      [](auto& view) { view.endpoints[1].status.value->db_bytes = 1'800'000'000; }, State::kDegraded,
@@ -108,7 +110,7 @@ TEST(AssessEtcd, KnowsTheStatesOfACluster) {
 
 TEST(AssessEtcd, AMemberIsWhatItAnsweredAndWhatTheListSays) {
   etcd::ClusterView view = MakeView(3, "3.6.1");
-  view.endpoints[1].status.value->raft_index = 4990;
+  view.endpoints[1].status.value->raft_applied_index = 4990;
   FailStatus(view.endpoints[2]);
   const Cluster cluster = ClusterOf(view);
   ASSERT_EQ(cluster.members.size(), 3U);
@@ -157,6 +159,7 @@ TEST(AssessEtcd, ComparesWithTheConfiguration) {
       collector::KnownMembers{.cluster_id = warden::testing::kClusterId, .members = MakeList(3)};
   subject.expected_members = 5;
   subject.certificates.client = kNow + Seconds(86'400);
+  subject.verdict = diagnosis::Diagnose(subject.evidence());
   EXPECT_EQ(AlertsOf(AssessEtcd({.subject = subject, .now = kNow})),
             "error EtcdCertificateExpiringSoon, warning EtcdMembersUnexpected");
 }

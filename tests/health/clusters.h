@@ -21,6 +21,7 @@ inline Cluster ClusterOf(const etcd::ClusterView& view, const std::string& name 
     subject.known = collector::KnownMembers{
         .cluster_id = warden::testing::kClusterId, .members = *known, .fetched = view.started};
   }
+  subject.verdict = diagnosis::Diagnose(subject.evidence());
   return AssessEtcd({.subject = subject, .now = kNow});
 }
 

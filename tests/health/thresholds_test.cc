@@ -9,6 +9,7 @@
 #include <string>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/thresholds.h"
 
 namespace warden::health {
 namespace {
@@ -36,9 +37,9 @@ Seconds Duration(const std::string& section, const std::string& name) {
 
 TEST(Thresholds, AreThoseOfTheAlerts) {
   constexpr Seconds kDay{24 * 3600};
-  EXPECT_EQ(kLagEntries, Number("lag", "entries"));
-  EXPECT_EQ(kQuotaHigh, Number("quota", "high"));
-  EXPECT_EQ(kQuotaCritical, Number("quota", "critical"));
+  EXPECT_EQ(diagnosis::kLagEntries, Number("lag", "entries"));
+  EXPECT_EQ(diagnosis::kQuotaHigh, Number("quota", "high"));
+  EXPECT_EQ(diagnosis::kQuotaCritical, Number("quota", "critical"));
   EXPECT_EQ(kCertificateWarning / kDay, Number("certificate", "warningDays"));
   EXPECT_EQ(kCertificateCritical / kDay, Number("certificate", "criticalDays"));
   EXPECT_EQ(kHashCheckIntervals, Number("", "hashCheckIntervals"));
@@ -48,6 +49,32 @@ TEST(Thresholds, AreThoseOfTheAlerts) {
   EXPECT_EQ(kDrillIntervals, Number("drill", "intervals"));
   EXPECT_EQ(kArchiveBehind, Duration("archive", "behind"));
   EXPECT_EQ(kHeartbeatMax, Duration("", "heartbeat"));
+}
+
+TEST(Thresholds, OfTheDiagnosisAreThoseOfTheAlerts) {
+  EXPECT_EQ(diagnosis::kQuotaProjectedFrom, Number("quota", "projectedFrom"));
+  EXPECT_EQ(diagnosis::kDefragmentationFree, Number("defragmentation", "free"));
+  EXPECT_EQ(diagnosis::kDefragmentationUsed, Number("defragmentation", "used"));
+  EXPECT_EQ(diagnosis::kDivergenceRevisions, Number("divergence", "revisions"));
+  EXPECT_EQ(diagnosis::kDivergenceEntries, Number("divergence", "entries"));
+  EXPECT_EQ(diagnosis::kSizeSkewRatio, Number("sizeSkew", "ratio"));
+  EXPECT_EQ(diagnosis::kElectionsMax, Number("elections", "count"));
+  EXPECT_EQ(diagnosis::kElectionWindow, Duration("elections", "window"));
+  EXPECT_EQ(etcd::kSlowSyncSeconds, Number("fsyncSeconds", "warning"));
+  EXPECT_EQ(diagnosis::kDiskCriticalSeconds, Number("fsyncSeconds", "critical"));
+  EXPECT_EQ(diagnosis::kFailedShare, Number("errors", "warning"));
+  for (const auto& [name, limit] :
+       {std::pair("commitSeconds", etcd::kSlowCommitSeconds),
+        std::pair("roundTripSeconds", etcd::kSlowRoundTripSeconds),
+        std::pair("requestSeconds", etcd::kSlowCallSeconds),
+        std::pair("floor", diagnosis::kCallsPerSecondMin),
+        std::pair("failedProposals", diagnosis::kFailedProposals),
+        std::pair("pendingProposals", diagnosis::kPendingProposals),
+        std::pair("peerSendFailures", diagnosis::kSendFailuresPerSecond),
+        std::pair("slowApplies", diagnosis::kSlowRequestsPerSecond),
+        std::pair("files", diagnosis::kFilesShare)}) {
+    EXPECT_EQ(limit, Number("", "  " + std::string(name))) << name;
+  }
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <set>
 #include <thread>
 
-#include "exporter/http/date.h"
+#include "exporter/base/http_date.h"
 #include "exporter/http/listen.h"
 #include "tests/http/http_server.h"
 

@@ -23,7 +23,7 @@ from harness.support import ROOT, LabTest
 from lab.waiting import wait_until
 
 PAGE = ROOT / "build" / "board-tools" / "page"
-WIDTH, HEIGHT = 1600, 2700  # all of the longest board
+WIDTH, HEIGHT = 1600, 3400  # all of the longest board
 BOARDS = ("fleet", "cluster", "backups", "exporter")
 WITH_CLOSED_ROWS = ("cluster", "exporter")
 # Colours of dashboards/perses/panels.libsonnet, as a browser names them.
@@ -42,7 +42,7 @@ TROUBLE = {
         "Fullest quota": "red",
         "Backups overdue": "red",
     },
-    "cluster": {"Alerts firing": "orange", "Voters reachable": "orange"},
+    "cluster": {"Alerts firing": "orange", "Voters working": "orange"},
     "backups": {"Alerts firing": "orange", "Overdue": "red", "Failed drills": "orange"},
     "exporter": {},
 }
@@ -53,11 +53,11 @@ QUIET = {
     "Clusters without tolerance", "Elections", "Failed calls", "Failures by stage",
     "Alerts that asked for a backup", "Refused and shared scrapes", "Logins to etcd", "Alarms",
     "Destinations that fail", "Failed drills over time", "Alerts", "Results", "Duration of the stages, p90",
-    "Messages that could not be sent", "Slow applies",
+    "Messages that could not be sent", "Slow applies", "Findings", "Sync of the disks",
 }  # fmt: skip
 BUSY = {
     "fleet": {"Alerts", "Clusters without tolerance"},
-    "cluster": {"Failed calls"},
+    "cluster": {"Failed calls", "Findings"},
     "backups": {"Failed drills over time"},
     "exporter": {"Failed calls"},
 }

@@ -14,9 +14,22 @@ from lab.certificates import Certificates
 from lab.etcd import EtcdMember, Ports
 from lab.release import SnapshotStatus
 from lab.waiting import LabError, wait_until
+from lab.warden import Warden
 
 MEBIBYTE = 1 << 20
 BUDGET = 2.0
+
+
+DEFAULT_QUOTA = float(2 << 30)
+
+
+def await_quotas(warden: Warden, quotas: dict[str, float]) -> None:
+    """Before etcd 3.6, the quota comes from the metrics page, for which no scrape waits."""
+    wait_until(
+        lambda: warden.page().by_label("member_quota_bytes", "member_id") == quotas,
+        30,
+        f"the quotas are {quotas}",
+    )
 
 
 class Healthy(VersionTest):
@@ -63,14 +76,11 @@ class Healthy(VersionTest):
     def test_what_this_version_does_not_say_is_absent(self) -> None:
         page, statuses = self.settled()
         every = [self.ids[name] for name in statuses]
-        quotas = {self.ids[name]: each.get("dbSizeQuota") for name, each in statuses.items()}
-        told = quotas if self.since("3.6") else {}
-        self.assertEqual(told, page.by_label("member_quota_bytes", "member_id"))
+        await_quotas(self.warden, dict.fromkeys(every, DEFAULT_QUOTA))
         downgrades = dict.fromkeys(every, 0.0) if self.since("3.6") else {}
         self.assertEqual(downgrades, page.by_label("member_downgrade_enabled", "member_id"))
         self.assertEqual([], page.select("member_downgrade_target_info"))
-        quorum_read = 1.0 if self.since("3.5") else None
-        self.assertEqual(quorum_read, page.value("cluster_quorum_read_success"))
+        self.assertEqual(1, page.value("cluster_quorum_read_success"))
 
     def test_the_cluster_is_whole(self) -> None:
         page = self.warden.page()
@@ -224,7 +234,7 @@ class Membership(VersionTest):
         self.assertEqual(1, page.value("endpoint_up", etcd_endpoint=url))
         for name in ("endpoint_rpc_success", "endpoint_rpc_duration_seconds"):
             asked = page.by_label(name, "rpc", etcd_endpoint=url)
-            self.assertEqual({"status"}, set(asked), name)
+            self.assertEqual({"status", "read"}, set(asked), name)
         self.assertGreaterEqual(self.calls_at(self.learner, "Status"), 3)
         self.assertEqual(0, self.calls_at(self.learner, "MemberList"))
         self.assertGreaterEqual(self.calls_at(self.cluster.members[0], "MemberList"), 3)
@@ -292,7 +302,7 @@ class Upgrade(VersionTest):
             if each.get("dbSizeQuota")
         }
         self.assertEqual({"3.5": 0, "3.6": 1, "3.7": 3}[self.minor], len(quotas))
-        self.assertEqual(quotas, page.by_label("member_quota_bytes", "member_id"))
+        await_quotas(self.warden, dict.fromkeys(self.ids.values(), DEFAULT_QUOTA))
         downgrades = page.by_label("member_downgrade_enabled", "member_id")
         self.assertEqual(dict.fromkeys(quotas, 0.0), downgrades)
 
@@ -321,9 +331,9 @@ class LostQuorum(VersionTest):
         for name, value in {
             "up": 1,
             "cluster_voters_reachable": 1,
-            "cluster_failure_tolerance": -1,
+            "cluster_failure_tolerance": -2,  # the last member does not work either
             "cluster_distinct_leaders": 0,
-            "cluster_quorum_read_success": 0 if self.since("3.5") else None,
+            "cluster_quorum_read_success": 0,
         }.items():
             self.assertEqual(value, page.value(name), name)
 
@@ -392,17 +402,15 @@ class NoSpace(VersionTest):
         ids = {f"{alarm['memberID']:x}" for alarm in listed}
         return {identity: float(identity in ids) for identity in self.ids.values()}
 
-    def test_a_quota_is_the_servers_own_or_the_configured_one(self) -> None:
+    def test_the_quota_of_the_server_outranks_the_configured_one(self) -> None:
         quota = dict.fromkeys(self.ids.values(), float(self.QUOTA))
-        told = quota if self.since("3.6") else {}
-        self.assertEqual(told, self.warden.page().by_label("member_quota_bytes", "member_id"))
+        await_quotas(self.warden, quota)
         section = {
             "name": "configured",
             "endpoints": self.cluster.endpoints,
-            "quota_backend_bytes": self.QUOTA if not self.since("3.6") else 2 * self.QUOTA,
+            "quota_backend_bytes": 2 * self.QUOTA,
         }
-        page = self.serve(write_config(self.state / "configured.yaml", [section])).page()
-        self.assertEqual(quota, page.by_label("member_quota_bytes", "member_id"))
+        await_quotas(self.serve(write_config(self.state / "configured.yaml", [section])), quota)
 
 
 def load_tests(

@@ -118,7 +118,7 @@ TEST(Page, SaysWhatIsWrongAndWhatToDo) {
   const std::string page =
       SoundPage(ModelOf({DegradedCluster(), HealthyCluster("other")}), Visitor());
   EXPECT_TRUE(Has(page, "<h1>1 of 2 clusters needs attention</h1>")) << page;
-  EXPECT_TRUE(Has(page, "m3: unreachable: status: timeout"));
+  EXPECT_TRUE(Has(page, "m3 is unreachable: status: timeout"));
   EXPECT_TRUE(Has(page, "href=\"docs/EtcdMemberUnreachable?cluster=prod\""));
   EXPECT_TRUE(Has(page, "<span class=\"mark bad\">quarantined</span>"));
   EXPECT_TRUE(Has(page, "copies to s3 fail: 403 Forbidden"));

@@ -100,8 +100,8 @@ TEST_F(AttestTest, AClusterOfOneHasOnlyItsLeader) {
   cluster_.SetView(MakeView(1));
   SayAll(WholeHash());
   EXPECT_EQ(Describe(Ask()),
-            "unattested: the leader was not asked (attest: followers); 0 of 1 voters agree, but a "
-            "quorum is 1");
+            "unattested: the leader was not asked (attest: followers); the cluster has no "
+            "second voter to compare with");
   EXPECT_EQ(Asked(), "");
   EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)), "attested (1 of 1)");
 }

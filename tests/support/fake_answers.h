@@ -10,11 +10,9 @@
 
 namespace warden::testing {
 
-// Calls as the client means them: kQuorumRead is the linearizable MemberList.
 enum class Rpc {
   kStatus,
   kMemberList,
-  kQuorumRead,
   kRange,
   kAuthenticate,
   kSnapshot,

@@ -92,6 +92,18 @@ class FakeCluster final : public etcd::Cluster, public FakeHashes {
     return Answer(endpoint.url, revision, deadline);
   }
 
+  // Set it before the cluster is used. By default, no member has a page.
+  std::function<etcd::MetricsPage(const config::Endpoint&, const Deadline&)> read_page;
+  etcd::MetricsPage ReadMetrics(const config::Endpoint& endpoint,
+                                const Deadline& deadline) override {
+    return read_page ? read_page(endpoint, deadline) : etcd::MetricsPage();
+  }
+
+  Result<WallTime> ReadPeerCertificate(const config::Endpoint& /*peer*/,
+                                       const Deadline& /*deadline*/) override {
+    return Status(Code::kUnavailable, "connection refused");
+  }
+
   void Discover(const etcd::MemberList& members) override {
     MutexLock lock(mutex_);
     discovered_.push_back(members);

@@ -94,10 +94,9 @@ class FakeEtcd::Services final : public etcdserverpb::KV::Service,
   }
 
   grpc::Status MemberList(grpc::ServerContext* context,
-                          const etcdserverpb::MemberListRequest* request,
+                          const etcdserverpb::MemberListRequest* /*request*/,
                           etcdserverpb::MemberListResponse* response) override {
-    const Rpc rpc = request->linearizable() ? Rpc::kQuorumRead : Rpc::kMemberList;
-    grpc::Status status = etcd_.Enter(rpc, *context);
+    grpc::Status status = etcd_.Enter(Rpc::kMemberList, *context);
     MutexLock lock(etcd_.mutex_);
     if (!status.ok()) return status;
     *response = etcd_.members_;

@@ -73,6 +73,8 @@ inline etcd::EndpointView MakeEndpoint(int n, const std::string& version, etcd::
   view.member_list->value = std::move(list);
   view.member_list->duration = Milliseconds(1);
   view.member_list->finished = view.status.finished + Milliseconds(1);
+  view.read = {.value = etcd::ReadProof(), .duration = Milliseconds(1)};
+  view.is_connected = view.has_answered = true;
   return view;
 }
 
@@ -84,7 +86,6 @@ inline etcd::ClusterView MakeView(int count = 3, const std::string& version = "3
   for (int n = 1; n <= count; ++n) {
     view.endpoints.push_back(MakeEndpoint(n, version, MakeList(count)));
   }
-  if (VersionAtLeast(version, 3, 5)) view.quorum_read = true;
   return view;
 }
 
@@ -98,6 +99,16 @@ inline void FailStatus(etcd::EndpointView& view, etcd::Reason reason = etcd::Rea
   view.status.duration = Milliseconds(1500);
   view.status.finished = SteadyTime(Seconds(1001) + Milliseconds(500));
   view.member_list.reset();
+  view.read.reset();
+  view.is_connected = view.has_answered = false;
+}
+
+// The member answers Status, but the read through it fails.
+inline void FailRead(etcd::EndpointView& view, etcd::Reason reason = etcd::Reason::kTimeout) {
+  view.read = {.error = etcd::RpcError{.reason = reason,
+                                       .code = Code::kUnavailable,
+                                       .message = "read: " + std::string(ReasonName(reason))},
+               .duration = Seconds(3)};
 }
 
 // Every endpoint that answers MemberList answers with this list.

@@ -40,7 +40,7 @@ TEST(Guard, NamesWhatIsWrongWithTheOthers) {
        [](auto& view, auto&) { testing::FailStatus(view.endpoints[0]); }},
       {"m1 (8211f1d0f64f3269) is 1001 raft entries behind",
        [](auto& view, auto&) { view.endpoints[0].status.value->raft_applied_index -= 1001; }},
-      {"m1 (8211f1d0f64f3269) has no leader",
+      {"m1 (8211f1d0f64f3269) does not work: it has no leader",
        [](auto& view, auto&) { view.endpoints[0].status.value->leader_id = 0; }},
       {"8211f1d0f64f3269 was added and has not started yet",
        [](auto&, auto& members) {

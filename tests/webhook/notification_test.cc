@@ -170,6 +170,7 @@ TEST(ParseNotification, CountsWhatIsTooMuchAsTruncated) {
   ASSERT_TRUE(notification.ok()) << notification.error().message();
   EXPECT_EQ(notification->alerts.size(), kAlertsMax);
   EXPECT_EQ(notification->truncated_alerts, 4U);
+  EXPECT_TRUE(notification->is_over_limit);
 }
 
 std::string Repeat(const std::string& text, std::size_t times) {

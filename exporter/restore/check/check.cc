@@ -110,6 +110,8 @@ Finding Judgement::Leader() const {
     if (leader == 0) {
       return Say(Severity::kError, NameOf(*member) + " has no leader", true);
     }
+    if (!member->failure.empty())
+      return Say(Severity::kError, NameOf(*member) + " " + member->failure, true);
     leaders.insert(leader);
   }
   if (leaders.size() > 1) {

@@ -45,6 +45,8 @@ struct MemberAnswers {
   // What `hash` would be with all that the snapshot had; else why that cannot be told.
   std::optional<std::uint32_t> wanted_hash;
   std::string why_no_hash;
+  std::string
+      failure;  // why the diagnosis says that the member does not work; empty: it does not say so
 };
 
 struct SilentEndpoint {

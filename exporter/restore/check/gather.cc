@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/hash_kv.h"
 #include "exporter/etcd/membership.h"
@@ -45,6 +46,12 @@ class Look {
     answers_.cluster_id = planned.value_or(main.value_or(0));
     if (main == answers_.cluster_id) answers_.list = etcd::AgreedMembers(view, planned);
     for (const etcd::EndpointView& endpoint : view.endpoints) Add(endpoint);
+    const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .cluster_id = planned});
+    for (MemberAnswers* member : Ours()) {
+      const diagnosis::MemberVerdict* found = verdict.Find(member->identity.member_id);
+      if (found != nullptr && found->state == diagnosis::MemberState::kFails)
+        member->failure = found->faults.front();
+    }
   }
 
   void Add(const etcd::EndpointView& endpoint) {

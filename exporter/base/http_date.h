@@ -7,10 +7,10 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 
-namespace warden::http {
+namespace warden {
 
 std::string FormatDate(WallTime time);
 // kInvalidArgument for anything else, the obsolete spellings included.
 Result<WallTime> ParseDate(std::string_view text);
 
-}  // namespace warden::http
+}  // namespace warden

@@ -1,4 +1,4 @@
-#include "exporter/http/date.h"
+#include "exporter/base/http_date.h"
 
 #include <ctime>
 #include <iomanip>
@@ -7,7 +7,7 @@
 
 #include "exporter/base/text.h"
 
-namespace warden::http {
+namespace warden {
 namespace {
 
 constexpr const char* kSpelling = "%a, %d %b %Y %H:%M:%S GMT";
@@ -50,4 +50,4 @@ Result<WallTime> ParseDate(std::string_view text) {
                   std::chrono::minutes(parts.tm_min) + Seconds(parts.tm_sec));
 }
 
-}  // namespace warden::http
+}  // namespace warden

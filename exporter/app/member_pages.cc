@@ -1,0 +1,81 @@
+#include "exporter/app/member_pages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/app/discovery.h"
+#include "exporter/app/scrape.h"
+#include "exporter/base/text.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::app {
+
+http::Response PassMemberPage(Runtime& runtime, const http::Request& request) {
+  const auto cluster = runtime.FindCluster(http::QueryValue(request, "cluster"));
+  if (cluster == nullptr) {
+    return http::ErrorResponse(
+        400, "the configuration has no such cluster; GET /sd/members lists the pages");
+  }
+  if (!cluster->config.member_metrics.proxy) {
+    return http::ErrorResponse(403,
+                               "the pages of this cluster are not passed on; set "
+                               "member_metrics.proxy of the cluster to true");
+  }
+  const std::vector<config::Endpoint> endpoints = cluster->monitor->endpoints();
+  const auto endpoint =
+      std::ranges::find(endpoints, http::QueryValue(request, "endpoint"), &config::Endpoint::url);
+  if (endpoint == endpoints.end()) {
+    return http::ErrorResponse(400,
+                               "the cluster has no such endpoint; GET /sd/members lists the pages");
+  }
+  const Permits::Permit permit = runtime.Admit();
+  if (!permit) return BusyResponse();
+  const SteadyTime end = runtime.env().clock.Steady() + RequestBudget(runtime, request);
+  etcd::MetricsPage page = cluster->monitor->Read(*endpoint, {end, runtime.stop_token()});
+  if (!page.reading.metrics.ok()) {
+    return http::ErrorResponse(502,
+                               page.reading.url + ": " + page.reading.metrics.error().message());
+  }
+  return {
+      .code = 200, .content_type = std::string(metrics::kTextFormat), .body = std::move(page.text)};
+}
+
+http::Response DiscoverMemberPages(Runtime& runtime, const PublicAddress& address,
+                                   const http::Request& request) {
+  const Result<std::string> host = FindOwnHost(address, request);
+  if (!host.ok()) return http::ErrorResponse(400, host.error().message());
+  Json list = Json::array();
+  const std::string only = http::QueryValue(request, "cluster");
+  const auto is_wanted = [&](const config::ClusterConfig& each) {
+    return each.member_metrics.proxy && (only.empty() || each.name == only);
+  };
+  const auto add = [&](const ClusterRuntime& cluster, const collector::KnownMembers& known,
+                       const etcd::ClusterView& view) {
+    // The readings tell which member is behind an endpoint that does not answer now.
+    const diagnosis::History history = cluster.monitor->history();
+    const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view,
+                                                            .cluster_id = known.cluster_id,
+                                                            .members = &known.members,
+                                                            .history = &history});
+    for (const diagnosis::MemberVerdict& member : verdict.members) {
+      const auto is_asked = [&](const etcd::EndpointView& each) {
+        return each.endpoint.url == member.endpoint;
+      };
+      if (!member.listed || std::ranges::none_of(view.endpoints, is_asked)) continue;
+      Json labels = {{"job", "etcd"},
+                     {"instance", etcd::AddressOf(member.endpoint)},
+                     {"etcd_cluster", cluster.config.name},
+                     {"member_id", FormatId(member.id)},
+                     {"member", member.listed->name},
+                     {"__metrics_path__", address.external_path + std::string(kMemberPagePath)},
+                     {"__param_cluster", cluster.config.name},
+                     {"__param_endpoint", member.endpoint}};
+      if (!address.scheme.empty()) labels["__scheme__"] = address.scheme;
+      list.push_back({{"targets", Json::array({*host})}, {"labels", std::move(labels)}});
+    }
+  };
+  if (auto refusal = VisitMemberLists(runtime, is_wanted, add)) return *std::move(refusal);
+  return http::JsonResponse(list);
+}
+
+}  // namespace warden::app

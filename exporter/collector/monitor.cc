@@ -1,0 +1,203 @@
+#include "exporter/collector/monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/diagnosis/thresholds.h"
+
+namespace warden::collector {
+namespace {
+
+constexpr Seconds kPageTimeout{4};
+// Both extra readings of a slow observation end before its reads time out, after 3 s.
+constexpr Milliseconds kSlowObservation{800};
+constexpr Milliseconds kReadingPause{1500};
+constexpr Milliseconds kExtraReadingAge{500};
+constexpr Seconds kCertificateAge{30};
+
+bool MayHaveExpiredCertificate(const diagnosis::Verdict& verdict,
+                               const diagnosis::MemberVerdict& member) {
+  using diagnosis::Cause;
+  return std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& finding) {
+    return finding.cause == Cause::kLinkCut || finding.cause == Cause::kPeerCertificateExpired ||
+           finding.cause == Cause::kNoQuorum ||
+           (finding.member_id == member.id &&
+            (finding.cause == Cause::kCallHangs || finding.cause == Cause::kNoLeader));
+  });
+}
+
+}  // namespace
+
+Monitor::Monitor(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
+                 const Clock& clock, TaskPool* pool)
+    : settings_(config.member_metrics),
+      configured_quota_(config.quota_backend_bytes),
+      expected_members_(config.expected_members),
+      cluster_(std::move(cluster)),
+      clock_(clock),
+      pool_(pool),
+      endpoints_(config.endpoints) {}
+
+etcd::MetricsPage Monitor::Read(const config::Endpoint& endpoint, const Deadline& deadline) {
+  const SteadyTime began = clock_.Steady();
+  etcd::MetricsPage page = cluster_->ReadMetrics(endpoint, deadline);
+  if (deadline.stop.stop_requested()) return page;
+  const MutexLock lock(mutex_);
+  begun_[endpoint.url] = began;
+  history_.readings[endpoint.url].Add(page.reading);
+  return page;
+}
+
+void Monitor::StartReading(const config::Endpoint& endpoint) {
+  running_.insert(endpoint.url);
+  pool_->RunAfter({}, [self = shared_from_this(), endpoint](const std::stop_token& stop) {
+    self->Read(endpoint, {.at = self->clock_.Steady() + kPageTimeout, .stop = stop});
+    const MutexLock lock(self->mutex_);
+    self->running_.erase(endpoint.url);
+    self->finished_.NotifyAll();
+  });
+}
+
+void Monitor::StartReadings(Nanoseconds age) {
+  if (pool_ == nullptr) return;
+  const SteadyTime now = clock_.Steady();
+  for (const config::Endpoint& endpoint : endpoints_) {
+    const auto last = begun_.find(endpoint.url);
+    const bool is_due = last == begun_.end() || now - last->second >= age;
+    if (is_due && !running_.contains(endpoint.url)) StartReading(endpoint);
+  }
+}
+
+void Monitor::ReadAgainSoon() {
+  if (pool_ == nullptr || std::exchange(will_read_again_, true)) return;
+  pool_->RunAfter(kReadingPause, [self = shared_from_this()](const std::stop_token&) {
+    const MutexLock lock(self->mutex_);
+    self->will_read_again_ = false;
+    self->StartReadings(kExtraReadingAge);
+  });
+}
+
+void Monitor::Follow(const std::shared_ptr<etcd::Observation>& observation) {
+  if (pool_ == nullptr) return;
+  const MutexLock lock(mutex_);
+  // The scrapes of Prometheus come a little early or late.
+  StartReadings(Milliseconds(settings_.interval) * 9 / 10);
+  newest_ = observation;
+  if (std::exchange(is_watching_, true)) return;
+  pool_->RunAfter(kSlowObservation, [self = shared_from_this(), watched = newest_](
+                                        const std::stop_token&) { self->Hurry(watched); });
+}
+
+void Monitor::Hurry(const std::weak_ptr<etcd::Observation>& observation) {
+  const std::shared_ptr<etcd::Observation> watched = observation.lock();
+  const bool is_slow = watched != nullptr && !watched->done();
+  const MutexLock lock(mutex_);
+  if (is_slow) {
+    StartReadings(kExtraReadingAge);
+    ReadAgainSoon();
+  }
+  // An observation that began meanwhile needs its own look.
+  is_watching_ = !is_slow && !newest_.expired() &&
+                 (observation.owner_before(newest_) || newest_.owner_before(observation));
+  if (!is_watching_) return;
+  pool_->RunAfter(kSlowObservation, [self = shared_from_this(), next = newest_](
+                                        const std::stop_token&) { self->Hurry(next); });
+}
+
+void Monitor::StartCertificateChecks(const diagnosis::Verdict& verdict) {
+  for (const diagnosis::MemberVerdict& member : verdict.members) {
+    if (!member.listed || member.listed->peer_urls.empty()) continue;
+    if (pool_ == nullptr || !settings_.enabled || !MayHaveExpiredCertificate(verdict, member)) {
+      history_.peer_certificate_until.erase(member.id);
+      continue;
+    }
+    const auto peer = config::ParseEndpoint(member.listed->peer_urls.front());
+    if (!peer.ok() || !peer->tls || !config::AddressOf(*peer)) continue;
+    const auto [last, is_first] = begun_.try_emplace(peer->url, clock_.Steady());
+    if (!is_first && clock_.Steady() - last->second < kCertificateAge) continue;
+    last->second = clock_.Steady();
+    running_.insert(peer->url);
+    pool_->RunAfter(
+        {}, [self = shared_from_this(), id = member.id, url = *peer](const std::stop_token& stop) {
+          const Result<WallTime> until = self->cluster_->ReadPeerCertificate(
+              url, {.at = self->clock_.Steady() + kPageTimeout, .stop = stop});
+          const MutexLock lock(self->mutex_);
+          self->history_.peer_certificate_until.erase(id);
+          if (until.ok()) self->history_.peer_certificate_until[id] = *until;
+          self->running_.erase(url.url);
+          self->finished_.NotifyAll();
+        });
+  }
+}
+
+diagnosis::Verdict Monitor::Diagnose(diagnosis::Evidence evidence) {
+  const etcd::ClusterView& view = evidence.view;
+  const MutexLock lock(mutex_);
+  evidence.history = &history_;
+  evidence.configured_quota = configured_quota_;
+  evidence.expected_members = expected_members_;
+  diagnosis::Verdict verdict = diagnosis::Diagnose(evidence);
+  history_.Add(verdict, view);
+  std::erase_if(
+      begun_, [&](const auto& each) { return view.began - each.second > diagnosis::kHistorySpan; });
+  StartCertificateChecks(verdict);
+
+  if (!std::ranges::equal(endpoints_, view.endpoints, {}, {}, &etcd::EndpointView::endpoint)) {
+    endpoints_.clear();
+    for (const etcd::EndpointView& each : view.endpoints) endpoints_.push_back(each.endpoint);
+    StartReadings(settings_.interval);
+  }
+  // After a member has left or come back, the old readings mislead. Rates need two readings.
+  if (!std::ranges::equal(states_, verdict.members, {}, {}, &diagnosis::MemberVerdict::state)) {
+    states_.clear();
+    for (const diagnosis::MemberVerdict& member : verdict.members) states_.push_back(member.state);
+    ReadAgainSoon();
+  }
+  return verdict;
+}
+
+void Monitor::AwaitFirstReadings(SteadyTime until) {
+  const MutexLock lock(mutex_);
+  for (const config::Endpoint& endpoint : std::vector(endpoints_)) {
+    const auto known = history_.readings.find(endpoint.url);
+    const bool is_current = known != history_.readings.end() &&
+                            clock_.Steady() - known->second.attempt().finished < diagnosis::kWindow;
+    while (!is_current && running_.contains(endpoint.url) && clock_.Steady() < until) {
+      finished_.WaitUntil(mutex_, until);
+    }
+  }
+}
+
+void Monitor::AwaitReadings(SteadyTime until) {
+  const MutexLock lock(mutex_);
+  while (!running_.empty() && clock_.Steady() < until) finished_.WaitUntil(mutex_, until);
+}
+
+bool Monitor::NeedsAnotherReading(const config::Endpoint& endpoint) const {
+  const MutexLock lock(mutex_);
+  const auto readings = history_.readings.find(endpoint.url);
+  return readings != history_.readings.end() && diagnosis::NeedsAnotherReading(readings->second);
+}
+
+diagnosis::Timeline Monitor::timeline() const {
+  const MutexLock lock(mutex_);
+  return history_.timeline;
+}
+
+std::vector<config::Endpoint> Monitor::endpoints() const {
+  const MutexLock lock(mutex_);
+  return endpoints_;
+}
+
+diagnosis::History Monitor::history() const {
+  const MutexLock lock(mutex_);
+  return history_;
+}
+
+void Monitor::Inherit(const Monitor& predecessor) {
+  diagnosis::History inherited = predecessor.history();
+  const MutexLock lock(mutex_);
+  history_ = std::move(inherited);
+}
+
+}  // namespace warden::collector

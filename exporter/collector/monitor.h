@@ -1,0 +1,79 @@
+// Gives the diagnosis of one cluster its memory, and reads the members' metrics pages for it.
+//
+// The pages are read in the background, and only when the cluster is observed. So a scrape never
+// waits for a page, and an etcd-warden that is not scraped puts no load on etcd.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exporter/base/mutex.h"
+#include "exporter/base/task_pool.h"
+#include "exporter/config/config.h"
+#include "exporter/diagnosis/diagnose.h"
+#include "exporter/etcd/cluster.h"
+
+namespace warden::collector {
+
+// Thread-safe. Tasks in the pool keep the monitor alive, so it must be owned by a shared_ptr.
+class Monitor : public std::enable_shared_from_this<Monitor> {
+ public:
+  // Without a pool, no page is read in the background. `clock` outlives the pool.
+  Monitor(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
+          const Clock& clock, TaskPool* pool);
+
+  // Call it when an observation begins. Starts the readings that are due. If the observation takes
+  // long, all pages are read twice more, so that its verdict can name the cause.
+  void Follow(const std::shared_ptr<etcd::Observation>& observation) WARDEN_EXCLUDES(mutex_);
+  // Reads the page behind an endpoint, and keeps the reading; blocks.
+  etcd::MetricsPage Read(const config::Endpoint& endpoint, const Deadline& deadline)
+      WARDEN_EXCLUDES(mutex_);
+  // Waits for the running readings of endpoints that have no current reading.
+  void AwaitFirstReadings(SteadyTime until) WARDEN_EXCLUDES(mutex_);
+  // Waits for all running readings of pages and peer certificates.
+  void AwaitReadings(SteadyTime until) WARDEN_EXCLUDES(mutex_);
+  bool NeedsAnotherReading(const config::Endpoint& endpoint) const WARDEN_EXCLUDES(mutex_);
+
+  // Adds the configuration and the history to the evidence, and keeps the verdict in the history.
+  diagnosis::Verdict Diagnose(diagnosis::Evidence evidence) WARDEN_EXCLUDES(mutex_);
+
+  diagnosis::History history() const WARDEN_EXCLUDES(mutex_);
+  diagnosis::Timeline timeline() const WARDEN_EXCLUDES(mutex_);
+  // The configured endpoints, or those of the last view.
+  std::vector<config::Endpoint> endpoints() const WARDEN_EXCLUDES(mutex_);
+  // Starts with the history of another monitor of the same cluster.
+  void Inherit(const Monitor& predecessor) WARDEN_EXCLUDES(mutex_);
+
+ private:
+  // Reads each page whose last reading began more than `age` ago.
+  void StartReadings(Nanoseconds age) WARDEN_REQUIRES(mutex_);
+  void StartReading(const config::Endpoint& endpoint) WARDEN_REQUIRES(mutex_);
+  void StartCertificateChecks(const diagnosis::Verdict& verdict) WARDEN_REQUIRES(mutex_);
+  void Hurry(const std::weak_ptr<etcd::Observation>& observation) WARDEN_EXCLUDES(mutex_);
+  void ReadAgainSoon() WARDEN_REQUIRES(mutex_);
+
+  const config::MemberMetricsConfig settings_;
+  const std::optional<std::uint64_t> configured_quota_;
+  const std::optional<int> expected_members_;
+  const std::shared_ptr<etcd::Cluster> cluster_;
+  const Clock& clock_;
+  TaskPool* const pool_;
+
+  mutable Mutex mutex_;
+  CondVar finished_;
+  diagnosis::History history_ WARDEN_GUARDED_BY(mutex_);
+  std::vector<config::Endpoint> endpoints_ WARDEN_GUARDED_BY(mutex_);
+  std::map<std::string, SteadyTime> begun_ WARDEN_GUARDED_BY(mutex_);  // the last reading, by URL
+  std::set<std::string> running_ WARDEN_GUARDED_BY(mutex_);
+  // Whether a task will look at the newest observation, and whether one will read all pages.
+  bool is_watching_ WARDEN_GUARDED_BY(mutex_) = false;
+  bool will_read_again_ WARDEN_GUARDED_BY(mutex_) = false;
+  std::weak_ptr<etcd::Observation> newest_ WARDEN_GUARDED_BY(mutex_);
+  std::vector<diagnosis::MemberState> states_ WARDEN_GUARDED_BY(mutex_);  // in the last verdict
+};
+
+}  // namespace warden::collector

@@ -1,0 +1,263 @@
+// The cluster as a whole: its quorum, elections, membership and versions.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "exporter/base/text.h"
+#include "exporter/base/version.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// "; m1 and m2 do not work", or nothing if all voters work.
+std::string NameAbsentVoters(const Verdict& verdict) {
+  std::vector<std::string> names;
+  for (const MemberVerdict& member : verdict.members) {
+    const bool is_absent = !member.works() && member.state != MemberState::kUnknown;
+    if (member.is_voter() && is_absent) names.push_back(member.Label());
+  }
+  if (names.empty()) return "";
+  std::ranges::sort(names, ComesBefore);
+  return "; " + Join(names, " and ") + (names.size() == 1 ? " does not work" : " do not work");
+}
+
+void CheckQuorum(const Context& context) {
+  const Verdict& verdict = context.verdict;
+  const auto unknown = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
+    return member.is_voter() && member.state == MemberState::kUnknown;
+  });
+  const auto tolerance = verdict.FailureTolerance() + unknown;
+  const auto is_silent = [](const Subject& subject) {
+    return subject.is_stranger || !subject.member.answers;
+  };
+  if (std::ranges::all_of(context.subjects, is_silent)) {
+    context.AddForCluster({.cause = Cause::kClusterUnreachable,
+                           .severity = Severity::kError,
+                           .text = "no endpoint answers",
+                           .alert = "EtcdClusterUnreachable"});
+  } else if (verdict.has_quorum == false ||
+             (!verdict.has_quorum && verdict.voters > 0 && tolerance < 0)) {
+    const bool may_have_quorum = verdict.voters == 0 || tolerance >= 0;
+    std::string text = may_have_quorum ? "probably no quorum" : "no quorum";
+    text += ": no read succeeds";
+    if (verdict.voters > 0) {
+      text += ", and etcd-warden reaches " + std::to_string(verdict.voters_answering) + " of " +
+              Count(static_cast<std::uint64_t>(verdict.voters), "voter");
+    }
+    context.AddForCluster({.cause = Cause::kNoQuorum,
+                           .severity = Severity::kError,
+                           .text = std::move(text),
+                           .alert = "EtcdQuorumLost"});
+  } else if (verdict.voters > 2 && tolerance <= 0) {
+    context.AddForCluster(
+        {.cause = Cause::kNoTolerance,
+         .text = (tolerance == 0 ? "the cluster will lose its quorum if one more voter fails"
+                                 : "a read proves a quorum, but too few voters serve clients") +
+                 NameAbsentVoters(verdict),
+         .alert = "EtcdNoFaultTolerance"});
+  }
+}
+
+// Heartbeats and reads can pass while entries do not, for example if large packets are lost.
+void CheckWrites(const Context& context) {
+  constexpr Seconds kStallMin{3};
+  for (const Subject& subject : context.subjects) {
+    const etcd::MemberMetrics* metrics = subject.metrics();
+    const auto& status = subject.member.status;
+    if (!subject.member.works() || metrics == nullptr || !status || subject.is_stranger) continue;
+    const std::optional<SteadyTime> since = subject.readings->StalledSince();
+    const SteadyTime now =
+        std::max(context.evidence.view.began, subject.readings->last()->finished);
+    if (!since || now - *since < kStallMin ||
+        static_cast<double>(status->raft_index) > metrics->committed) {
+      continue;
+    }
+    context.Add(subject, {.cause = Cause::kWritesStall,
+                          .severity = Severity::kError,
+                          .text = "takes no writes: they wait, and no entry was committed for " +
+                                  Span(now - *since) + ", although reads succeed",
+                          .advice = "the network probably loses large packets; check the MTU "
+                                    "between the members, and then their disks",
+                          .alert = "EtcdWritesStalled"});
+  }
+}
+
+// The changes of the leader that a member has counted itself, as far as they are known to be
+// recent.
+double CountSeenChanges(const Subject& subject) {
+  const etcd::MemberMetrics* metrics = subject.metrics();
+  if (metrics == nullptr || subject.is_stranger) return 0;
+  const double age = ToUnixSeconds(subject.readings->attempt().time) - metrics->started;
+  if (age < ToSeconds(kElectionWindow))
+    return metrics->leader_changes - 1;  // the first is no change
+  const std::optional<Interval> longest = subject.readings->Longest();
+  return longest ? longest->Increase(&etcd::MemberMetrics::leader_changes) : 0;
+}
+
+void CheckElections(const Context& context) {
+  if (context.evidence.history == nullptr) return;
+  std::map<std::uint64_t, int> losses;
+  double count = 0;
+  for (const Election& election : context.evidence.history->timeline.elections) {
+    if (context.evidence.view.began - election.at > kElectionWindow) continue;
+    ++losses[election.loser_id];
+    ++count;
+  }
+  for (const Subject& subject : context.subjects)
+    count = std::max(count, CountSeenChanges(subject));
+  if (count < kElectionsMax) return;
+  const auto most =
+      std::ranges::max_element(losses, {}, [](const auto& each) { return each.second; });
+  const MemberVerdict* loser = most == losses.end() ? nullptr : context.verdict.Find(most->first);
+  std::string text =
+      "the cluster had " + FormatCount(count) + " elections within " + Span(kElectionWindow);
+  if (loser != nullptr) {
+    text += ", and " + loser->Label() + " lost the leadership in " + std::to_string(most->second) +
+            " of them";
+  }
+  context.AddForCluster({.cause = Cause::kElections,
+                         .text = std::move(text),
+                         .advice = "look at the disk, the processor and the links of the member "
+                                   "that loses the leadership",
+                         .alert = "EtcdFrequentLeaderChanges"},
+                        loser);
+}
+
+// Names and client URLs reach the list when a member starts, so they may differ for a moment.
+bool HasSameMembers(const etcd::MemberList& one, const etcd::MemberList& other) {
+  return std::ranges::equal(one, other, [](const etcd::Member& a, const etcd::Member& b) {
+    return a.id == b.id && a.peer_urls == b.peer_urls && a.is_learner == b.is_learner;
+  });
+}
+
+void CheckAgreement(const Context& context) {
+  const Subject* first = nullptr;
+  for (const Subject& subject : context.subjects) {
+    const auto& status = subject.member.status;
+    if (!status || subject.is_stranger) continue;
+    const bool has_other_leader = status->raft_term == context.verdict.term &&
+                                  status->leader_id != 0 &&
+                                  status->leader_id != context.verdict.leader_id;
+    const auto& list = subject.answer->member_list;
+    const bool has_list = list && list->ok();
+    if (has_list && first == nullptr) first = &subject;
+    const bool has_other_list =
+        has_list && !HasSameMembers(*list->value, *first->answer->member_list->value);
+    if (!has_other_leader && !has_other_list) continue;
+    context.AddForCluster(
+        {.cause = Cause::kSplitView,
+         .text = subject.member.Label() +
+                 (has_other_list ? " has another member list than " + first->member.Label()
+                                 : " follows another leader in the same term"),
+         .alert = "EtcdSplitView"},
+        &subject.member);
+  }
+}
+
+void CheckMembership(const Context& context) {
+  int listed = 0;
+  for (const Subject& subject : context.subjects) {
+    const MemberVerdict& member = subject.member;
+    if (!member.listed) continue;
+    ++listed;
+    if (member.status && member.status->is_learner != member.listed->is_learner) {
+      context.Add(subject, {.cause = Cause::kRoleConflict,
+                            .text = "has another role than the member list says",
+                            .alert = "EtcdLearnerRoleConflict"});
+    } else if (member.listed->is_learner) {
+      context.Add(subject, {.cause = Cause::kLearner,
+                            .severity = Severity::kNote,
+                            .text = "is a learner and has no vote",
+                            .alert = "EtcdLearnerStuck"});
+    }
+  }
+  const std::optional<int>& expected = context.evidence.expected_members;
+  if (listed > 0 && expected && listed != *expected) {
+    context.AddForCluster({.cause = Cause::kMemberCount,
+                           .text = "the cluster has " +
+                                   Count(static_cast<std::uint64_t>(listed), "member") +
+                                   " instead of the configured " + std::to_string(*expected),
+                           .alert = "EtcdMembersUnexpected"});
+  } else if (context.verdict.voters > 0 && context.verdict.voters % 2 == 0) {
+    context.AddForCluster({.cause = Cause::kMemberCount,
+                           .severity = Severity::kNote,
+                           .text = "the cluster has an even number of voters",
+                           .alert = "EtcdEvenVoters"});
+  }
+}
+
+// etcd's changelog recommends 3.4.22 and 3.5.6 as the oldest versions for production.
+std::string DescribeKnownFault(const std::string& version) {
+  if (VersionAtLeast(version, 3, 5) && !VersionAtLeast(version, 3, 5, 3)) {
+    return "can lose committed writes if its process is killed (etcd issue 13766)";
+  }
+  const bool is_old = VersionAtLeast(version, 3, 5)
+                          ? !VersionAtLeast(version, 3, 5, 6)
+                          : VersionAtLeast(version, 3, 0) && !VersionAtLeast(version, 3, 4, 22);
+  return is_old ? "has known faults that can lose data or make the members differ" : "";
+}
+
+void CheckVersions(const Context& context) {
+  std::set<std::string> versions;
+  bool is_downgrade = false;
+  for (const Subject& subject : context.subjects) {
+    const auto& status = subject.member.status;
+    if (!status || subject.is_stranger) continue;
+    versions.insert(status->version);
+    is_downgrade = is_downgrade || (status->downgrade && status->downgrade->enabled);
+    const std::string fault = DescribeKnownFault(status->version);
+    if (fault.empty()) continue;
+    context.Add(subject,
+                {.cause = Cause::kVersionUnsafe,
+                 .text = "runs etcd " + status->version + ", which " + fault,
+                 .advice = "upgrade to the newest patch release, at least to 3.4.22 or 3.5.6",
+                 .alert = "EtcdMemberAtRisk"});
+  }
+  if (versions.size() > 1) {
+    context.AddForCluster({.cause = Cause::kVersionChange,
+                           .severity = Severity::kNote,
+                           .text = "the members run different versions: " +
+                                   Join({versions.begin(), versions.end()}, ", "),
+                           .alert = "EtcdVersionSkew"});
+  } else if (is_downgrade) {
+    context.AddForCluster({.cause = Cause::kVersionChange,
+                           .severity = Severity::kNote,
+                           .text = "a downgrade of the cluster is in progress",
+                           .alert = "EtcdDowngradeInProgress"});
+  }
+}
+
+}  // namespace
+
+void CountVoters(const Context& context) {
+  Verdict& verdict = context.verdict;
+  for (const Subject& subject : context.subjects) {
+    const MemberVerdict& member = subject.member;
+    const bool is_learner =
+        member.status ? member.status->is_learner : member.listed && !member.is_voter();
+    // An endpoint outside of a known list may be a removed member, or a server of another cluster.
+    const bool counts = member.listed || member.status || !context.subjects.front().member.listed;
+    if (counts && !is_learner && !subject.is_stranger && subject.was_checked()) {
+      verdict.has_quorum = verdict.has_quorum.value_or(false) || member.works();
+    }
+    if (!member.is_voter()) continue;
+    ++verdict.voters;
+    if (member.works() && !is_learner) ++verdict.voters_working;
+    if (member.answers) ++verdict.voters_answering;
+  }
+}
+
+void CheckCluster(const Context& context) {
+  CheckQuorum(context);
+  CheckWrites(context);
+  CheckElections(context);
+  CheckAgreement(context);
+  CheckMembership(context);
+  CheckVersions(context);
+}
+
+}  // namespace warden::diagnosis

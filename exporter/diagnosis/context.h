@@ -1,0 +1,68 @@
+// What the parts of the diagnosis share. Only for this module.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/diagnosis/diagnose.h"
+
+namespace warden::diagnosis {
+
+// A member with the observations that belong to it.
+struct Subject {
+  MemberVerdict& member;
+  const etcd::EndpointView* answer = nullptr;  // nullptr: no endpoint leads to the member
+  const Readings* readings = nullptr;          // nullptr: its page was never asked for
+  bool is_stranger = false;                    // it belongs to another cluster
+
+  // The newest figures if they are current, and otherwise nullptr.
+  const etcd::MemberMetrics* metrics() const {
+    return member.figures.is_current ? &*readings->attempt().metrics : nullptr;
+  }
+  // Whether the check of the member has a result.
+  bool was_checked() const { return member.works() || member.state == MemberState::kFails; }
+};
+
+struct Context {
+  const Evidence& evidence;
+  Verdict& verdict;
+  std::vector<Subject> subjects;
+
+  // Adds a finding whose text continues the name of the member. A critical finding is also a fault
+  // of the member.
+  void Add(const Subject& subject, Finding finding) const;
+  // Adds a finding that is a fault of the member at any severity.
+  void AddFault(const Subject& subject, Finding finding) const;
+  // Adds a finding about the cluster, whose text is a whole sentence. It may name a member.
+  void AddForCluster(Finding finding, const MemberVerdict* named = nullptr) const;
+
+  // Whether the last attempt to read the page ended shortly before the view began, or later.
+  bool IsFresh(const Subject& subject) const;
+};
+
+// members.cc: fills in the members of the verdict with their states, and the subjects.
+void FindMembers(Context& context);
+// failures.cc: the cause for each member that does not work.
+void ExplainFailures(const Context& context);
+// links.cc: the links between members. Returns nullopt if no link of the member is cut.
+std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject);
+// Whether the member has sent raft messages to any peer, which a frozen raft loop cannot do.
+bool SendsRaftMessages(const Subject& subject, const Interval& interval);
+void CheckLinks(const Context& context);
+// disks.cc. Returns nullopt if the disk of the member is not known to be slow.
+std::optional<Finding> FindSlowDisk(const Subject& subject);
+void CheckDisks(const Context& context);
+// load.cc: requests, leaks, memory, descriptors and the clock.
+void CheckLoad(const Context& context);
+// storage.cc: alarms, the quota, lag and differences between the databases.
+void CheckStorage(const Context& context);
+// cluster.cc: the quorum, stalled writes, elections, the membership and versions.
+void CountVoters(const Context& context);
+void CheckCluster(const Context& context);
+
+std::string FormatCount(double count);      // "41"
+std::string FormatLatency(double seconds);  // "200 ms", "1.2 s"
+std::string FormatSize(double bytes);       // "20 MB"
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,142 @@
+#include "exporter/diagnosis/diagnose.h"
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr Seconds kFreshAge{3};
+
+// kine answers Status with the ids 0. It has no raft, so only the read can be checked.
+bool IsKine(const etcd::ClusterView& view) {
+  bool has_answer = false;
+  for (const etcd::EndpointView& endpoint : view.endpoints) {
+    const auto& status = endpoint.status.value;
+    if (status && (status->cluster_id != 0 || status->member_id != 0)) return false;
+    has_answer = has_answer || status;
+  }
+  return has_answer;
+}
+
+// Says why the figures of the member are unknown, or returns an empty text.
+std::string ExplainUnreadPage(const Subject& subject) {
+  if (subject.readings == nullptr) return "its metrics page has not been read";
+  const etcd::MetricsReading& attempt = subject.readings->attempt();
+  if (!attempt.metrics.ok()) {
+    return (attempt.url.empty() ? "" : attempt.url + ": ") + attempt.metrics.error().message();
+  }
+  if (subject.member.id != 0 && attempt.metrics->member_id != subject.member.id) {
+    return attempt.url + " is the page of member " + FormatId(attempt.metrics->member_id);
+  }
+  return subject.metrics() == nullptr ? "the last reading of " + attempt.url + " is too old" : "";
+}
+
+void AddUnreadPages(const Context& context) {
+  for (const Subject& subject : context.subjects) {
+    if (context.evidence.history == nullptr || !subject.member.answers || subject.is_stranger) {
+      continue;
+    }
+    Finding finding{.cause = Cause::kMetricsUnreadable, .severity = Severity::kNotChecked};
+    if (const std::string reason = ExplainUnreadPage(subject); !reason.empty()) {
+      finding.text = "is not checked for its disk, links, load and clock: " + reason;
+    } else if (!subject.metrics()->missing.empty()) {
+      finding.text = "is checked only in part: its metrics page lacks " +
+                     std::string(subject.metrics()->missing);
+    } else {
+      continue;
+    }
+    // Without a URL, the configuration has switched the readings off.
+    if (subject.readings != nullptr && !subject.readings->attempt().url.empty()) {
+      finding.advice =
+          "if etcd has --listen-metrics-urls or --listen-client-http-urls, name this port in "
+          "member_metrics of the cluster's configuration";
+      finding.alert = "EtcdCheckDisabled";
+    }
+    context.Add(subject, std::move(finding));
+  }
+}
+
+void Append(const Context& context, const Subject& subject, Finding finding, bool is_fault) {
+  MemberVerdict& member = subject.member;
+  if (is_fault || finding.severity >= Severity::kWarning) {
+    (is_fault ? member.faults : member.warnings).push_back(finding.text);
+    if (!finding.advice.empty()) member.remedies.push_back(finding.advice);
+  }
+  finding.is_of_member = true;
+  finding.text = member.Label() + " " + finding.text;
+  context.AddForCluster(std::move(finding), &member);
+}
+
+}  // namespace
+
+void Context::Add(const Subject& subject, Finding finding) const {
+  const bool is_fault = finding.severity == Severity::kError;
+  Append(*this, subject, std::move(finding), is_fault);
+}
+
+void Context::AddFault(const Subject& subject, Finding finding) const {
+  Append(*this, subject, std::move(finding), true);
+}
+
+void Context::AddForCluster(Finding finding, const MemberVerdict* named) const {
+  if (named != nullptr) {
+    finding.member_id = named->id;
+    finding.member = named->Label();
+  }
+  verdict.findings.push_back(std::move(finding));
+}
+
+bool Context::IsFresh(const Subject& subject) const {
+  return subject.readings != nullptr &&
+         subject.readings->attempt().finished >= evidence.view.began - kFreshAge;
+}
+
+std::string FormatCount(double count) {
+  return std::isfinite(count) ? std::to_string(std::llround(count)) : "an unknown number of";
+}
+
+std::string FormatLatency(double seconds) {
+  if (!(seconds >= 1)) return FormatCount(seconds * 1000) + " ms";
+  const auto tenths = std::llround(seconds * 10);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+}
+
+std::string FormatSize(double bytes) {
+  return FormatBytes(bytes > 0 ? static_cast<std::uint64_t>(bytes) : 0);
+}
+
+Verdict Diagnose(const Evidence& evidence) {
+  Verdict verdict{.cluster_id = etcd::MainClusterId(evidence.view, evidence.cluster_id),
+                  .is_kine = IsKine(evidence.view)};
+  Context context{.evidence = evidence, .verdict = verdict};
+  FindMembers(context);
+  if (verdict.is_kine) {
+    ExplainFailures(context);
+    context.AddForCluster({.cause = Cause::kKine,
+                           .severity = Severity::kNote,
+                           .text = "the server is kine and not etcd: it has no members and no "
+                                   "quorum, and only reads are checked",
+                           .advice = "back up and monitor the SQL database behind kine with the "
+                                     "tools of this database"});
+  } else {
+    CountVoters(context);
+    ExplainFailures(context);
+    CheckStorage(context);
+    CheckDisks(context);
+    CheckLinks(context);
+    CheckLoad(context);
+    CheckCluster(context);
+    AddUnreadPages(context);
+  }
+  std::ranges::stable_sort(verdict.findings, std::greater(), &Finding::severity);
+  return verdict;
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,32 @@
+// From observations to the verdict. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "exporter/diagnosis/history.h"
+#include "exporter/diagnosis/verdict.h"
+#include "exporter/etcd/view.h"
+
+namespace warden::diagnosis {
+
+struct Evidence {
+  const etcd::ClusterView& view;
+  // The cluster and its members as they were known before; without them, the view decides.
+  std::optional<std::uint64_t> cluster_id;
+  const etcd::MemberList* members = nullptr;
+  // Without a history, the states are the same, but most causes stay unknown.
+  const History* history = nullptr;
+  std::optional<std::uint64_t> configured_quota;
+  std::optional<int> expected_members;
+  // The members that the last consistency check found to have other data.
+  std::vector<std::uint64_t> mismatched;
+};
+
+Verdict Diagnose(const Evidence& evidence);
+
+// Whether another reading could show a fault that the readings so far only suggest.
+bool NeedsAnotherReading(const Readings& readings);
+
+}  // namespace warden::diagnosis

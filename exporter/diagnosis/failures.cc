@@ -1,0 +1,304 @@
+// Names the cause for each member that does not work.
+#include <algorithm>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// After so long without progress, a disk is no longer called slow.
+constexpr Seconds kStandstill{10};
+constexpr const char* kLookAtDisk = "look at the disk of this machine: `dmesg` and `iostat -x 1`";
+constexpr const char* kLookAtLog = "read the log of this member";
+
+// Whether the server accepts a connection and then stays silent.
+bool AcceptsConnections(const Context& context, const Subject& subject) {
+  // gRPC needs 25 s to notice that the machine at the end of an open connection is gone.
+  const bool has_tried = context.IsFresh(subject) && subject.readings->attempt().is_at_client_port;
+  return has_tried ? subject.readings->attempt().was_connected : subject.answer->is_connected;
+}
+
+Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& member) {
+  if (member.name.empty()) {
+    return {.cause = Cause::kNotStarted,
+            .text = "was added to the cluster but never started",
+            .alert = "EtcdMemberUnstarted"};
+  }
+  Finding finding{.cause = Cause::kNoConnection,
+                  .text = "is unreachable: the member has no usable client URL",
+                  .alert = "EtcdMemberUnreachable"};
+  for (const etcd::EndpointView& endpoint : context.evidence.view.endpoints) {
+    if (std::ranges::count(member.client_urls, endpoint.endpoint.url) == 0) continue;
+    finding.text = "is unreachable: another member answers at " + endpoint.endpoint.url;
+  }
+  return finding;
+}
+
+Finding ExplainSilence(const Context& context, const Subject& subject) {
+  if (subject.answer == nullptr) return ExplainMissingEndpoint(context, *subject.member.listed);
+  const etcd::EndpointView& answer = *subject.answer;
+  const etcd::RpcError& error =
+      etcd::IsAnswered(answer.status) ? *answer.read->error : *answer.status.error;
+  Finding finding{.cause = Cause::kNoConnection,
+                  .text = "is unreachable: " + error.message,
+                  .advice = error.remedy,
+                  .alert = subject.member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
+  if (error.reason == etcd::Reason::kTls) {
+    finding.cause = Cause::kHandshakeRefused;
+  } else if (etcd::SaysNoAnswer(error) && AcceptsConnections(context, subject)) {
+    finding.cause = Cause::kCallHangs;
+    finding.text = "accepts connections, but gives no answer in time";
+    finding.advice =
+        "etcd is probably frozen, or has just started and waits for a quorum or for the leader's "
+        "database; read the log of this member";
+    if (const auto link = FindCutLinks(context, subject);
+        link && link->cause == Cause::kPeerCertificateExpired) {
+      finding.cause = link->cause;
+      finding.text += ": " + link->text;
+      finding.advice = link->advice;
+    }
+  }
+  return finding;
+}
+
+Finding ExplainUnknown(const Subject& subject) {
+  if (subject.answer == nullptr) {
+    return {.cause = Cause::kNotCovered,
+            .text = "cannot be checked: no endpoint reaches this member",
+            .advice = "add its client URL to the endpoints, or set `discover: true`",
+            .alert = "EtcdMemberNotCovered"};
+  }
+  const etcd::EndpointView& answer = *subject.answer;
+  const auto& error = answer.read && answer.read->error ? answer.read->error : answer.status.error;
+  const bool is_late = error && etcd::SaysNoAnswer(*error);
+  return {.cause = Cause::kReadUnknown,
+          .severity = Severity::kUnknown,
+          .text = "cannot be checked: " + (is_late ? "the read had less than a second"
+                                           : error ? error->message
+                                                   : "no read was sent"),
+          .advice = is_late ? "raise the time limit of the command or of the scrape" : "",
+          .alert = "EtcdCheckDisabled"};
+}
+
+std::optional<Finding> FindStuckApply(const Subject& subject, const Interval& recent) {
+  const double waiting = recent.now.committed - recent.now.applied;
+  const bool is_stuck = waiting > 0 && recent.before.committed > recent.before.applied &&
+                        recent.Increase(&etcd::MemberMetrics::applied) == 0;
+  if (!is_stuck) return std::nullopt;
+  return Finding{.cause = Cause::kApplyStuck,
+                 .text = "it is stuck, and has applied no raft entry for " +
+                         Span(subject.readings->WithoutApply()) + " (committed " +
+                         FormatCount(recent.now.committed) + ", applied " +
+                         FormatCount(recent.now.applied) + ")",
+                 .advice = "a commit to its database or a write to its log probably hangs; " +
+                           std::string(kLookAtDisk)};
+}
+
+// Whether the failure of other members explains that no read goes through this member. Until its
+// next election, a member keeps naming a leader that is gone, and has nothing to sync.
+bool WaitsForOthers(const Context& context, const Subject& subject) {
+  const Verdict& verdict = context.verdict;
+  if (verdict.has_quorum == true || verdict.voters == 0) return false;
+  const auto gone = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
+    return member.is_voter() && member.state == MemberState::kUnreachable;
+  });
+  if (verdict.voters - gone <= verdict.voters / 2) return true;
+  const auto& status = subject.member.status;
+  if (!status || status->leader_id == status->member_id) return false;
+  const History* history = context.evidence.history;
+  const auto has_lasted = [&](const Event& event) {
+    return !event.ended && event.finding.cause == Cause::kNoQuorum &&
+           context.evidence.view.started - event.began >= kStandstill;
+  };
+  return history == nullptr || std::ranges::none_of(history->timeline.events, has_lasted);
+}
+
+// A sync that never returns is in no histogram. But it freezes raft, so the member sends nothing
+// and keeps naming a leader. A member that only gets no entries has nothing to sync either.
+std::optional<Finding> FindHungDisk(const Context& context, const Subject& subject,
+                                    const Interval& recent) {
+  const bool is_frozen = recent.before.has_leader == 1 && recent.now.has_leader == 1 &&
+                         recent.now.syncs.count > 0 &&
+                         recent.now.syncs.count == recent.before.syncs.count;
+  if (!is_frozen || SendsRaftMessages(subject, recent)) return std::nullopt;
+  // A follower that gets no heartbeats from a working leader has nothing to answer.
+  const std::uint64_t leader = subject.member.status ? subject.member.status->leader_id : 0;
+  if (context.verdict.Works(leader) &&
+      recent.now.Peer(leader).received_bytes == recent.before.Peer(leader).received_bytes) {
+    return std::nullopt;
+  }
+  const Nanoseconds idle = subject.readings->WithoutSync();
+  const bool is_behind = subject.member.lag > 0U;
+  const bool is_certain =
+      (is_behind && context.verdict.has_quorum == true && idle >= kStandstill / 2) ||
+      (recent.now.pending > 0 && idle >= kStandstill);
+  std::string text = (is_certain ? "its disk has" : "its disk probably hangs: it has") +
+                     (" finished no sync for " + Span(idle));
+  if (recent.now.pending > 0) {
+    text += ", and " + FormatCount(recent.now.pending) +
+            (recent.now.pending == 1 ? " proposal waits" : " proposals wait");
+  } else if (is_behind) {
+    text += ", while the other members have committed new entries";
+  }
+  return Finding{.cause = Cause::kDiskHangs, .text = std::move(text), .advice = kLookAtDisk};
+}
+
+std::optional<Finding> FindStuckReplication(const Context& context, const Subject& subject,
+                                            const Interval& recent) {
+  const bool is_stuck = context.verdict.has_quorum == true && subject.member.lag > 0U &&
+                        recent.now.has_leader == 1 && SendsRaftMessages(subject, recent) &&
+                        recent.now.syncs.count == recent.before.syncs.count;
+  if (!is_stuck) return std::nullopt;
+  return Finding{
+      .cause = Cause::kReplicationStuck,
+      .text = "it answers the leader's heartbeats, but gets no entries, and is " +
+              std::to_string(*subject.member.lag) + " behind",
+      .advice = "the network probably loses large packets; check the MTU between the members"};
+}
+
+std::optional<Finding> ExplainByPage(const Context& context, const Subject& subject) {
+  if (!context.IsFresh(subject) || subject.metrics() == nullptr)
+    return FindCutLinks(context, subject);
+  if (subject.metrics()->defragmenting == 1) {
+    return Finding{.cause = Cause::kDefragmenting,
+                   .text = "it defragments its database",
+                   .advice = "wait for the end, and take no other member away meanwhile"};
+  }
+  if (subject.metrics()->receiving_snapshots > 0) {
+    return Finding{.cause = Cause::kReceivingSnapshot,
+                   .text = "it receives the leader's database, because it was far behind",
+                   .advice = "wait for the end; a restart would begin the transfer again"};
+  }
+  const std::optional<Interval> recent = subject.readings->Recent();
+  if (!recent) return FindCutLinks(context, subject);
+  std::optional<Finding> found = FindStuckApply(subject, *recent);
+  const Nanoseconds idle =
+      found ? subject.readings->WithoutApply() : subject.readings->WithoutSync();
+  if (!found) {
+    if (auto link = FindCutLinks(context, subject)) return link;
+    if (WaitsForOthers(context, subject)) return std::nullopt;
+    found = FindHungDisk(context, subject, *recent);
+    if (!found) found = FindStuckReplication(context, subject, *recent);
+  }
+  std::optional<Finding> slow = FindSlowDisk(subject);
+  if (!slow || (found && idle >= kStandstill)) return found;
+  slow->text = "it " + slow->text;
+  return slow;
+}
+
+Finding ExplainByCalls(const Context& context, const Subject& subject) {
+  const auto& status = subject.member.status;
+  const etcd::EndpointView& answer = *subject.answer;
+  if (!etcd::IsAnswered(answer.status)) {
+    return {.cause = Cause::kApplyStuck,
+            .text = "it is reachable but stuck: it answers other requests, but not Status",
+            .advice = "its database is probably blocked; " + std::string(kLookAtDisk)};
+  }
+  const bool lacks_leader = status ? status->leader_id == 0 && !context.verdict.is_kine
+                                   : answer.read->error->reason == etcd::Reason::kNoLeader;
+  if (lacks_leader) {
+    if (context.verdict.has_quorum != true)
+      return {.cause = Cause::kNoQuorum, .text = "it has no leader"};
+    return {.cause = Cause::kNoLeader,
+            .text = "it has no leader",
+            .advice = "its links to the other members are probably cut; check the peer port, and " +
+                      std::string(kLookAtLog)};
+  }
+  if (answer.read->ok()) {
+    return {
+        .cause = Cause::kLagging,
+        .text = "it is " + std::to_string(subject.member.lag.value_or(0)) + " raft entries behind",
+        .advice = "wait until this learner has caught up"};
+  }
+  std::string text = etcd::SaysNoAnswer(*answer.read->error)
+                         ? "a read through it has got no answer for " +
+                               Span(std::chrono::round<Seconds>(answer.read->duration))
+                         : "a read through it fails (" + answer.read->error->message + ")";
+  if (status && status->leader_id == status->member_id &&
+      status->raft_term < context.verdict.term) {
+    text += ", and it still calls itself the leader of the older term " +
+            std::to_string(status->raft_term);
+  }
+  if (WaitsForOthers(context, subject)) return {.cause = Cause::kNoQuorum, .text = std::move(text)};
+  return {.cause = Cause::kReadFails,
+          .text = std::move(text),
+          .advice = "its disk or its links have probably failed; " + std::string(kLookAtLog)};
+}
+
+void AddFailure(const Context& context, const Subject& subject) {
+  std::optional<Finding> by_page;
+  if (!context.verdict.is_kine) by_page = ExplainByPage(context, subject);
+  Finding finding = by_page ? *std::move(by_page) : ExplainByCalls(context, subject);
+  finding.text = "does not work: " + finding.text;
+  if (finding.cause == Cause::kNoQuorum) {  // the cluster has the one finding for all members
+    subject.member.faults.push_back(std::move(finding.text));
+    return;
+  }
+  const Verdict& verdict = context.verdict;
+  if (verdict.has_quorum == true && verdict.voters > 0 && verdict.FailureTolerance() >= 0) {
+    finding.text +=
+        verdict.voters_working == 1
+            ? ". The other member has a quorum"
+            : ". The other " + std::to_string(verdict.voters_working) + " members have a quorum";
+  }
+  const bool will_pass = finding.cause == Cause::kDefragmenting ||
+                         finding.cause == Cause::kLagging ||
+                         finding.cause == Cause::kReceivingSnapshot;
+  finding.severity = will_pass ? Severity::kWarning : Severity::kError;
+  finding.alert = will_pass ? "EtcdMemberAtRisk" : "EtcdMemberNotWorking";
+  context.AddFault(subject, std::move(finding));
+}
+
+// Adds the faults of a server that answers but is in no member list, or refuses to show itself.
+void AddOutsider(const Context& context, const Subject& subject) {
+  const etcd::EndpointView& answer = *subject.answer;
+  if (!answer.status.ok() && etcd::IsAnswered(answer.status)) {
+    // A login needs the quorum. So a member that does not work refuses even the right user.
+    if (subject.member.state == MemberState::kFails) return;
+    context.AddFault(subject,
+                     {.cause = Cause::kUserRefused,
+                      .severity = Severity::kUnknown,
+                      .text = "refuses the user of etcd-warden: " + answer.status.error->message,
+                      .alert = "EtcdWardenAuthFailing"});
+  } else if (subject.is_stranger) {
+    context.AddFault(subject, {.cause = Cause::kWrongCluster,
+                               .text = "belongs to another cluster, " +
+                                       FormatId(etcd::IdentityOf(answer)->cluster_id),
+                               .alert = "EtcdEndpointWrongCluster"});
+  } else if (answer.status.ok() && !subject.member.listed && !context.verdict.is_kine) {
+    const bool has_failed = answer.member_list && answer.member_list->error;
+    context.AddFault(
+        subject, {.cause = Cause::kNotListed,
+                  .text = has_failed ? "sends no member list: " + answer.member_list->error->message
+                                     : "is not in the member list",
+                  .alert = "EtcdEndpointNotMember"});
+  }
+}
+
+}  // namespace
+
+void ExplainFailures(const Context& context) {
+  for (const Subject& subject : context.subjects) {
+    if (subject.answer != nullptr) AddOutsider(context, subject);
+    if (subject.is_stranger) continue;
+    switch (subject.member.state) {
+      case MemberState::kWorks:
+        break;
+      case MemberState::kFails:
+        AddFailure(context, subject);
+        break;
+      case MemberState::kUnreachable:
+        context.AddFault(subject, ExplainSilence(context, subject));
+        break;
+      case MemberState::kUnknown:
+        if (subject.member.faults.empty()) context.AddFault(subject, ExplainUnknown(subject));
+        break;
+    }
+  }
+}
+
+}  // namespace warden::diagnosis

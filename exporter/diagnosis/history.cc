@@ -1,0 +1,109 @@
+#include "exporter/diagnosis/history.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr Seconds kSampleSpacing{30};
+constexpr std::size_t kEventsMax = 200;
+
+bool IsSameFinding(const Finding& one, const Finding& other) {
+  return one.cause == other.cause && one.member_id == other.member_id &&
+         one.member == other.member && one.peer == other.peer && one.alert == other.alert;
+}
+
+// Also true for times after `now`, which a step of the clock leaves behind.
+bool IsOutdated(WallTime time, WallTime now) {
+  return now - time > kHistorySpan || time > now;
+}
+
+void AddEvents(std::deque<Event>& events, const Verdict& verdict, WallTime now) {
+  for (Event& event : events) {
+    const auto is_same = [&](const Finding& each) { return IsSameFinding(each, event.finding); };
+    if (!event.ended && std::ranges::none_of(verdict.findings, is_same)) event.ended = now;
+  }
+  for (const Finding& finding : verdict.findings) {
+    if (finding.severity < Severity::kWarning) continue;
+    const auto open = std::ranges::find_if(events, [&](const Event& event) {
+      return !event.ended && IsSameFinding(event.finding, finding);
+    });
+    if (open == events.end()) {
+      events.push_back({.finding = finding, .began = now});
+    } else if (finding.severity >= open->finding.severity) {
+      open->finding = finding;
+    }
+  }
+  std::size_t left = events.size();
+  std::erase_if(events, [&](const Event& event) {
+    const bool leaves = event.ended && (left > kEventsMax || IsOutdated(*event.ended, now));
+    if (leaves) --left;
+    return leaves;
+  });
+}
+
+void AddSample(std::deque<Sample>& samples, const MemberVerdict& member, WallTime now) {
+  const auto absent = static_cast<float>(etcd::kAbsent);
+  const auto& status = member.status;
+  Sample sample{.time = now,
+                .sync_seconds = static_cast<float>(member.figures.sync_seconds),
+                .lag = member.lag ? static_cast<float>(*member.lag) : absent,
+                .db_bytes = status ? static_cast<float>(status->db_bytes) : absent,
+                .in_use_bytes = status ? static_cast<float>(status->db_in_use_bytes) : absent,
+                .is_leader = member.is_leader};
+  if (!samples.empty() && samples.back().time > now) samples.clear();
+  if (samples.empty() || now - samples.back().time >= kSampleSpacing) {
+    samples.push_back(sample);
+    return;
+  }
+  sample.time = samples.back().time;
+  sample.sync_seconds = std::fmax(sample.sync_seconds, samples.back().sync_seconds);
+  sample.lag = std::fmax(sample.lag, samples.back().lag);
+  samples.back() = sample;
+}
+
+}  // namespace
+
+void History::AddElection(const Verdict& verdict, const etcd::ClusterView& view) {
+  if (verdict.leader_id == 0) return;
+  if (verdict.cluster_id != cluster_id_) {
+    timeline.elections.clear();
+  } else if (verdict.term > term_) {
+    const MemberVerdict* winner = verdict.Find(verdict.leader_id);
+    timeline.elections.push_back({.at = view.began,
+                                  .time = view.started,
+                                  .loser_id = leader_id_,
+                                  .winner = winner == nullptr ? "" : winner->Label()});
+  } else if (verdict.has_quorum != true) {
+    return;  // only a leader of an older term has answered
+  }
+  cluster_id_ = verdict.cluster_id;
+  leader_id_ = verdict.leader_id;
+  term_ = verdict.term;
+}
+
+void History::Add(const Verdict& verdict, const etcd::ClusterView& view) {
+  if (view.began < newest_) return;
+  newest_ = view.began;
+  const WallTime now = view.started;
+  AddEvents(timeline.events, verdict, now);
+  AddElection(verdict, view);
+  auto& elections = timeline.elections;
+  while (!elections.empty() &&
+         (elections.size() > kEventsMax || view.began - elections.front().at > kHistorySpan)) {
+    elections.pop_front();
+  }
+  for (const MemberVerdict& member : verdict.members) {
+    if (member.listed) AddSample(timeline.samples[member.id], member, now);
+  }
+  for (auto& [id, samples] : timeline.samples) {
+    while (!samples.empty() && IsOutdated(samples.front().time, now)) samples.pop_front();
+  }
+  std::erase_if(timeline.samples, [](const auto& each) { return each.second.empty(); });
+  std::erase_if(readings, [&](const auto& each) {
+    return view.began - each.second.attempt().finished > kHistorySpan;
+  });
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,67 @@
+// The memory of the diagnosis: the readings of the members' pages, and the findings and figures of
+// the last hour. A value; not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "exporter/diagnosis/readings.h"
+#include "exporter/diagnosis/verdict.h"
+
+namespace warden::diagnosis {
+
+inline constexpr Seconds kHistorySpan{3600};
+
+// A finding from its first to its last appearance, with its worst severity.
+struct Event {
+  Finding finding;
+  WallTime began{};
+  std::optional<WallTime> ended;  // nullopt: the finding still holds
+};
+
+struct Election {
+  SteadyTime at{};
+  WallTime time{};
+  std::uint64_t loser_id = 0;  // the leader before; it may have won again
+  std::string winner;
+};
+
+// The figures of a member in half a minute; etcd::kAbsent if unknown.
+struct Sample {
+  WallTime time{};
+  float sync_seconds = 0;  // the highest
+  float lag = 0;           // the highest
+  float db_bytes = 0;
+  float in_use_bytes = 0;
+  bool is_leader = false;
+};
+
+// What the status page shows; each list begins with its oldest entry.
+struct Timeline {
+  std::deque<Event> events;
+  std::deque<Election> elections;
+  std::map<std::uint64_t, std::deque<Sample>> samples;  // by the id of the member
+};
+
+struct History {
+  std::map<std::string, Readings> readings;                  // by the URL of the endpoint
+  std::map<std::uint64_t, WallTime> peer_certificate_until;  // by the id of the member
+  Timeline timeline;
+
+  // Adds the verdict about a view to the timeline, and forgets what is older than an hour. Ignores
+  // a view that began before the last view.
+  void Add(const Verdict& verdict, const etcd::ClusterView& view);
+
+ private:
+  void AddElection(const Verdict& verdict, const etcd::ClusterView& view);
+
+  SteadyTime newest_{};
+  std::optional<std::uint64_t> cluster_id_;
+  std::uint64_t leader_id_ = 0;
+  std::uint64_t term_ = 0;
+};
+
+}  // namespace warden::diagnosis

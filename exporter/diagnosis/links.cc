@@ -1,0 +1,175 @@
+// The links between the members, as each member's page shows them.
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/base/version.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// A member needs a moment after its start to connect to its peers.
+constexpr double kConnectSeconds = 5;
+// The pages of two members are not read at exactly the same moment.
+constexpr Milliseconds kReadingSkew{250};
+
+// Whether the process of `subject` has run for a moment at the time of a reading.
+bool WasRunning(const Subject& subject, WallTime time) {
+  const etcd::MemberMetrics* metrics = subject.metrics();
+  const Seconds offset = subject.member.figures.clock_offset.value_or(Seconds(0));
+  return metrics != nullptr && metrics->started + kConnectSeconds < ToUnixSeconds(time + offset);
+}
+
+// Whether `from` has lost its connection to `to`, although both were running.
+bool HasLost(const Subject& from, const Subject& to) {
+  if (from.metrics() == nullptr || from.metrics()->Peer(to.member.id).is_active) return false;
+  const WallTime read = from.readings->attempt().time;
+  return WasRunning(from, read) && WasRunning(to, read);
+}
+
+// The same in two readings, because a member that was only paused looks alike for a moment.
+bool HasLostTwice(const Subject& from, const Subject& to) {
+  if (!HasLost(from, to)) return false;
+  const std::optional<Interval> recent = from.readings->Recent();
+  return recent && !recent->before.Peer(to.member.id).is_active;
+}
+
+// Each of the two streams to a peer carries a heartbeat of its own every 5/3 s, also while raft is
+// frozen. The sizes were measured with etcd 3.4 to 3.7.
+double StreamHeartbeatBytes(const MemberVerdict& sender, Nanoseconds span) {
+  const std::string version = sender.status ? sender.status->version : "";
+  const double size = VersionAtLeast(version, 3, 7) ? 2 : VersionAtLeast(version, 3, 6) ? 20 : 30;
+  return 2 * size * (std::floor(ToSeconds(span + kReadingSkew) / 1.66) + 1);
+}
+
+// Whether `from` has sent raft messages of which none has arrived. Newer versions of etcd need
+// minutes to notice that a network drops the packets of a connection.
+bool LosesMessages(const Subject& from, const Subject& to) {
+  if (from.metrics() == nullptr || to.metrics() == nullptr) return false;
+  const std::optional<Interval> silence =
+      from.readings->Within(to.readings->SilentSince(from.member.id) - kReadingSkew,
+                            to.readings->last()->finished + kReadingSkew);
+  if (!silence || silence->span < 2 * kReadingSkew) return false;
+  const std::uint64_t id = to.member.id;
+  return silence->now.Peer(id).sent_bytes - silence->before.Peer(id).sent_bytes >
+         StreamHeartbeatBytes(from.member, silence->span);
+}
+
+bool IsCut(const Subject& from, const Subject& to) {
+  return HasLost(from, to) || LosesMessages(from, to);
+}
+
+std::optional<Finding> FindExpiredCertificate(const Context& context, const Subject& subject) {
+  const History* history = context.evidence.history;
+  if (history == nullptr) return std::nullopt;
+  const auto until = history->peer_certificate_until.find(subject.member.id);
+  if (until == history->peer_certificate_until.end() ||
+      until->second > context.evidence.view.started) {
+    return std::nullopt;
+  }
+  return Finding{.cause = Cause::kPeerCertificateExpired,
+                 .text = "the peer certificate of " + subject.member.Label() + " expired on " +
+                         Absolute(until->second) + " UTC",
+                 .advice =
+                     "renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm "
+                     "certs renew etcd-peer`"};
+}
+
+Finding DescribeCut(const Context& context, const Subject& subject,
+                    const std::vector<const Subject*>& peers) {
+  std::optional<Finding> finding = FindExpiredCertificate(context, subject);
+  std::vector<std::string> names;
+  for (const Subject* peer : peers) {
+    names.push_back(peer->member.Label());
+    if (!finding) finding = FindExpiredCertificate(context, *peer);
+  }
+  std::ranges::sort(names, ComesBefore);
+  const std::string cut = names.size() == 1 ? "its link to " + names.front() + " is cut"
+                                            : "its links to " + Join(names, " and ") + " are cut";
+  if (finding) {
+    finding->text = cut + ", because " + finding->text;
+  } else {
+    finding = Finding{.cause = Cause::kLinkCut,
+                      .text = cut,
+                      .advice =
+                          "check the network and the firewalls for the peer port in both "
+                          "directions, and the peer certificates"};
+  }
+  finding->peer = Join(names, ",");
+  return *finding;
+}
+
+// The alerts on etcd's own metrics look at the same five minutes.
+void CheckQuality(const Context& context, const Subject& subject, const Subject& other) {
+  const auto window = subject.metrics() == nullptr ? std::nullopt : subject.readings->Window();
+  if (!window) return;
+  const auto before = window->before.peers.find(other.member.id);
+  const auto now = window->now.peers.find(other.member.id);
+  if (before == window->before.peers.end() || now == window->now.peers.end()) return;
+  const etcd::Durations trips = now->second.round_trips - before->second.round_trips;
+  const double lost = now->second.send_failures - before->second.send_failures;
+  const std::string name = other.member.Label();
+  Finding finding{.cause = Cause::kLinkSlow,
+                  .advice = "check the network between the two members",
+                  .peer = name};
+  // A restart of the other member explains lost messages.
+  if (lost / ToSeconds(window->span) > kSendFailuresPerSecond &&
+      WasRunning(other, subject.readings->attempt().time - window->span)) {
+    finding.text =
+        "has lost " + FormatCount(lost) + " messages to " + name + " in " + Span(window->span);
+    finding.alert = "EtcdPeerSendFailing";
+  } else if (trips.slow > kSlowShare * trips.count) {
+    finding.text = "has slow round trips to " + name + ": " + FormatLatency(trips.Mean()) +
+                   " on average in " + Span(window->span);
+    finding.alert = "EtcdPeerRoundTripSlow";
+  } else {
+    return;
+  }
+  context.Add(subject, std::move(finding));
+}
+
+}  // namespace
+
+std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject) {
+  std::vector<const Subject*> peers;
+  for (const Subject& other : context.subjects) {
+    if (&other == &subject || !other.member.listed || !other.was_checked()) continue;
+    if (IsCut(subject, other) || IsCut(other, subject)) peers.push_back(&other);
+  }
+  if (!peers.empty()) return DescribeCut(context, subject, peers);
+  // Open connections outlive the certificate, so it explains only a member that has none.
+  const bool has_peer = subject.metrics() != nullptr &&
+                        std::ranges::any_of(subject.metrics()->peers,
+                                            [](const auto& peer) { return peer.second.is_active; });
+  return has_peer ? std::nullopt : FindExpiredCertificate(context, subject);
+}
+
+bool SendsRaftMessages(const Subject& subject, const Interval& interval) {
+  return std::ranges::any_of(interval.now.peers, [&](const auto& peer) {
+    return peer.second.sent_bytes - interval.before.Peer(peer.first).sent_bytes >
+           StreamHeartbeatBytes(subject.member, interval.span);
+  });
+}
+
+void CheckLinks(const Context& context) {
+  for (const Subject& subject : context.subjects) {
+    if (!subject.member.listed || !subject.member.works()) continue;
+    for (const Subject& other : context.subjects) {
+      if (&other == &subject || !other.member.listed || !other.member.works()) continue;
+      if (!HasLostTwice(subject, other) && !HasLostTwice(other, subject)) {
+        CheckQuality(context, subject, other);
+      } else if (ComesBefore(subject.member.Label(), other.member.Label())) {
+        Finding finding = DescribeCut(context, subject, {&other});
+        finding.text = "works, but " + finding.text;
+        finding.alert = "EtcdMemberAtRisk";
+        context.Add(subject, std::move(finding));
+      }
+    }
+  }
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,206 @@
+// Matches the endpoints with the members, and decides the state of each member.
+#include <algorithm>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::diagnosis {
+namespace {
+
+using etcd::EndpointView;
+
+// A read that had less time than this proves nothing by its time-out.
+constexpr Seconds kFairChance{1};
+
+const Readings* FindReadings(const Context& context, const EndpointView& endpoint) {
+  const History* history = context.evidence.history;
+  if (history == nullptr) return nullptr;
+  const auto found = history->readings.find(endpoint.endpoint.url);
+  return found == history->readings.end() ? nullptr : &found->second;
+}
+
+bool HasAddress(const etcd::Member& member, const EndpointView& endpoint) {
+  const std::string address = etcd::AddressOf(endpoint.endpoint.url);
+  return std::ranges::any_of(
+      member.client_urls, [&](const std::string& url) { return etcd::AddressOf(url) == address; });
+}
+
+// How good the endpoint is as a source of facts about the member; 0 if it leads elsewhere.
+int Rate(const Context& context, const etcd::Member& member, const EndpointView& endpoint) {
+  if (const auto identity = etcd::IdentityOf(endpoint)) {
+    if (identity->cluster_id != context.verdict.cluster_id || identity->member_id != member.id) {
+      return 0;
+    }
+    return 3 + (endpoint.status.ok() ? 1 : 0) + (endpoint.read && endpoint.read->ok() ? 2 : 0);
+  }
+  const Readings* readings = FindReadings(context, endpoint);
+  const bool had_its_page = readings != nullptr && readings->last() != nullptr &&
+                            readings->last()->metrics->member_id == member.id;
+  if (!had_its_page && !HasAddress(member, endpoint)) return 0;
+  return endpoint.has_answered || etcd::IsAnswered(endpoint.status) ? 2 : 1;
+}
+
+MemberState StateWithoutStatus(const Context& context, const Subject& subject) {
+  const EndpointView& answer = *subject.answer;
+  const etcd::RpcError& error = *answer.status.error;
+  if (error.reason == etcd::Reason::kCanceled) return MemberState::kUnknown;
+  // The page shows a living process, but at another port it does not show the way of the clients.
+  // A page from before the view says nothing, because the process may have frozen since.
+  const bool has_page = subject.metrics() != nullptr &&
+                        subject.readings->attempt().finished >= context.evidence.view.began &&
+                        (subject.readings->attempt().is_at_client_port || answer.is_connected);
+  if (!etcd::SaysNoAnswer(error) || !(answer.has_answered || has_page)) {
+    return MemberState::kUnreachable;
+  }
+  return answer.status.duration < kFairChance ? MemberState::kUnknown : MemberState::kFails;
+}
+
+MemberState StateOf(const Context& context, const Subject& subject) {
+  const EndpointView& answer = *subject.answer;
+  if (!etcd::IsAnswered(answer.status)) return StateWithoutStatus(context, subject);
+  const auto& status = answer.status.value;
+  if (status && status->leader_id == 0 && !context.verdict.is_kine) return MemberState::kFails;
+  if (!answer.read) return MemberState::kUnknown;
+  if (answer.read->ok()) {
+    // A learner reads without the others, so its read does not show that it follows them.
+    const bool is_behind = status && status->is_learner && subject.member.lag > kLagEntries;
+    return is_behind ? MemberState::kFails : MemberState::kWorks;
+  }
+  switch (answer.read->error->reason) {
+    case etcd::Reason::kDns:
+    case etcd::Reason::kConnect:
+    case etcd::Reason::kTls:
+      return MemberState::kUnreachable;
+    case etcd::Reason::kCanceled:
+    case etcd::Reason::kLearner:
+    case etcd::Reason::kUnimplemented:
+      return MemberState::kUnknown;
+    case etcd::Reason::kTimeout:
+      return answer.read->duration < kFairChance ? MemberState::kUnknown : MemberState::kFails;
+    default:
+      return MemberState::kFails;
+  }
+}
+
+Figures FiguresOf(const Context& context, const Readings& readings, std::uint64_t member_id) {
+  const etcd::MetricsReading* last = readings.last();
+  if (last == nullptr || (member_id != 0 && last->metrics->member_id != member_id)) return {};
+  if (!readings.attempt().metrics.ok() || context.evidence.view.began - last->finished > kWindow) {
+    return {.read = last->time};
+  }
+  return {.read = last->time,
+          .is_current = true,
+          .sync_seconds = readings.RecentDurations(&etcd::MemberMetrics::syncs).Mean(),
+          .commit_seconds = readings.RecentDurations(&etcd::MemberMetrics::commits).Mean(),
+          .watchers = last->metrics->watchers,
+          .leases = last->metrics->Leases(),
+          .compact_revision = std::max(last->metrics->compact_revision, 0.0),
+          .clock_offset = last->clock_offset};
+}
+
+void AddSubject(Context& context, MemberVerdict member, const EndpointView* answer) {
+  Subject& subject = context.subjects.emplace_back(
+      Subject{.member = context.verdict.members.emplace_back(std::move(member)), .answer = answer});
+  MemberVerdict& added = subject.member;
+  std::optional<std::int64_t> quota;
+  if (answer != nullptr) {
+    added.endpoint = answer->endpoint.url;
+    added.status = answer->status.value;
+    added.certificate = answer->certificate;
+    if (const auto identity = etcd::IdentityOf(*answer)) {
+      added.id = identity->member_id;
+      subject.is_stranger = identity->cluster_id != context.verdict.cluster_id;
+    }
+    subject.readings = FindReadings(context, *answer);
+    if (subject.readings != nullptr)
+      added.figures = FiguresOf(context, *subject.readings, added.id);
+    if (added.status) quota = added.status->quota_bytes;
+    if (subject.metrics() != nullptr && subject.metrics()->Quota())
+      quota = subject.metrics()->Quota();
+  }
+  added.quota = etcd::ResolveQuota(quota, context.evidence.configured_quota);
+}
+
+// Returns the number of endpoints that do not answer and whose member is unknown.
+int MatchEndpoints(Context& context, const etcd::MemberList& members) {
+  const std::vector<EndpointView>& endpoints = context.evidence.view.endpoints;
+  // The subjects refer to the members, so the members must not move.
+  context.verdict.members.reserve(members.size() + endpoints.size());
+  std::vector<bool> is_matched(endpoints.size());
+  for (const etcd::Member& member : members) {
+    const EndpointView* best = nullptr;
+    int best_rate = 0;
+    for (std::size_t i = 0; i < endpoints.size(); ++i) {
+      const int rate = Rate(context, member, endpoints[i]);
+      // Members can advertise the same URL, but one answer proves only one member.
+      if (rate == 0 || (rate == 2 && is_matched[i])) continue;
+      is_matched[i] = true;
+      if (rate > std::exchange(best_rate, std::max(best_rate, rate))) best = &endpoints[i];
+    }
+    const std::string urls = best == nullptr ? Join(member.client_urls, ",") : "";
+    AddSubject(context, {.id = member.id, .endpoint = urls, .listed = member}, best);
+  }
+  int unidentified = 0;
+  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+    if (is_matched[i]) continue;
+    AddSubject(context, {}, &endpoints[i]);
+    if (!etcd::IsAnswered(endpoints[i].status) && !endpoints[i].discovered) ++unidentified;
+  }
+  return unidentified;
+}
+
+// Only members with a leader count, because a member without a connection raises its own term.
+void FindLeaderAndLag(const Context& context) {
+  Verdict& verdict = context.verdict;
+  std::uint64_t committed = 0;
+  for (const Subject& subject : context.subjects) {
+    const auto& status = subject.member.status;
+    if (!status || subject.is_stranger) continue;
+    committed = std::max(committed, status->raft_index);
+    if (status->leader_id == 0 || (verdict.leader_id != 0 && status->raft_term <= verdict.term)) {
+      continue;
+    }
+    verdict.leader_id = status->leader_id;
+    verdict.term = status->raft_term;
+  }
+  for (const Subject& subject : context.subjects) {
+    MemberVerdict& member = subject.member;
+    if (!member.status || subject.is_stranger || verdict.is_kine) continue;
+    member.is_leader = member.id == verdict.leader_id && member.status->leader_id == member.id;
+    member.lag = committed - std::min(committed, member.status->raft_applied_index);
+  }
+}
+
+}  // namespace
+
+void FindMembers(Context& context) {
+  const Evidence& evidence = context.evidence;
+  etcd::MemberList agreed;
+  if (evidence.members == nullptr && !context.verdict.is_kine) {
+    agreed = etcd::AgreedMembers(evidence.view, evidence.cluster_id).value_or(agreed);
+  }
+  const bool is_given = evidence.members != nullptr && !context.verdict.is_kine;
+  int unidentified = MatchEndpoints(context, is_given ? *evidence.members : agreed);
+  FindLeaderAndLag(context);
+  for (const Subject& subject : context.subjects) {
+    MemberVerdict& member = subject.member;
+    if (subject.answer != nullptr) {
+      member.state = StateOf(context, subject);
+      member.answers =
+          member.state == MemberState::kFails || etcd::IsAnswered(subject.answer->status);
+      continue;
+    }
+    // Another server may answer at its address. An endpoint that is down may be this member's.
+    const bool is_displaced = std::ranges::any_of(
+        evidence.view.endpoints,
+        [&](const EndpointView& endpoint) { return HasAddress(*member.listed, endpoint); });
+    if (member.listed->name.empty() || is_displaced || unidentified-- > 0) {
+      member.state = MemberState::kUnreachable;
+    }
+  }
+}
+
+}  // namespace warden::diagnosis

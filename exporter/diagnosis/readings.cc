@@ -1,0 +1,137 @@
+#include "exporter/diagnosis/readings.h"
+
+#include <algorithm>
+#include <cmath>
+#include <ranges>
+
+#include "exporter/diagnosis/thresholds.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// The newest readings are all kept; of the older ones, about one for each minute.
+constexpr std::size_t kDenseReadings = 4;
+constexpr Seconds kSparseSpacing{50};
+constexpr Milliseconds kIntervalMin{500};
+constexpr Seconds kRecentMax{60};
+constexpr double kClearChange = 0.05;
+constexpr double kSteepBytes = 200e6;
+
+bool IsSameProcess(const etcd::MemberMetrics& before, const etcd::MemberMetrics& now) {
+  // Linux computes the start time from the clock, so a step of the clock looks like a restart.
+  const bool has_restarted =
+      std::abs(now.started - before.started) > 1 || now.syncs.count < before.syncs.count;
+  return before.member_id == now.member_id && !has_restarted;
+}
+
+}  // namespace
+
+void Growth::Add(double value, SteadyTime at) {
+  const bool continues = value >= mark * (1 - kClearChange) && at - marked < std::chrono::hours(1);
+  if (!continues) {
+    *this = {.from = value, .now = value, .mark = value, .since = at, .marked = at};
+    return;
+  }
+  now = value;
+  if (value <= mark * (1 + kClearChange)) return;
+  mark = value;
+  marked = at;
+  ++rises;
+}
+
+void Readings::Add(const etcd::MetricsReading& reading) {
+  if (reading.finished < attempt_.finished) return;
+  attempt_ = reading;
+  if (!reading.metrics.ok()) return;
+  const etcd::MemberMetrics& now = *reading.metrics;
+  if (!kept_.empty() && !IsSameProcess(*kept_.back().metrics, now)) {
+    if (const auto growth = SteepMemoryGrowth()) before_restart_ = growth;
+    kept_.clear();
+  }
+  while (!kept_.empty() && reading.finished - kept_.front().finished > kWindow + kSparseSpacing) {
+    kept_.pop_front();
+  }
+  if (kept_.empty()) watchers_ = leases_ = Growth();
+  if (kept_.empty() || kept_.back().metrics->syncs.count != now.syncs.count) {
+    synced_ = reading.finished;
+  }
+  if (kept_.empty() || kept_.back().metrics->applied != now.applied) applied_ = reading.finished;
+  watchers_.Add(now.watchers, reading.finished);
+  leases_.Add(now.Leases(), reading.finished);
+  kept_.push_back(reading);
+  if (kept_.size() < kDenseReadings + 2) return;
+  const auto leaving = kept_.end() - kDenseReadings - 1;
+  if (leaving->finished - std::prev(leaving)->finished < kSparseSpacing) kept_.erase(leaving);
+}
+
+Interval Readings::Since(const etcd::MetricsReading& before) const {
+  return {*before.metrics, *kept_.back().metrics, kept_.back().finished - before.finished};
+}
+
+std::optional<Interval> Readings::Recent() const {
+  for (auto before = kept_.rbegin(); before != kept_.rend(); ++before) {
+    if (Since(*before).span >= kIntervalMin) return Since(*before);
+  }
+  return std::nullopt;
+}
+
+std::optional<Interval> Readings::Longest() const {
+  if (kept_.empty() || Since(kept_.front()).span < kIntervalMin) return std::nullopt;
+  return Since(kept_.front());
+}
+
+std::optional<Interval> Readings::Window() const {
+  const std::optional<Interval> longest = Longest();
+  return longest && longest->span >= kWindow - kRecentMax ? longest : std::nullopt;
+}
+
+std::optional<Interval> Readings::Within(SteadyTime from, SteadyTime until) const {
+  const auto time = &etcd::MetricsReading::finished;
+  const auto first = std::ranges::lower_bound(kept_, from, {}, time);
+  const auto end = std::ranges::upper_bound(kept_, until, {}, time);
+  if (end - first < 2) return std::nullopt;
+  const auto last = std::prev(end);
+  return Interval{*first->metrics, *last->metrics, last->finished - first->finished};
+}
+
+SteadyTime Readings::SilentSince(std::uint64_t peer_id) const {
+  const double now = kept_.back().metrics->Peer(peer_id).received_bytes;
+  return std::ranges::find_if(kept_,
+                              [&](const etcd::MetricsReading& each) {
+                                return each.metrics->Peer(peer_id).received_bytes == now;
+                              })
+      ->finished;
+}
+
+std::optional<SteadyTime> Readings::StalledSince() const {
+  const etcd::MemberMetrics& now = *kept_.back().metrics;
+  const std::optional<Interval> recent = Recent();
+  const bool has_failed = recent && recent->Increase(&etcd::MemberMetrics::failed_proposals) > 0;
+  const auto first = std::ranges::find_if(kept_, [&](const etcd::MetricsReading& each) {
+    return each.metrics->committed == now.committed && each.metrics->pending > 0;
+  });
+  if (first == kept_.end() || !(now.pending > 0 || has_failed)) return std::nullopt;
+  return first->finished;
+}
+
+etcd::Durations Readings::RecentDurations(etcd::Durations etcd::MemberMetrics::*field) const {
+  etcd::Durations found;
+  int steps = 0;
+  for (auto before = kept_.rbegin(); before != kept_.rend() && found.count < 3; ++before) {
+    const Interval interval = Since(*before);
+    if (++steps > 2 && interval.span > kRecentMax) break;
+    found = interval.now.*field - interval.before.*field;
+  }
+  return found;
+}
+
+std::optional<MemoryGrowth> Readings::SteepMemoryGrowth() const {
+  const std::optional<Interval> longest = Longest();
+  if (!longest) return std::nullopt;
+  const double from = longest->before.resident_bytes;
+  const double to = longest->now.resident_bytes;
+  if (!(to >= 2 * from && to - from >= kSteepBytes)) return std::nullopt;
+  return MemoryGrowth{.from_bytes = from, .to_bytes = to, .at = kept_.back().finished};
+}
+
+}  // namespace warden::diagnosis

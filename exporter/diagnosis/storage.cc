@@ -1,0 +1,200 @@
+// The databases: alarms, the quota and what fills it, lag, and differences between the members.
+#include <algorithm>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr double kFreeShare = 0.3;
+constexpr double kVersionsPerKey = 3;
+constexpr double kOldVersionsMin = 50;
+constexpr Seconds kForecastMin{600};
+constexpr std::chrono::hours kForecastAhead{48};
+
+bool HasOwnStatus(const Subject& subject) {
+  return subject.member.status && !subject.is_stranger;
+}
+
+void AddAlarm(const Context& context, const etcd::Alarm& alarm) {
+  const MemberVerdict* owner = context.verdict.Find(alarm.member_id);
+  std::string name = "alarm " + std::string(etcd::AlarmName(alarm.type));
+  if (alarm.member_id != 0) {
+    name += " of " + (owner != nullptr ? owner->Label()
+                                       : FormatId(alarm.member_id) + ", which is not a member");
+  }
+  const bool is_full = alarm.type == etcd::AlarmType::kNoSpace;
+  context.AddForCluster({.cause = is_full ? Cause::kAlarmNoSpace : Cause::kAlarmCorrupt,
+                         .severity = Severity::kError,
+                         .text = "the cluster takes no writes: " + name,
+                         .alert = is_full ? "EtcdAlarmNoSpace" : "EtcdAlarmCorrupt"},
+                        owner);
+  for (const Subject& subject : context.subjects) {
+    if (HasOwnStatus(subject)) subject.member.faults.push_back("takes no writes: " + name);
+  }
+}
+
+// Every member reports all alarms, and each alarm stops the writes of all members.
+void CheckAlarms(const Context& context) {
+  std::vector<etcd::Alarm> alarms;
+  for (const Subject& subject : context.subjects) {
+    // A member that does not work may not know that an alarm has ended.
+    const bool is_outdated = !subject.member.works() && context.verdict.has_quorum == true;
+    if (!HasOwnStatus(subject) || is_outdated) continue;
+    for (const etcd::Alarm& alarm : subject.member.status->alarms) {
+      if (std::ranges::count(alarms, alarm) == 0) alarms.push_back(alarm);
+    }
+  }
+  std::ranges::sort(alarms, {},
+                    [](const etcd::Alarm& each) { return std::pair(each.type, each.member_id); });
+  for (const etcd::Alarm& alarm : alarms) AddAlarm(context, alarm);
+}
+
+// Says what fills the database.
+Finding ExplainSize(const Subject& subject) {
+  const etcd::MemberStatus& status = *subject.member.status;
+  const auto file = static_cast<double>(status.db_bytes);
+  const double free = file - static_cast<double>(status.db_in_use_bytes);
+  if (free > kFreeShare * file) {
+    return {.cause = Cause::kFreePages,
+            .text = ": " + FormatSize(free) + " of " + FormatSize(file) + " are free pages",
+            .advice = "run `etcd-warden defragment`"};
+  }
+  const etcd::MemberMetrics* metrics = subject.metrics();
+  if (metrics == nullptr) {
+    return {.cause = Cause::kQuotaNear, .advice = "compact, delete keys, or raise the quota"};
+  }
+  const double compacted = std::max(metrics->compact_revision, 0.0);
+  const double revisions = metrics->revision - compacted;
+  if (revisions >= kOldVersionsMin && revisions >= kVersionsPerKey * metrics->keys) {
+    return {.cause = Cause::kNoCompaction,
+            .text = (compacted == 0 ? ": it was never compacted, and keeps "
+                                    : ", probably because it is seldom compacted: it keeps ") +
+                    FormatCount(revisions) + " revisions for " +
+                    Count(static_cast<std::uint64_t>(std::max(metrics->keys, 0.0)), "key"),
+            .advice =
+                "set --auto-compaction-retention of etcd, or check the compaction of the API "
+                "server; then run `etcd-warden defragment`"};
+  }
+  return {.cause = Cause::kQuotaNear,
+          .text = ", with " + FormatCount(metrics->keys) + " keys",
+          .advice = "find the largest keys with `etcd-warden snapshot status`, or raise the quota"};
+}
+
+// The time until the data reaches the quota, if it grows as in the last hour.
+std::optional<Nanoseconds> Forecast(const Context& context, const MemberVerdict& member) {
+  if (context.evidence.history == nullptr) return std::nullopt;
+  const auto& all = context.evidence.history->timeline.samples;
+  const auto samples = all.find(member.id);
+  if (samples == all.end() || samples->second.empty()) return std::nullopt;
+  const Sample& first = samples->second.front();
+  const Nanoseconds span = context.evidence.view.started - first.time;
+  const auto in_use = static_cast<double>(member.status->db_in_use_bytes);
+  const double grown = in_use - first.in_use_bytes;
+  const double seconds =
+      ToSeconds(span) * (static_cast<double>(*member.quota.bytes) - in_use) / grown;
+  if (span < kForecastMin || !(grown > 0 && seconds < ToSeconds(kForecastAhead)))
+    return std::nullopt;
+  return Seconds(static_cast<std::int64_t>(std::max(seconds, 0.0)));
+}
+
+void CheckQuota(const Context& context, const Subject& subject) {
+  const MemberVerdict& member = subject.member;
+  if (!member.quota.is_known() && context.evidence.history != nullptr) {
+    context.Add(subject,
+                {.cause = Cause::kQuotaUnknown,
+                 .severity = Severity::kNotChecked,
+                 .text = "has an unknown quota, so no alert can warn before its database is full",
+                 .advice = "make its metrics page readable, or set `quota_backend_bytes` of "
+                           "the cluster to the value of etcd's flag --quota-backend-bytes",
+                 .alert = "EtcdCheckDisabled"});
+  }
+  if (!member.quota.bytes) return;
+  const auto quota = static_cast<double>(*member.quota.bytes);
+  const auto file = static_cast<double>(member.status->db_bytes);
+  const double used = file / quota;
+  if (used <= kQuotaProjectedFrom) return;
+  Finding finding = ExplainSize(subject);
+  finding.text = "uses " + std::to_string(static_cast<std::int64_t>(used * 100)) +
+                 " % of its quota" + finding.text;
+  const double free = file - static_cast<double>(member.status->db_in_use_bytes);
+  if (used >= kQuotaHigh) {
+    finding.severity = used >= kQuotaCritical ? Severity::kError : Severity::kWarning;
+    finding.alert = used >= kQuotaCritical ? "EtcdQuotaCritical" : "EtcdQuotaHigh";
+  } else if (const auto left = Forecast(context, member)) {
+    finding.severity = Severity::kNote;
+    finding.text += ". At the growth of the last hour, it is full in " + Span(*left);
+    finding.alert = "EtcdQuotaProjected";
+  } else if (used > kDefragmentationUsed && free > kDefragmentationFree * quota) {
+    finding.severity = Severity::kNote;
+    finding.alert = "EtcdDefragmentationRecommended";
+  } else if (finding.cause == Cause::kNoCompaction) {
+    finding.alert = "EtcdMemberAtRisk";
+  } else {
+    return;
+  }
+  context.Add(subject, std::move(finding));
+}
+
+void CheckData(const Context& context, const Subject& subject, std::int64_t newest_revision) {
+  const MemberVerdict& member = subject.member;
+  const std::uint64_t lag = member.lag.value_or(0);
+  const std::int64_t missing = newest_revision - member.status->revision;
+  if (lag > kLagEntries && member.works()) {
+    context.Add(subject, {.cause = Cause::kLagging,
+                          .text = "is " + std::to_string(lag) + " raft entries behind",
+                          .alert = "EtcdMemberLagging"});
+  } else if (missing > kDivergenceRevisions && lag < kDivergenceEntries) {
+    context.Add(subject, {.cause = Cause::kDataDiffers,
+                          .severity = Severity::kError,
+                          .text = "is " + std::to_string(missing) +
+                                  " revisions behind, although it has applied the same raft log",
+                          .alert = "EtcdRevisionDivergence"});
+  }
+}
+
+void CheckSizes(const Context& context, const std::vector<const Subject*>& subjects) {
+  const auto in_use = [](const Subject* each) {
+    return static_cast<double>(each->member.status->db_in_use_bytes);
+  };
+  const auto [smallest, largest] = std::ranges::minmax(subjects, {}, in_use);
+  if (in_use(largest) <= kSizeSkewBytes || in_use(largest) <= kSizeSkewRatio * in_use(smallest))
+    return;
+  context.Add(*largest, {.cause = Cause::kSizeSkew,
+                         .text = "uses " + FormatSize(in_use(largest)) + " of its database, but " +
+                                 smallest->member.Label() + " only " + FormatSize(in_use(smallest)),
+                         .alert = "EtcdDatabaseSizeSkew",
+                         .peer = smallest->member.Label()});
+}
+
+}  // namespace
+
+void CheckStorage(const Context& context) {
+  CheckAlarms(context);
+  std::vector<const Subject*> subjects;
+  std::int64_t newest_revision = 0;
+  for (const Subject& subject : context.subjects) {
+    if (subject.member.listed &&
+        std::ranges::count(context.evidence.mismatched, subject.member.id) > 0) {
+      context.Add(subject,
+                  {.cause = Cause::kDataDiffers,
+                   .severity = Severity::kError,
+                   .text = "had other data than the majority in the last consistency check",
+                   .alert = "EtcdHashMismatch"});
+    }
+    if (!HasOwnStatus(subject)) continue;
+    subjects.push_back(&subject);
+    newest_revision = std::max(newest_revision, subject.member.status->revision);
+  }
+  for (const Subject* subject : subjects) {
+    CheckQuota(context, *subject);
+    CheckData(context, *subject, newest_revision);
+  }
+  if (!subjects.empty()) CheckSizes(context, subjects);
+}
+
+}  // namespace warden::diagnosis

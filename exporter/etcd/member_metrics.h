@@ -1,0 +1,112 @@
+// The figures of a member's own /metrics page that the diagnosis uses. The names of the metrics are
+// the same from etcd 3.4 to 3.7.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "exporter/base/clock.h"
+#include "exporter/base/result.h"
+
+namespace warden::etcd {
+
+// The value of a figure that the page does not have. Every comparison with it is false.
+inline constexpr double kAbsent = std::numeric_limits<double>::quiet_NaN();
+
+// The durations above which the alerts of alerts/native.libsonnet count a sample as slow.
+inline constexpr double kSlowSyncSeconds = 0.5;
+inline constexpr double kSlowCommitSeconds = 0.25;
+inline constexpr double kSlowRoundTripSeconds = 0.15;
+inline constexpr double kSlowCallSeconds = 0.5;
+
+// A histogram of durations, since the start of etcd or between two readings.
+struct Durations {
+  double count = 0;
+  double seconds = 0;
+  double slow = 0;      // interpolated within a bucket, as Prometheus does for a quantile
+  double sluggish = 0;  // above 64 ms, which is the bound of a bucket
+
+  double Mean() const { return count > 0 ? seconds / count : kAbsent; }
+  friend Durations operator-(const Durations& now, const Durations& before) {
+    return {now.count - before.count, now.seconds - before.seconds, now.slow - before.slow,
+            now.sluggish - before.sluggish};
+  }
+};
+
+struct PeerMetrics {
+  bool is_active = false;
+  double send_failures = 0;
+  double sent_bytes = 0;      // includes the heartbeats of the connections themselves
+  double received_bytes = 0;  // only messages of raft
+  Durations round_trips;
+};
+
+// The calls of one gRPC method that has a single answer.
+struct CallMetrics {
+  double all = 0;
+  double failed = 0;
+  Durations durations;  // only with --metrics=extensive
+};
+
+struct MemberMetrics {
+  std::uint64_t member_id = 0;
+  double started = kAbsent;  // the Unix time at which the process began
+  double quota_bytes = kAbsent;
+  double has_leader = kAbsent;
+  double leader_changes = kAbsent;
+  double committed = kAbsent;
+  double applied = kAbsent;
+  double pending = kAbsent;
+  double failed_proposals = kAbsent;
+  double slow_requests = kAbsent;
+  double ranges = kAbsent;
+  double sent_bytes = kAbsent;
+  double keys = kAbsent;
+  double revision = kAbsent;
+  double compact_revision = kAbsent;
+  double watchers = kAbsent;
+  double leases_granted = kAbsent;
+  double leases_revoked = kAbsent;
+  double defragmenting = kAbsent;
+  double receiving_snapshots = 0;
+  double resident_bytes = kAbsent;
+  double heap_bytes = kAbsent;
+  double heap_limit_bytes = kAbsent;  // GOMEMLIMIT, from etcd 3.6 on
+  double open_files = kAbsent;
+  double files_max = kAbsent;
+  Durations syncs;                             // of the write-ahead log
+  Durations commits;                           // of the database
+  std::map<std::uint64_t, PeerMetrics> peers;  // has only the peers that were ever reached
+  std::map<std::string, CallMetrics> calls;    // has only the methods that were ever called
+  std::string_view missing;  // the name of a metric that every etcd has, but this page lacks
+
+  PeerMetrics Peer(std::uint64_t id) const {
+    return peers.contains(id) ? peers.at(id) : PeerMetrics();
+  }
+  double Leases() const { return leases_granted - leases_revoked; }
+  // The quota in the form of MemberStatus: negative if etcd has none.
+  std::optional<std::int64_t> Quota() const {
+    if (!(quota_bytes < 0 || quota_bytes >= 1)) return std::nullopt;
+    return static_cast<std::int64_t>(quota_bytes);
+  }
+};
+
+// Fails if the text is not the page of an etcd. Lines that cannot be read are skipped.
+Result<MemberMetrics> ParseMemberMetrics(std::string_view page);
+
+// One attempt to read the page of the member behind an endpoint.
+struct MetricsReading {
+  SteadyTime finished{};
+  WallTime time{};
+  std::string url;  // of the page
+  Result<MemberMetrics> metrics = Status(Code::kUnknown, "not read");
+  bool is_at_client_port = false;
+  bool was_connected = false;
+  std::optional<Seconds> clock_offset;  // positive if the member's clock is ahead
+};
+
+}  // namespace warden::etcd

@@ -1,0 +1,90 @@
+#include "exporter/etcd/metrics_reader.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+namespace warden::etcd {
+namespace {
+
+constexpr std::uint16_t kUsualClientPort = 2379;
+constexpr std::uint16_t kUsualMetricsPort = 2381;  // kubeadm, K3s and RKE2
+constexpr Seconds kQuotaPatience{1};
+
+std::vector<config::Endpoint> AtPort(const std::string& scheme, const std::string& host,
+                                     std::uint16_t port) {
+  const auto server = config::ParseEndpoint(scheme + "://" + config::Format({host, port}));
+  return server.ok() ? std::vector{*server} : std::vector<config::Endpoint>();
+}
+
+MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& server,
+                      const Deadline& deadline) {
+  http_client::Response response = client.Get(server, "/metrics", deadline);
+  MetricsPage page{.reading = {.url = server.url + "/metrics",
+                               .was_connected = response.was_connected,
+                               .clock_offset = response.clock_offset}};
+  if (response.body.ok()) {
+    page.text = *std::move(response.body);
+    page.reading.metrics = ParseMemberMetrics(page.text);
+  } else {
+    page.reading.metrics = response.body.error();
+  }
+  return page;
+}
+
+}  // namespace
+
+std::vector<config::Endpoint> FindMetricsServers(const ClusterOptions& options,
+                                                 const config::Endpoint& endpoint) {
+  const config::MemberMetricsConfig& pages = options.member_metrics;
+  if (!pages.enabled) return {};
+  const auto place = std::ranges::find(options.endpoints, endpoint) - options.endpoints.begin();
+  const auto index = static_cast<std::size_t>(place);
+  if (index < std::min(pages.urls.size(), options.endpoints.size())) return {pages.urls[index]};
+  const std::optional<config::HostAndPort> address = config::AddressOf(endpoint);
+  if (pages.port) return AtPort(pages.scheme, address ? address->host : "localhost", *pages.port);
+  std::vector<config::Endpoint> servers;
+  if (address && address->port == kUsualClientPort) {
+    servers = AtPort("http", address->host, kUsualMetricsPort);
+  }
+  servers.insert(servers.begin(), endpoint);
+  return servers;
+}
+
+MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& options,
+                         const config::Endpoint& endpoint, const Clock& clock,
+                         const Deadline& deadline) {
+  MetricsPage page{
+      .reading = {.metrics = Status(Code::kFailedPrecondition, "member_metrics.enabled is false")}};
+  for (const config::Endpoint& server : FindMetricsServers(options, endpoint)) {
+    MetricsPage fetched = FetchFrom(client, server, deadline);
+    fetched.reading.is_at_client_port = server == endpoint;
+    const Code code = fetched.reading.metrics.status().code();
+    const bool is_last =
+        code == Code::kOk || code == Code::kDeadlineExceeded || !fetched.reading.was_connected;
+    // If all attempts fail, the first failure is the most telling.
+    if (page.reading.url.empty() || code == Code::kOk) page = std::move(fetched);
+    if (is_last) break;
+  }
+  page.reading.finished = clock.Steady();
+  page.reading.time = clock.Now();
+  return page;
+}
+
+void AddQuotas(Cluster& cluster, const Clock& clock, const std::stop_token& stop,
+               ClusterView& view) {
+  const Deadline deadline{.at = clock.Steady() + kQuotaPatience, .stop = stop};
+  std::vector<std::jthread> readers;
+  for (EndpointView& endpoint : view.endpoints) {
+    if (!endpoint.status.ok() || endpoint.status.value->quota_bytes) continue;
+    readers.emplace_back([&cluster, &deadline, &endpoint] {
+      const auto metrics = cluster.ReadMetrics(endpoint.endpoint, deadline).reading.metrics;
+      MemberStatus& status = *endpoint.status.value;
+      if (metrics.ok() && metrics->member_id == status.member_id) {
+        status.quota_bytes = metrics->Quota();
+      }
+    });
+  }
+}
+
+}  // namespace warden::etcd

@@ -1,0 +1,140 @@
+#include "exporter/http_client/client.h"
+
+#include <array>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <utility>
+
+#include "exporter/base/http_date.h"
+#include "exporter/base/mutex.h"
+#include "exporter/base/x509.h"
+#include "exporter/http_client/stream.h"
+
+namespace warden::http_client {
+namespace {
+
+namespace beast = boost::beast;
+using Message = beast::http::response<beast::http::string_body>;
+
+// etcd's page has 150 kB, and 1.5 MB with --metrics=extensive.
+constexpr std::size_t kBodyBytesMax = std::size_t{8} << 20;
+constexpr std::size_t kUnparsedBytesMax = std::size_t{64} << 10;
+// After this time, the certificate files are read again.
+constexpr Seconds kContextAgeMax{60};
+
+Result<Message> ReadMessage(Stream& stream) {
+  beast::http::response_parser<beast::http::string_body> parser;
+  // Boost 1.74 does not notice a Content-Length above the limit if the parser is eager.
+  parser.body_limit(kBodyBytesMax);
+  std::string unparsed;
+  std::array<char, 16384> buffer{};
+  beast::error_code error;
+  while (!parser.is_done() && !error) {
+    WARDEN_ASSIGN_OR_RETURN(const std::size_t count, stream.Read(buffer));
+    if (count == 0 && !parser.is_header_done()) error = beast::http::error::partial_message;
+    if (count == 0 && !error) parser.put_eof(error);
+    unparsed.append(buffer.data(), count);
+    while (!unparsed.empty() && !parser.is_done() && !error) {
+      unparsed.erase(0, parser.put(boost::asio::buffer(unparsed), error));
+    }
+    if (error == beast::http::error::need_more && unparsed.size() < kUnparsedBytesMax) error = {};
+  }
+  if (!error) return parser.release();
+  if (error == beast::http::error::body_limit) {
+    return Status(Code::kResourceExhausted, "the answer has more than 8 MiB");
+  }
+  return Status(Code::kUnavailable, "the server did not answer with HTTP: " + error.message());
+}
+
+Result<std::string> TakeBody(Message message) {
+  const unsigned status = message.result_int();
+  if (status == 200) return std::move(message.body());
+  return Status(status == 401 || status == 403 ? Code::kUnauthenticated : Code::kUnavailable,
+                "the server answered with status " + std::to_string(status));
+}
+
+std::string HostOf(const config::Endpoint& server) {
+  const auto address = config::AddressOf(server);
+  return address ? address->host : "localhost";
+}
+
+}  // namespace
+
+struct Client::State {
+  State(config::TlsConfig its_tls, const Clock& its_clock)
+      : tls(std::move(its_tls)), clock(its_clock), resolver(its_clock) {}
+
+  Result<TlsContext> GetContext() WARDEN_EXCLUDES(mutex) {
+    {
+      const MutexLock lock(mutex);
+      if (context != nullptr && clock.Steady() - made < kContextAgeMax) return context;
+    }
+    WARDEN_ASSIGN_OR_RETURN(TlsContext fresh, MakeTlsContext(tls));
+    const MutexLock lock(mutex);
+    made = clock.Steady();
+    return context = std::move(fresh);
+  }
+
+  Result<Message> Ask(Stream& stream, const config::Endpoint& server, const std::string& target) {
+    if (server.tls) {
+      WARDEN_ASSIGN_OR_RETURN(const TlsContext current, GetContext());
+      WARDEN_RETURN_IF_ERROR(
+          stream.Handshake(current, tls.server_name.empty() ? HostOf(server) : tls.server_name));
+    }
+    const auto address = config::AddressOf(server);
+    WARDEN_RETURN_IF_ERROR(stream.Write(
+        "GET " + target + " HTTP/1.1\r\nHost: " + (address ? Format(*address) : HostOf(server)) +
+        "\r\nUser-Agent: etcd-warden\r\nConnection: close\r\n\r\n"));
+    return ReadMessage(stream);
+  }
+
+  const config::TlsConfig tls;
+  const Clock& clock;
+  SystemResolver resolver;
+  Mutex mutex;
+  TlsContext context WARDEN_GUARDED_BY(mutex);
+  SteadyTime made WARDEN_GUARDED_BY(mutex);
+};
+
+Client::Client(config::TlsConfig tls, const Clock& clock)
+    : state_(std::make_unique<State>(std::move(tls), clock)) {}
+
+Client::~Client() = default;
+
+Response Client::Get(const config::Endpoint& server, const std::string& target,
+                     const Deadline& deadline) {
+  Result<std::unique_ptr<Socket>> socket = Connect(server, state_->resolver, deadline);
+  if (!socket.ok()) return {.body = socket.error()};
+  Stream stream(*std::move(socket), deadline);
+  const WallTime asked = state_->clock.Now();
+  Result<Message> message = state_->Ask(stream, server, target);
+  if (!message.ok()) return {.body = message.error(), .was_connected = true};
+  Response response{.was_connected = true};
+  const auto header = (*message)[beast::http::field::date];
+  if (const auto date = ParseDate({header.data(), header.size()}); date.ok()) {
+    response.clock_offset = CertainOffset(*date, asked, state_->clock.Now());
+  }
+  response.body = TakeBody(*std::move(message));
+  return response;
+}
+
+Result<WallTime> Client::GetCertificateExpiry(const config::Endpoint& server,
+                                              const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const TlsContext context, MakeTlsContext({.insecure_skip_verify = true}));
+  WARDEN_ASSIGN_OR_RETURN(auto socket, Connect(server, state_->resolver, deadline));
+  Stream stream(std::move(socket), deadline);
+  const Status shaken = stream.Handshake(context, HostOf(server));
+  if (stream.certificate() == nullptr) {
+    return shaken.ok() ? Status(Code::kNotFound, "the server has no certificate") : shaken;
+  }
+  WARDEN_ASSIGN_OR_RETURN(const Validity validity, ValidityOf(stream.certificate()));
+  return validity.not_after;
+}
+
+Seconds CertainOffset(WallTime date, WallTime asked, WallTime answered) {
+  if (date > answered) return std::chrono::floor<Seconds>(date - answered);
+  const WallTime latest = date + Seconds(1);
+  return latest < asked ? -std::chrono::floor<Seconds>(asked - latest) : Seconds(0);
+}
+
+}  // namespace warden::http_client
