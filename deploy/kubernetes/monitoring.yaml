@@ -96,7 +96,28 @@ spec:
       targetMatch:
       - matchType: =~
         name: alertname
-        value: EtcdMember(Unreachable|NoLeader|Lagging)|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind
+        value: EtcdMember(Unreachable|NoLeader|Lagging|NotWorking|AtRisk)|EtcdApplyStalled|EtcdPeer.+|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind
+    - equal:
+      - etcd_cluster
+      - member_id
+      sourceMatch:
+      - matchType: =
+        name: alertname
+        value: EtcdMemberNotWorking
+      targetMatch:
+      - matchType: =~
+        name: alertname
+        value: EtcdMember(NoLeader|Lagging|AtRisk)|EtcdApplyStalled|EtcdProposals.+|EtcdGrpc.+|EtcdWalFsync.+|EtcdBackendCommitSlow|EtcdSlowApplies
+    - equal:
+      - etcd_cluster
+      sourceMatch:
+      - matchType: =
+        name: alertname
+        value: EtcdMemberNotWorking
+      targetMatch:
+      - matchType: =~
+        name: alertname
+        value: EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdPeer.+
     - equal:
       - etcd_cluster
       sourceMatch:
@@ -164,6 +185,7 @@ spec:
     - equal:
       - etcd_cluster
       - member_id
+      - instance
       sourceMatch:
       - matchType: =
         name: alertname
@@ -175,6 +197,7 @@ spec:
     - equal:
       - etcd_cluster
       - member_id
+      - instance
       - grpc_method
       sourceMatch:
       - matchType: =

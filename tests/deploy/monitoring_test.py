@@ -49,7 +49,7 @@ def jobs(objects: list[Object]) -> list[str]:
         service = one(objects, "Service")["metadata"]["name"]
         found += [job_of(endpoint, service) for endpoint in monitor["spec"]["endpoints"]]
     for scrape in of_kind(objects, "ScrapeConfig"):
-        if not scrape["metadata"]["name"].endswith("-native"):
+        if not scrape["metadata"]["name"].endswith(("-native", "-members")):
             found.append(scrape["spec"]["jobName"])
     return found
 
@@ -97,6 +97,14 @@ class Jobs(unittest.TestCase):
                 f"source_labels: [{rule['sourceLabels'][0]}], target_label: {rule['targetLabel']}"
             )
             self.assertIn(line, page)
+
+    def test_the_members_can_be_scraped_through_etcd_warden(self) -> None:
+        objects = rendered(values("default"), "scrapeConfig.members.enabled=true")
+        scrape = one(objects, "ScrapeConfig")["spec"]
+        self.assertEqual("etcd", scrape["jobName"])
+        self.assertTrue(scrape["httpSDConfigs"][0]["url"].endswith("/sd/members"))
+        config = load(one(objects, "ConfigMap")["data"]["etcd-warden.yaml"])
+        self.assertEqual([{"proxy": True}], [each["member_metrics"] for each in config["clusters"]])
 
 
 class Rules(unittest.TestCase):

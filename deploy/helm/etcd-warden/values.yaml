@@ -191,9 +191,13 @@ scrapeConfig:
     # A separate scrape for each cluster. Only for one replica, because the scrapes use the Service. The ServiceMonitor then
     # scrapes only the metrics of the process.
     enabled: false
+  members:
+    # Scrape the members' own metrics through etcd-warden, as the job `etcd`. etcd needs no change, and Prometheus needs no
+    # certificate of etcd. This also sets member_metrics.proxy of each cluster in `config`.
+    enabled: false
   native:
-    # Scrape the members' own metrics. kubeadm's etcd serves them as plain text on port 2381 of 127.0.0.1: add the address of
-    # the node to --listen-metrics-urls.
+    # Scrape the members' own metrics directly instead. kubeadm's etcd serves them as plain text on port 2381 of 127.0.0.1:
+    # add the address of the node to --listen-metrics-urls.
     enabled: false
     jobName: etcd
     scheme: http

@@ -12,7 +12,17 @@
 - sourceMatch:
   - {name: alertname, value: EtcdQuorumLost, matchType: '='}
   targetMatch:
-  - {name: alertname, value: EtcdMember(Unreachable|NoLeader|Lagging)|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind, matchType: =~}
+  - {name: alertname, value: EtcdMember(Unreachable|NoLeader|Lagging|NotWorking|AtRisk)|EtcdApplyStalled|EtcdPeer.+|EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdHashCheckStale|EtcdProposals.+|EtcdGrpc.+|EtcdBackupFailing|EtcdArchiveBehind, matchType: =~}
+  equal: [etcd_cluster]
+- sourceMatch:
+  - {name: alertname, value: EtcdMemberNotWorking, matchType: '='}
+  targetMatch:
+  - {name: alertname, value: EtcdMember(NoLeader|Lagging|AtRisk)|EtcdApplyStalled|EtcdProposals.+|EtcdGrpc.+|EtcdWalFsync.+|EtcdBackendCommitSlow|EtcdSlowApplies, matchType: =~}
+  equal: [etcd_cluster, member_id]
+- sourceMatch:
+  - {name: alertname, value: EtcdMemberNotWorking, matchType: '='}
+  targetMatch:
+  - {name: alertname, value: EtcdNoFaultTolerance|EtcdFrequentLeaderChanges|EtcdPeer.+, matchType: =~}
   equal: [etcd_cluster]
 - sourceMatch:
   - {name: alertname, value: EtcdMemberUnstarted, matchType: '='}
@@ -48,12 +58,12 @@
   - {name: alertname, value: EtcdWalFsyncVerySlow, matchType: '='}
   targetMatch:
   - {name: alertname, value: EtcdWalFsyncSlow|EtcdSlowApplies|EtcdBackendCommitSlow, matchType: =~}
-  equal: [etcd_cluster, member_id]
+  equal: [etcd_cluster, member_id, instance]
 - sourceMatch:
   - {name: alertname, value: EtcdGrpcErrorsHigh, matchType: '='}
   targetMatch:
   - {name: alertname, value: EtcdGrpcErrors, matchType: '='}
-  equal: [etcd_cluster, member_id, grpc_method]
+  equal: [etcd_cluster, member_id, instance, grpc_method]
 - sourceMatch:
   - {name: alertname, value: EtcdBackupTooOld, matchType: '='}
   targetMatch:

@@ -16,7 +16,7 @@ spec:
         - record: etcd_cluster:etcdwarden_cluster_failure_tolerance:union
           expr: |
             sum by (etcd_cluster) (
-              max by (etcd_cluster, member_id) (etcdwarden_member_up)
+              max by (etcd_cluster, member_id) (etcdwarden_member_working or etcdwarden_member_up)
               * on (etcd_cluster, member_id) (max by (etcd_cluster, member_id) (etcdwarden_member_listed_as_learner) == bool 0)
             )
             - floor(max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) / 2) - 1
@@ -241,6 +241,49 @@ spec:
             summary: the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }} of etcd cluster {{ $labels.etcd_cluster }} expires in less than 2 days
             description: The certificate is valid until {{ $value | humanizeTimestamp }}. Members and clients refuse connections with an expired certificate, so the cluster can stop although all its data is intact.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
+    - name: etcd-warden-diagnosis
+      rules:
+        - alert: EtcdCheckDisabled
+          expr: max by (etcd_cluster, member_id, cause) (etcdwarden_finding{alert="EtcdCheckDisabled"})
+          for: 30m
+          labels:
+            severity: info
+          annotations:
+            summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is not fully checked: {{ $labels.cause }}'
+            description: etcd-warden lacks the data for a check, so the alerts of this check cannot fire. `etcd-warden doctor` names the missing data.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
+        - alert: EtcdMemberAtRisk
+          expr: max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberAtRisk"})
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is at risk: {{ $labels.cause }}{{ with $labels.peer }} (other member: {{ . }}){{ end }}'
+            description: The finding has lasted for 5m, and can lead to a failure of this member. `etcd-warden status` and the status page show the figures.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
+        - alert: EtcdMemberNotWorking
+          expr: |-
+            max by (etcd_cluster, member_id) (etcdwarden_finding{alert="EtcdMemberNotWorking"})
+            unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_working) == 1
+            unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_quorum_read_success) == 0
+          for: 30s
+          labels:
+            backup: 'true'
+            severity: critical
+          annotations:
+            summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} answers but does not work{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
+            description: No read goes through this member, so its clients wait or fail, and the member does not count towards the quorum. `etcd-warden status` and the status page show the evidence.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
+        - alert: EtcdWritesStalled
+          expr: max by (etcd_cluster) (etcdwarden_finding{alert="EtcdWritesStalled"})
+          for: 30s
+          labels:
+            backup: 'true'
+            severity: critical
+          annotations:
+            summary: etcd cluster {{ $labels.etcd_cluster }} commits no writes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdWritesStalled'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+            description: Writes wait, and no entry is committed, although reads succeed. The network between the members probably loses large packets.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
     - name: etcd-warden-drills
       rules:
         - alert: EtcdRestoreDrillFailed
@@ -434,12 +477,14 @@ spec:
             description: The cluster survives no more failures than with one voter less, and has one more voter that can fail.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEvenVoters.md
         - alert: EtcdFrequentLeaderChanges
-          expr: changes(etcd_cluster:etcdwarden_member_raft_term:max[15m]) >= 4
+          expr: |-
+            changes(etcd_cluster:etcdwarden_member_raft_term:max[15m]) >= 4
+            or max by (etcd_cluster) (etcdwarden_finding{cause="elections"})
           labels:
             severity: warning
           annotations:
-            summary: etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often
-            description: The raft term changed {{ $value }} times in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.
+            summary: etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdFrequentLeaderChanges'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+            description: The cluster had at least 4 elections in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
         - alert: EtcdLearnerRoleConflict
           expr: |-
@@ -482,7 +527,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: 'etcd cluster {{ $labels.etcd_cluster }} has members without an endpoint: {{ $value }}'
+            summary: 'etcd cluster {{ $labels.etcd_cluster }} has members without an endpoint: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdMemberNotCovered''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
             description: 'etcd-warden does not watch these members, and cannot say how many failures the cluster survives. Add the client URLs of these members to `endpoints`, or set `discover: true`.'
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotCovered.md
         - alert: EtcdMemberUnreachable
@@ -501,7 +546,7 @@ spec:
             backup: 'true'
             severity: warning
           annotations:
-            summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable
+            summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
             description: The member list of the cluster names this member, but etcd-warden has not reached the member through any endpoint for 2m. The other members continue to work while they have a quorum.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
         - alert: EtcdMemberUnstarted
@@ -532,8 +577,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails
-            description: Only as many voters can be reached as a quorum needs. If one more voter fails, the cluster refuses all writes.
+            summary: etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+            description: Only as many voters work as a quorum needs. If one more voter fails, the cluster refuses all writes.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
         - alert: EtcdQuorumLost
           expr: |-
@@ -544,8 +589,8 @@ spec:
             backup: 'true'
             severity: critical
           annotations:
-            summary: etcd cluster {{ $labels.etcd_cluster }} has lost its quorum
-            description: Fewer voters answer than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.
+            summary: etcd cluster {{ $labels.etcd_cluster }} has lost its quorum{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
+            description: Fewer voters work than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
         - alert: EtcdSplitView
           expr: |-
@@ -556,7 +601,7 @@ spec:
             backup: 'true'
             severity: critical
           annotations:
-            summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader
+            summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdSplitView'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
             description: The members have different member lists, or follow different leaders in the same raft term. After a change of the membership this is normal for some seconds, but not for this long.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
     - name: etcd-warden-replication
@@ -593,7 +638,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes
+            summary: the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdDatabaseSizeSkew'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
             description: The largest database uses {{ printf "%.1f" $value }} times as much space as the smallest. Members with the same data need about the same space, so compare the hashes of the members.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
         - alert: EtcdDowngradeInProgress
@@ -626,7 +671,7 @@ spec:
             backup: 'true'
             severity: critical
           annotations:
-            summary: 'etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}'
+            summary: 'etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdHashMismatch''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
             description: The consistency check compared all keys of the members at the same revision. etcd itself continues to serve the wrong data. New backups go into quarantine until all members have the same data again.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
         - alert: EtcdMemberLagging
@@ -786,58 +831,58 @@ spec:
     - name: etcd-disk
       rules:
         - alert: EtcdBackendCommitSlow
-          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job="etcd"}[5m]))) > 0.25
+          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.25
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} takes {{ $value | humanizeDuration }} to commit to its database
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} takes {{ $value | humanizeDuration }} to commit to its database
             description: This is the 99th percentile of the time for a commit. Reads and writes wait for the commit.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
         - alert: EtcdSlowApplies
-          expr: sum by (etcd_cluster, member_id, member) (rate(etcd_server_slow_apply_total{job="etcd"}[5m])) > 0.1
+          expr: sum by (etcd_cluster, member_id, member, instance) (rate(etcd_server_slow_apply_total{job=~"etcd|kube-etcd"}[5m])) > 0.1
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} handles {{ $value | humanize }} requests a second too slowly
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} handles {{ printf "%.2f" $value }} requests a second too slowly
             description: Each of these reads and raft entries took longer than 100ms. Usual causes are reads of many keys, a slow disk, and too little CPU.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
         - alert: EtcdWalFsyncSlow
-          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m]))) > 0.5
+          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.5
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} waits {{ $value | humanizeDuration }} for its disk
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} waits {{ $value | humanizeDuration }} for its disk
             description: This is the 99th percentile of the time for an fsync of the write-ahead log; 10ms is good. Every write waits for the disks of a majority of the members.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
         - alert: EtcdWalFsyncVerySlow
-          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd"}[5m]))) > 1
+          expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 1
           for: 10m
           labels:
             severity: critical
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} waits {{ $value | humanizeDuration }} for its disk
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} waits {{ $value | humanizeDuration }} for its disk
             description: This is the 99th percentile of the time for an fsync of the write-ahead log. An election takes about as long, so members miss heartbeats, and the leader changes.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncVerySlow.md
     - name: etcd-network
       rules:
         - alert: EtcdPeerRoundTripSlow
           expr: |-
-            histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="etcd"}[5m]))) > 0.15
+            histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.15
             unless on (etcd_cluster, To)
               label_replace(max by (etcd_cluster, member_id) (etcdwarden_member_up) == 0, "To", "$1", "member_id", "(.+)")
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: the round trip from member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} to member {{ $labels.To }} takes {{ $value | humanizeDuration }}
+            summary: the round trip from member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}) takes {{ $value | humanizeDuration }}
             description: This is the 99th percentile of the round trip between the two members. If heartbeats are late, an election begins. If the members are in different regions, set roundTripSeconds in the mixin to a value that is normal there.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
         - alert: EtcdPeerSendFailing
           expr: |-
-            sum by (etcd_cluster, member_id, member, To) (rate(etcd_network_peer_sent_failures_total{job="etcd"}[5m])) > 0.1
+            sum by (etcd_cluster, member_id, member, instance, To) (rate(etcd_network_peer_sent_failures_total{job=~"etcd|kube-etcd"}[5m])) > 0.1
             unless on (etcd_cluster, To)
               label_replace(
                 max by (etcd_cluster, member_id) (etcdwarden_member_up) == 0 and on (etcd_cluster) min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) == 0,
@@ -847,89 +892,101 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} loses messages to member {{ $labels.To }}, although that member is up
-            description: The member loses {{ $value | humanize }} messages a second on the way to the other member. Either the network between the two members is interrupted, or a firewall allows only one direction.
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} loses messages to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}), although that member is up
+            description: The member loses {{ printf "%.2f" $value }} messages a second on the way to the other member. Either the network between the two members is interrupted, or a firewall allows only one direction.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
     - name: etcd-process
       rules:
         - alert: EtcdFilesHigh
           expr: |-
-            max by (etcd_cluster, member_id, member) (process_open_fds{job="etcd"} / process_max_fds{job="etcd"})
+            max by (etcd_cluster, member_id, member, instance) (process_open_fds{job=~"etcd|kube-etcd"} / process_max_fds{job=~"etcd|kube-etcd"})
             > 0.8
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} has {{ $value | humanizePercentage }} of its file descriptors in use
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its file descriptors in use
             description: Without free file descriptors, the member accepts no connections and cannot open its own files. Raise the limit, or find the client that opens so many connections.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFilesHigh.md
     - name: etcd-requests
       rules:
         - alert: EtcdGrpcErrors
           expr: |-
-            sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
-            / sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary"}[5m]))
+            sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+            / sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m]))
             > 0.01
-            and sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary"}[5m])) > 0.5
+            and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }}'
-            description: The alert counts calls with a single answer, and no streams such as Watch. Methods with less than 0.5 calls a second are left out.
+            summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
+            description: Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
         - alert: EtcdGrpcErrorsHigh
           expr: |-
-            sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
-            / sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary"}[5m]))
+            sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+            / sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m]))
             > 0.05
-            and sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary"}[5m])) > 0.5
+            and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
           for: 5m
           labels:
             severity: critical
           annotations:
-            summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }}'
-            description: The alert counts calls with a single answer, and no streams such as Watch. Methods with less than 0.5 calls a second are left out.
+            summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
+            description: Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
         - alert: EtcdGrpcSlow
           expr: |-
-            histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, grpc_service, grpc_method, le) (rate(grpc_server_handling_seconds_bucket{job="etcd", grpc_type="unary", grpc_method!~"Defragment|Hash|HashKV|Compact|Status"}[5m]))) > 0.5
-            and sum by (etcd_cluster, member_id, member, grpc_service, grpc_method) (rate(grpc_server_handled_total{job="etcd", grpc_type="unary"}[5m])) > 0.5
+            histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method, le) (rate(grpc_server_handling_seconds_bucket{job=~"etcd|kube-etcd", grpc_type="unary", grpc_method!~"Defragment|Hash|HashKV|Compact|Status"}[5m]))) > 0.5
+            and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: '{{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} at member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }}'
+            summary: '{{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
             description: This is the 99th percentile of the duration. etcd measures the duration only with --metrics=extensive.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
         - alert: EtcdProposalsFailing
-          expr: sum by (etcd_cluster, member_id, member) (increase(etcd_server_proposals_failed_total{job="etcd"}[15m])) > 5
-          for: 15m
-          labels:
-            severity: warning
-          annotations:
-            summary: '{{ $value | humanize }} writes failed at member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} within 15 minutes'
-            description: The member gave up these writes because the cluster had no leader or no quorum, or was too slow to answer in time.
-            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
-        - alert: EtcdProposalsPending
-          expr: max by (etcd_cluster, member_id, member) (etcd_server_proposals_pending{job="etcd"}) > 100
+          expr: sum by (etcd_cluster, member_id, member, instance) (increase(etcd_server_proposals_failed_total{job=~"etcd|kube-etcd"}[5m])) > 5
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: '{{ $value }} writes wait at member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }}'
+            summary: '{{ printf "%.0f" $value }} writes failed at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} within 5 minutes'
+            description: The member gave up these writes because the cluster had no leader or no quorum, or was too slow to answer in time.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
+        - alert: EtcdProposalsPending
+          expr: max by (etcd_cluster, member_id, member, instance) (etcd_server_proposals_pending{job=~"etcd|kube-etcd"}) > 100
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ $value }} writes wait at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
             description: The cluster receives more writes than it can commit. Usual causes are slow disks, a slow network, and a client that writes too much.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md
     - name: etcd-targets
       rules:
         - alert: EtcdMetricsDown
           expr: |-
-            up{job="etcd"} == 0
+            up{job=~"etcd|kube-etcd"} == 0
             and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_up) == 1
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: member {{ $labels.member }} of etcd cluster {{ $labels.etcd_cluster }} is up, but its own metrics cannot be scraped
+            summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is up, but its own metrics cannot be scraped
             description: Without these metrics, the alerts about the disk and the network of this member cannot fire. Usual causes are a certificate, a wrong port, and a firewall.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsDown.md
+        - alert: EtcdMetricsMissing
+          expr: |-
+            max by (etcd_cluster) (etcdwarden_cluster_members)
+            unless on (etcd_cluster) etcd_server_has_leader{job=~"etcd|kube-etcd"}
+            unless on () etcd_server_has_leader{job=~"etcd|kube-etcd", etcd_cluster=""}
+          for: 30m
+          labels:
+            severity: info
+          annotations:
+            summary: Prometheus has none of etcd's own metrics for etcd cluster {{ $labels.etcd_cluster }}
+            description: The rules of etcd-native.rules.yml are loaded, but no scrape job feeds them, so they cannot fire. Scrape the members, directly or through etcd-warden, or remove this rule file.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsMissing.md

@@ -10,6 +10,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if (default dict .Values.scrapeConfig.members).enabled }}
+{{- range $config.clusters }}
+{{- $_ := set . "member_metrics" (mergeOverwrite (dict "proxy" true) (default dict .member_metrics)) }}
+{{- end }}
+{{- end }}
 {{- toYaml $config }}
 {{- end }}
 
@@ -77,6 +82,10 @@
 {{- if and .scrapeConfig.clusters.enabled (gt (int .replicas) 1) }}
 {{- fail (printf (print "scrapeConfig.clusters asks one of the %v replicas, and each has backups "
       "of its own: use serviceMonitor, which scrapes all") .replicas) }}
+{{- end }}
+{{- if and (default dict .scrapeConfig.members).enabled .scrapeConfig.native.enabled }}
+{{- fail (print "scrapeConfig.members and scrapeConfig.native would both scrape the members; "
+      "enable only one of them") }}
 {{- end }}
 {{- if contains "etcd" .monitoring.jobName }}
 {{- fail (printf (print "monitoring.jobName %q has \"etcd\" in it: the stock etcd alerts would "

@@ -1,0 +1,23 @@
+{{- if and (include "etcd-warden.inCluster" .) (default dict .Values.scrapeConfig.members).enabled }}
+{{- $monitoring := .Values.monitoring }}
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: ScrapeConfig
+metadata:
+  name: {{ include "etcd-warden.fullname" . }}-members
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "etcd-warden.monitoringLabels" . | nindent 4 }}
+spec:
+  jobName: etcd
+  scheme: {{ upper .Values.web.scheme }}
+  scrapeInterval: {{ $monitoring.interval }}
+  scrapeTimeout: {{ $monitoring.scrapeTimeout }}
+  {{- with include "etcd-warden.httpClient" . }}
+  {{- . | nindent 2 }}
+  {{- end }}
+  httpSDConfigs:
+    - url: {{ include "etcd-warden.url" . }}/sd/members
+      {{- with include "etcd-warden.httpClient" . }}
+      {{- . | nindent 6 }}
+      {{- end }}
+{{- end }}
