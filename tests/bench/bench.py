@@ -16,6 +16,7 @@ import burst  # noqa: E402
 import fleet  # noqa: E402
 import proof  # noqa: E402
 import puts  # noqa: E402
+import readings  # noqa: E402
 import restore  # noqa: E402
 import scrape  # noqa: E402
 import snapshot  # noqa: E402
@@ -30,6 +31,7 @@ from lab.waiting import LabError  # noqa: E402
 BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "scrape": scrape.run,
     "rounds": scrape.run_rounds,
+    "readings": readings.run,
     "fleet": fleet.run,
     "fleet-calls": fleet.run_calls,
     "fleet-tls": fleet.run_tls,

@@ -1,13 +1,13 @@
 // Many etcd members in one process, for the benchmarks: every port that is given is a member, each
-// five of them (--per-cluster) in the order given are a cluster. Answers Status and MemberList,
-// linearizable or not, as etcd 3.5 (every other cluster: 3.6) does on a healthy cluster that is
+// five of them (--per-cluster) in the order given are a cluster. Answers Status, MemberList
+// and Range as etcd 3.5 (every other cluster: 3.6) does on a healthy cluster that is
 // written to.
 //
 //   fleet [--per-cluster=N] [--latency-ms=N] [--pki=DIRECTORY] PORT...
 //
 // The directory holds server.crt, server.key and ca.crt; with it clients need a certificate. Prints
 // "ready", and for every line on standard input one with the calls answered so far:
-// "<status> <member list> <linearizable member list>". Ends with its standard input.
+// "<status> <member list> <range>". Ends with its standard input.
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/security/server_credentials.h>
@@ -102,6 +102,10 @@ class Fleet {
     }
   }
 
+  void Fill(std::size_t member, etcdserverpb::RangeResponse& response) const {
+    FillHeader(member, *response.mutable_header());
+  }
+
  private:
   static constexpr std::uint64_t kTerm = 7;
 
@@ -167,14 +171,31 @@ class ClusterService final : public etcdserverpb::Cluster::CallbackService {
   ClusterService(const Fleet& fleet, milliseconds latency) : fleet_(fleet), latency_(latency) {}
 
   grpc::ServerUnaryReactor* MemberList(grpc::CallbackServerContext* context,
-                                       const MemberListRequest* request,
+                                       const MemberListRequest* /*request*/,
                                        MemberListResponse* response) override {
-    ++(request->linearizable() ? linearizable_calls : calls);
+    ++calls;
     return Answer(fleet_, latency_, *context, *response);
   }
 
   std::atomic<std::uint64_t> calls = 0;
-  std::atomic<std::uint64_t> linearizable_calls = 0;
+
+ private:
+  const Fleet& fleet_;
+  const milliseconds latency_;
+};
+
+class KvService final : public etcdserverpb::KV::CallbackService {
+ public:
+  KvService(const Fleet& fleet, milliseconds latency) : fleet_(fleet), latency_(latency) {}
+
+  grpc::ServerUnaryReactor* Range(grpc::CallbackServerContext* context,
+                                  const etcdserverpb::RangeRequest* /*request*/,
+                                  etcdserverpb::RangeResponse* response) override {
+    ++calls;
+    return Answer(fleet_, latency_, *context, *response);
+  }
+
+  std::atomic<std::uint64_t> calls = 0;
 
  private:
   const Fleet& fleet_;
@@ -229,6 +250,7 @@ int Run(const Options& options) {
   const Fleet fleet(options);
   MaintenanceService maintenance(fleet, options.latency);
   ClusterService cluster(fleet, options.latency);
+  KvService kv(fleet, options.latency);
   grpc::ServerBuilder builder;
   // One listener per port is enough, and a port that is taken is an error.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
@@ -238,6 +260,7 @@ int Run(const Options& options) {
   }
   builder.RegisterService(&maintenance);
   builder.RegisterService(&cluster);
+  builder.RegisterService(&kv);
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   if (!server) {
     std::cerr << "fleet: cannot listen on every port\n";
@@ -245,8 +268,7 @@ int Run(const Options& options) {
   }
   std::cout << "ready" << std::endl;
   for (std::string line; std::getline(std::cin, line);) {
-    std::cout << maintenance.calls << ' ' << cluster.calls << ' ' << cluster.linearizable_calls
-              << std::endl;
+    std::cout << maintenance.calls << ' ' << cluster.calls << ' ' << kv.calls << std::endl;
   }
   server->Shutdown(std::chrono::system_clock::now());
   return 0;

@@ -9,10 +9,10 @@ from measure import Row, Times, interleave, milliseconds, ratio
 SIZES = (10, 50, 100, 500, 1000)
 TLS_SIZES = (100, 1000)
 SHORT_SIZES = (10, 50, 100)
-RESIDENT_MAX = 160e6
+RESIDENT_MAX = 200e6
 # Cost per endpoint may grow by so much over a tenfold size and still be called linear.
 LINEAR_MAX = 1.25
-BARE_CALLS_MAX = 2.0
+BARE_CALLS_MAX = 1.5
 
 
 def run(lab: Laboratory) -> list[Row]:
@@ -24,7 +24,7 @@ def run_calls(lab: Laboratory) -> list[Row]:
     size = SHORT_SIZES[-1] if lab.short else SIZES[-1]
     _, clusters = lab.fleet(size)
     ports = [url.rpartition(":")[2] for cluster in clusters for url in cluster["endpoints"]]
-    calls = lab.tool("fleet_calls", str(PER_CLUSTER), *ports)
+    calls = lab.tool("fleet_calls", *ports)
     warden = lab.warden(clusters)
     page, bare = interleave(
         5 if lab.short else 60, warden.time_scrape, lambda: int(calls.ask("1")) / 1e9

@@ -1,11 +1,11 @@
 // The peer of a page of many clusters: the bare calls that the page needs, all at once.
 //
-//   fleet_calls PER_CLUSTER [CA CERT KEY] PORT...
+//   fleet_calls [CA CERT KEY] PORT...
 //
-// Calls Status and MemberList at each port of 127.0.0.1, and one linearizable MemberList for each
-// PER_CLUSTER ports. Prints "ready" after the first round of calls. Each line on standard input is
-// a number of rounds; the answer is the nanoseconds that they took together. Ends with its standard
-// input, and after a round with a call that fails.
+// Calls Status, MemberList and a linearizable Range at each port of 127.0.0.1. Prints "ready" after
+// the first round of calls. Each line on standard input is a number of rounds; the answer is the
+// nanoseconds that they took together. Ends with its standard input, and after a round with a call
+// that fails.
 
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
@@ -29,10 +29,12 @@ namespace {
 struct Member {
   explicit Member(const std::shared_ptr<grpc::Channel>& channel)
       : maintenance(etcdserverpb::Maintenance::NewStub(channel)),
-        cluster(etcdserverpb::Cluster::NewStub(channel)) {}
+        cluster(etcdserverpb::Cluster::NewStub(channel)),
+        kv(etcdserverpb::KV::NewStub(channel)) {}
 
   std::unique_ptr<etcdserverpb::Maintenance::Stub> maintenance;
   std::unique_ptr<etcdserverpb::Cluster::Stub> cluster;
+  std::unique_ptr<etcdserverpb::KV::Stub> kv;
 };
 
 template <typename Request, typename Response>
@@ -44,30 +46,27 @@ struct Call {
 };
 using StatusCall = Call<etcdserverpb::StatusRequest, etcdserverpb::StatusResponse>;
 using ListCall = Call<etcdserverpb::MemberListRequest, etcdserverpb::MemberListResponse>;
+using ReadCall = Call<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>;
 
 // Waits until all of them have ended; false if one has failed.
 class Round {
  public:
-  Round(const std::vector<Member>& members, std::size_t per_cluster)
-      : clusters_((members.size() + per_cluster - 1) / per_cluster),
-        statuses_(members.size()),
-        lists_(members.size() + clusters_),
-        open_(static_cast<std::ptrdiff_t>(statuses_.size() + lists_.size())) {
+  explicit Round(const std::vector<Member>& members)
+      : statuses_(members.size()),
+        lists_(members.size()),
+        reads_(members.size()),
+        open_(3 * std::ssize(members)) {
     for (std::size_t i = 0; i < members.size(); ++i) {
       Start(statuses_[i], [&](auto... each) { members[i].maintenance->async()->Status(each...); });
       Start(lists_[i], [&](auto... each) { members[i].cluster->async()->MemberList(each...); });
-    }
-    for (std::size_t i = 0; i < clusters_; ++i) {
-      ListCall& read = lists_[members.size() + i];
-      read.request.set_linearizable(true);
-      const Member& member = members[i * per_cluster];
-      Start(read, [&](auto... each) { member.cluster->async()->MemberList(each...); });
+      reads_[i].request.set_key("health");
+      Start(reads_[i], [&](auto... each) { members[i].kv->async()->Range(each...); });
     }
   }
 
   bool Wait() {
     open_.wait();
-    return AllSucceeded(statuses_) && AllSucceeded(lists_);
+    return AllSucceeded(statuses_) && AllSucceeded(lists_) && AllSucceeded(reads_);
   }
 
  private:
@@ -90,13 +89,13 @@ class Round {
     return true;
   }
 
-  const std::size_t clusters_;
   std::vector<StatusCall> statuses_;
   std::vector<ListCall> lists_;
+  std::vector<ReadCall> reads_;
   std::latch open_;
 };
 
-int Run(std::size_t per_cluster, std::vector<std::string> ports) {
+int Run(std::vector<std::string> ports) {
   std::vector<std::string> files;
   if (ports.size() > 3 && ports[0].find('/') != std::string::npos) {
     files.assign(ports.begin(), ports.begin() + 3);
@@ -110,16 +109,16 @@ int Run(std::size_t per_cluster, std::vector<std::string> ports) {
   for (const std::string& port : ports) {
     members.emplace_back(grpc::CreateCustomChannel("127.0.0.1:" + port, credentials, arguments));
   }
-  return AnswerTimes([&] { return Round(members, per_cluster).Wait(); });
+  return AnswerTimes([&] { return Round(members).Wait(); });
 }
 
 }  // namespace
 }  // namespace warden::bench
 
 int main(int argc, char** argv) {
-  if (argc < 3) {
-    std::cerr << "usage: fleet_calls PER_CLUSTER [CA CERT KEY] PORT...\n";
+  if (argc < 2) {
+    std::cerr << "usage: fleet_calls [CA CERT KEY] PORT...\n";
     return 2;
   }
-  return warden::bench::Run(std::stoul(argv[1]), {argv + 2, argv + argc});
+  return warden::bench::Run({argv + 1, argv + argc});
 }

@@ -1,6 +1,7 @@
 """What the benchmarks start: real clusters, simulated ones, and the daemon."""
 
 import shutil
+import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -15,6 +16,7 @@ from lab.etcd import EtcdCluster, Ports
 from lab.state import StateDirectory
 from lab.waiting import wait_until
 from lab.warden import Warden
+from lab.web import request
 
 TOOLS = BINARY.parent / "tests" / "bench"
 PER_CLUSTER = 5
@@ -60,8 +62,7 @@ class Laboratory(ExitStack):
         assert cluster.certificates
         pki = cluster.certificates
         ports = [endpoint.rpartition(":")[2] for endpoint in cluster.endpoints]
-        size = str(len(ports))
-        return self.tool("fleet_calls", size, pki.ca, pki.client_cert, pki.client_key, *ports)
+        return self.tool("fleet_calls", pki.ca, pki.client_cert, pki.client_key, *ports)
 
     def fleet(
         self, size: int, tls: bool = False, latency_ms: int = 0
@@ -79,6 +80,8 @@ class Laboratory(ExitStack):
                 "key_file": str(pki.client_key),
             }
         tool = self.tool("fleet", *arguments, *map(str, numbers))
+        pages = Path(__file__).with_name("fleet_pages.py")
+        self.enter_context(Tool(Path(sys.executable), pages, self.real_page(), *map(str, numbers)))
         scheme = "https" if tls else "http"
         clusters = [
             {
@@ -86,11 +89,25 @@ class Laboratory(ExitStack):
                 "endpoints": [
                     f"{scheme}://127.0.0.1:{port}" for port in numbers[first : first + PER_CLUSTER]
                 ],
+                "member_metrics": {
+                    "urls": [
+                        f"http://127.0.0.2:{port}" for port in numbers[first : first + PER_CLUSTER]
+                    ]
+                },
             }
             | section
             for first in range(0, size, PER_CLUSTER)
         ]
         return tool, clusters
+
+    def real_page(self) -> Path:
+        """A file with the metrics page of a real etcd."""
+        file = self.state / "member.prom"
+        if not file.exists():
+            with EtcdCluster(self.state / "page", Ports.pairs(ports.claim(2))) as cluster:
+                file.write_text(request(f"{cluster.endpoints[0]}/metrics").text)
+            shutil.rmtree(cluster.members[0].data)
+        return file
 
     def tool(self, name: str, *arguments: str | Path) -> Tool:
         return self.enter_context(Tool(TOOLS / name, *arguments))
