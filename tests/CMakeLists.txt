@@ -303,6 +303,8 @@ add_subdirectory(docs)
 
 add_subdirectory(fuzz)
 
+add_subdirectory(incidents)
+
 add_subdirectory(install)
 
 add_subdirectory(integration)

@@ -16,20 +16,22 @@ RULE_FILES = ("etcd-warden.rules.yml", "etcd-native.rules.yml")
 SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
-def shorten(rules: str) -> str:
+def shorten(rules: str, speedup: int = SPEEDUP) -> str:
     def divide(found: re.Match[str]) -> str:
         parts = re.findall(r"(\d+)([smhd])", found[2])
-        return f"{found[1]}{sum(int(count) * SECONDS[unit] for count, unit in parts) // SPEEDUP}s"
+        return f"{found[1]}{sum(int(count) * SECONDS[unit] for count, unit in parts) // speedup}s"
 
     return re.sub(r"""^([ -]*"?for"?: )["']?(\w+)["']?$""", divide, rules, flags=re.MULTILINE)
 
 
 class Monitoring:
-    def __init__(self, wardens: list[Warden], tls: bool) -> None:
+    def __init__(
+        self, wardens: list[Warden], tls: bool, speedup: int = SPEEDUP, through_warden: bool = False
+    ) -> None:
         directory = TOP / "prometheus"
         directory.mkdir()
         for name in RULE_FILES:
-            (directory / name).write_text(shorten((ROOT / "alerts" / name).read_text()))
+            (directory / name).write_text(shorten((ROOT / "alerts" / name).read_text(), speedup))
         labels = {"cluster": "etcd_cluster", "member_id": "member_id", "member_name": "member"}
         members = {
             "job_name": "etcd",
@@ -48,6 +50,9 @@ class Monitoring:
                 for source, target in labels.items()
             ],
         }
+        if through_warden:
+            found = {"url": f"http://{wardens[0].target}/sd/members", "refresh_interval": "10s"}
+            members = {"job_name": "members", "scrape_interval": "10s", "http_sd_configs": [found]}
         targets = [warden.target for warden in wardens]
         config = {
             "global": {
