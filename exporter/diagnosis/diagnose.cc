@@ -122,7 +122,7 @@ Verdict Diagnose(const Evidence& evidence) {
     context.AddForCluster({.cause = Cause::kKine,
                            .severity = Severity::kNote,
                            .text = "the server is kine and not etcd: it has no members and no "
-                                   "quorum, and only reads are checked",
+                                   "raft, so only reads are checked",
                            .advice = "back up and monitor the SQL database behind kine with the "
                                      "tools of this database"});
   } else {
