@@ -22,7 +22,6 @@ function(c, b, p)
   local version = 'topk by (etcd_cluster) (1, count by (etcd_cluster, version) (max by (etcd_cluster, member_id, version) (%s)))' % q.of('member_info');
   // A cluster of one or two voters can never survive a failure: only larger ones are judged.
   local tolerance = '%s and on (etcd_cluster) %s > 2' % [q.tolerated, q.perCluster('cluster_members', 'role="voter"')];
-  local tooSmall = 100;  // in the table, instead of the tolerance of such a cluster
   local count(expr) = q.orZero('count(%s)' % expr);
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
@@ -33,7 +32,7 @@ function(c, b, p)
   local columns = [
     { field: 'etcd_cluster', name: 'Cluster', links: b.clusterLink(c), width: 180 },
     { field: 'Value #B', name: 'Firing', thresholds: quiet([[1, 'orange']]) },
-    { field: 'Value #C', name: 'Tolerance', thresholds: p.thresholds([[0, 'orange'], [1, 'transparent']], 'red'), mappings: [[tooSmall, 'under 3 voters', 'transparent']], width: 130 },
+    { field: 'Value #C', name: 'Tolerance', thresholds: p.thresholds([[0, 'orange'], [1, 'transparent']], 'red') },
     { field: 'Value #D', name: 'Alarms', thresholds: quiet([[1, 'red']]) },
     { field: 'Value #E', name: 'Quota used', unit: 'percentunit', decimals: 0, thresholds: quiet([[c.quota.high, 'orange'], [c.quota.critical, 'red']]) },
     { field: 'Value #F', name: 'Backup age', unit: 'percentunit', decimals: 0, thresholds: quiet([[0.8, 'orange'], [1, 'red']]) },
@@ -139,11 +138,11 @@ function(c, b, p)
       p.row('Clusters', [
         p.table(
           'Clusters',
-          'Clusters with firing alerts are at the top. Tolerance: voters that may still fail, for three voters or more. Backup age: 100% is the objective. Lag: raft entries that the slowest member is behind. Click a cluster to see its members.',
+          'Clusters with firing alerts are at the top. Tolerance: voters that may still fail. Backup age: 100% is the objective. Lag: raft entries that the slowest member is behind. Click a cluster to see its members.',
           [
             p.now(version),
             p.now('count by (etcd_cluster) (%s) or 0 * %s' % [q.firing('etcd_cluster=~"$cluster"'), q.perCluster('up')]),
-            p.now('%s or %s < 0 or 0 * (%s) + %d' % [tolerance, q.tolerated, q.tolerated, tooSmall]),
+            p.now(q.tolerated),
             p.now('sum by (etcd_cluster) (%s)' % q.perMember('member_alarm')),
             p.now(q.quotaShare),
             p.now(q.backupShare(maxAge)),
