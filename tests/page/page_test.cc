@@ -5,6 +5,7 @@
 #include "exporter/page/assets.h"
 #include "tests/page/markup.h"
 #include "tests/page/models.h"
+#include "tests/support/incident.h"
 
 namespace warden::page {
 namespace {
@@ -112,6 +113,20 @@ TEST(Page, AHealthyClusterIsAllRight) {
   EXPECT_TRUE(Has(page, "attested (2 of 3)"));
   EXPECT_FALSE(Has(page, "class=\"findings\""));
   EXPECT_TRUE(Has(page, "etcd was asked <time datetime=\"2026-11-23T10:15:04.000Z\""));
+}
+
+TEST(Page, ShowsTheEventsAndChartsOfTheLastHour) {
+  warden::testing::Incident incident;
+  incident.Pass(Seconds(60));
+  incident.sync_seconds[1] = 1.2;
+  incident.Pass(Seconds(60));
+  incident.sync_seconds[1] = 0.002;
+  incident.Pass(Seconds(60));
+  health::Cluster cluster = HealthyCluster();
+  health::AddTimeline(cluster, incident.history.timeline);
+  const std::string page = SoundPage(ModelOf({cluster}), Visitor());
+  EXPECT_TRUE(Has(page, "m2 has a slow disk: a sync takes 1.2 s")) << page;
+  EXPECT_TRUE(Has(page, "<svg class=\"chart\"")) << page;
 }
 
 TEST(Page, SaysWhatIsWrongAndWhatToDo) {
