@@ -12,7 +12,7 @@ namespace {
 
 // After so long without progress, a disk is no longer called slow.
 constexpr Seconds kStandstill{10};
-constexpr const char* kLookAtDisk = "look at the disk of this machine: `dmesg` and `iostat -x 1`";
+constexpr const char* kLookAtDisk = "look at the disk of the member: `dmesg` and `iostat -x 1`";
 constexpr const char* kLookAtLog = "read the log of this member";
 
 // Whether the server accepts a connection and then stays silent.
