@@ -19,7 +19,7 @@ struct BackupPinFlags {
   std::string reason;
 };
 
-// Pins the backup, or unpins it if there is no hold.
+// Pins the backup with a hold, and unpins it without.
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
                 const std::optional<backup::Hold>& hold) {
   BackupTools tools(console);
