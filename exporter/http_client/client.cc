@@ -3,10 +3,12 @@
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <map>
 #include <utility>
 
 #include "exporter/base/http_date.h"
 #include "exporter/base/mutex.h"
+#include "exporter/base/permits.h"
 #include "exporter/base/x509.h"
 #include "exporter/http_client/stream.h"
 
@@ -21,6 +23,17 @@ constexpr std::size_t kBodyBytesMax = std::size_t{8} << 20;
 constexpr std::size_t kUnparsedBytesMax = std::size_t{64} << 10;
 // After this time, the certificate files are read again.
 constexpr Seconds kContextAgeMax{60};
+// A connection is made again after this time, so that changed certificates take effect.
+constexpr Seconds kConnectionAgeMax{600};
+// All clients of the process keep at most so many connections, because each takes a descriptor.
+constexpr int kKeptConnectionsMax = 100;
+// The time for trying a new connection after a kept connection has stayed silent.
+constexpr Milliseconds kConnectPatience{500};
+
+Permits::Permit TakePermitToKeep() {
+  static Permits permits;
+  return permits.TryTake(kKeptConnectionsMax);
+}
 
 Result<Message> ReadMessage(Stream& stream) {
   beast::http::response_parser<beast::http::string_body> parser;
@@ -60,6 +73,12 @@ std::string HostOf(const config::Endpoint& server) {
 
 }  // namespace
 
+struct OpenConnection {
+  std::unique_ptr<Stream> stream;
+  SteadyTime opened;
+  Permits::Permit permit;  // null: the connection is closed after its request
+};
+
 struct Client::State {
   State(config::TlsConfig its_tls, const Clock& its_clock)
       : tls(std::move(its_tls)), clock(its_clock), resolver(its_clock) {}
@@ -75,17 +94,41 @@ struct Client::State {
     return context = std::move(fresh);
   }
 
-  Result<Message> Ask(Stream& stream, const config::Endpoint& server, const std::string& target) {
-    if (server.tls) {
-      WARDEN_ASSIGN_OR_RETURN(const TlsContext current, GetContext());
-      WARDEN_RETURN_IF_ERROR(
-          stream.Handshake(current, tls.server_name.empty() ? HostOf(server) : tls.server_name));
-    }
+  Status Handshake(Stream& stream, const config::Endpoint& server) {
+    WARDEN_ASSIGN_OR_RETURN(const TlsContext current, GetContext());
+    return stream.Handshake(current, tls.server_name.empty() ? HostOf(server) : tls.server_name);
+  }
+
+  std::optional<OpenConnection> TakeKept(const config::Endpoint& server) WARDEN_EXCLUDES(mutex) {
+    const MutexLock lock(mutex);
+    std::erase_if(kept, [now = clock.Steady()](const auto& each) {
+      return now - each.second.opened > kConnectionAgeMax;
+    });
+    auto node = kept.extract(server.url);
+    return node.empty() ? std::nullopt : std::optional(std::move(node.mapped()));
+  }
+
+  // Fails only if no whole answer has come.
+  Result<Response> Ask(OpenConnection connection, const config::Endpoint& server,
+                       const std::string& target) WARDEN_EXCLUDES(mutex) {
     const auto address = config::AddressOf(server);
-    WARDEN_RETURN_IF_ERROR(stream.Write(
+    const WallTime asked = clock.Now();
+    WARDEN_RETURN_IF_ERROR(connection.stream->Write(
         "GET " + target + " HTTP/1.1\r\nHost: " + (address ? Format(*address) : HostOf(server)) +
-        "\r\nUser-Agent: etcd-warden\r\nConnection: close\r\n\r\n"));
-    return ReadMessage(stream);
+        "\r\nUser-Agent: etcd-warden\r\n" + (connection.permit ? "" : "Connection: close\r\n") +
+        "\r\n"));
+    WARDEN_ASSIGN_OR_RETURN(Message message, ReadMessage(*connection.stream));
+    Response response{.was_connected = true};
+    const auto header = message[beast::http::field::date];
+    if (const auto date = ParseDate({header.data(), header.size()}); date.ok()) {
+      response.clock_offset = CertainOffset(*date, asked, clock.Now());
+    }
+    if (connection.permit && message.keep_alive() && message.result_int() == 200) {
+      const MutexLock lock(mutex);
+      kept.try_emplace(server.url, std::move(connection));
+    }
+    response.body = TakeBody(std::move(message));
+    return response;
   }
 
   const config::TlsConfig tls;
@@ -94,6 +137,7 @@ struct Client::State {
   Mutex mutex;
   TlsContext context WARDEN_GUARDED_BY(mutex);
   SteadyTime made WARDEN_GUARDED_BY(mutex);
+  std::map<std::string, OpenConnection> kept WARDEN_GUARDED_BY(mutex);  // by URL
 };
 
 Client::Client(config::TlsConfig tls, const Clock& clock)
@@ -103,19 +147,31 @@ Client::~Client() = default;
 
 Response Client::Get(const config::Endpoint& server, const std::string& target,
                      const Deadline& deadline) {
+  if (std::optional<OpenConnection> kept = state_->TakeKept(server)) {
+    const auto reserve =
+        std::min<Nanoseconds>(kConnectPatience, (deadline.at - state_->clock.Steady()) / 4);
+    kept->stream->set_deadline({.at = deadline.at - reserve, .stop = deadline.stop});
+    Result<Response> response = state_->Ask(*std::move(kept), server, target);
+    if (response.ok()) return *std::move(response);
+    // On an open connection, a machine that is gone is as silent as a server that hangs.
+    if (response.error().code() == Code::kDeadlineExceeded) {
+      const Status connected = Connect(server, state_->resolver, deadline).status();
+      return {.body = connected.ok() ? response.error() : connected,
+              .was_connected = connected.ok()};
+    }
+  }
   Result<std::unique_ptr<Socket>> socket = Connect(server, state_->resolver, deadline);
   if (!socket.ok()) return {.body = socket.error()};
-  Stream stream(*std::move(socket), deadline);
-  const WallTime asked = state_->clock.Now();
-  Result<Message> message = state_->Ask(stream, server, target);
-  if (!message.ok()) return {.body = message.error(), .was_connected = true};
-  Response response{.was_connected = true};
-  const auto header = (*message)[beast::http::field::date];
-  if (const auto date = ParseDate({header.data(), header.size()}); date.ok()) {
-    response.clock_offset = CertainOffset(*date, asked, state_->clock.Now());
+  OpenConnection connection{.stream = std::make_unique<Stream>(*std::move(socket), deadline),
+                            .opened = state_->clock.Steady()};
+  if (server.tls) {
+    const Status shaken = state_->Handshake(*connection.stream, server);
+    if (!shaken.ok()) return {.body = shaken, .was_connected = true};
+    connection.permit = TakePermitToKeep();
   }
-  response.body = TakeBody(*std::move(message));
-  return response;
+  Result<Response> response = state_->Ask(std::move(connection), server, target);
+  if (!response.ok()) return {.body = response.error(), .was_connected = true};
+  return *std::move(response);
 }
 
 Result<WallTime> Client::GetCertificateExpiry(const config::Endpoint& server,

@@ -1,6 +1,6 @@
 // GET requests to other HTTP servers, and to this program's own daemon. Boost.Beast parses the
-// answers. Each request has a new connection, so a failure also tells whether the server accepts
-// connections now.
+// answers. A TLS connection is kept for the next request, because a handshake costs the server
+// processor time.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ struct Response {
   // The body of an answer with status 200. kUnauthenticated: the server wants a user, or another
   // user. kDeadlineExceeded: the server was silent.
   Result<std::string> body = Status(Code::kUnknown, "not requested");
-  bool was_connected = false;
+  bool was_connected = false;  // the server has answered, or it accepts new connections
   // By how much the server's clock is at least ahead of this machine's; nullopt without a date.
   std::optional<Seconds> clock_offset;
 };

@@ -130,6 +130,7 @@ Result<std::size_t> Stream::Pump(const Call& call) {
 Status Stream::Handshake(const TlsContext& context, const std::string& name) {
   tls_.reset(SSL_new(context.get()));
   if (tls_ == nullptr) return TlsFailure("prepare TLS");
+  SSL_set_mode(tls_.get(), SSL_MODE_RELEASE_BUFFERS);
   SSL_set_bio(tls_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), name.c_str()) != 1) {
     if (SSL_set1_host(tls_.get(), name.c_str()) != 1) return TlsFailure("expect " + name);

@@ -29,6 +29,8 @@ class Stream {
   Stream(std::unique_ptr<Socket> socket, Deadline deadline)
       : socket_(std::move(socket)), deadline_(std::move(deadline)) {}
 
+  void set_deadline(Deadline deadline) { deadline_ = std::move(deadline); }
+
   // `name` is the host name or the address that the server's certificate must have.
   Status Handshake(const TlsContext& context, const std::string& name);
   // The certificate that the server has presented, also in a failed handshake; null if none.
@@ -48,7 +50,7 @@ class Stream {
   Result<std::size_t> Pump(const Call& call);
 
   const std::unique_ptr<Socket> socket_;
-  const Deadline deadline_;
+  Deadline deadline_;
   std::unique_ptr<SSL, decltype(&SSL_free)> tls_{nullptr, SSL_free};
 };
 

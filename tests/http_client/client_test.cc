@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <set>
 #include <string>
 
 #include "exporter/base/http_date.h"
@@ -13,6 +15,16 @@ namespace warden::http_client {
 namespace {
 
 using testing::TcpPort;
+
+std::set<std::string> ListOpenSockets() {
+  std::set<std::string> sockets;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    std::error_code closed;
+    const std::string target = std::filesystem::read_symlink(entry, closed);
+    if (target.starts_with("socket:")) sockets.insert(target);
+  }
+  return sockets;
+}
 
 class HttpClient : public http::WebServer {
  protected:
@@ -63,6 +75,22 @@ TEST_F(HttpClient, VerifiesTheServer) {
   other_name.insecure_skip_verify = true;
   EXPECT_TRUE(Get(Server("https"), other_name).body.ok());
   EXPECT_FALSE(Get(Server("http")).body.ok()) << "plain text on a TLS port";
+}
+
+TEST_F(HttpClient, KeepsATlsConnectionWhileTheServerDoes) {
+  StartTls();
+  Client client({.ca_file = ca_.file()}, clock_);
+  const std::set<std::string> before = ListOpenSockets();
+  ASSERT_TRUE(client.Get(Server("https"), "/hello", Soon()).body.ok());
+  const std::set<std::string> connected = ListOpenSockets();
+  EXPECT_NE(connected, before);
+  ASSERT_TRUE(client.Get(Server("https"), "/hello", Soon()).body.ok());
+  EXPECT_EQ(ListOpenSockets(), connected);
+
+  server_.reset();
+  const Response refused = client.Get(Server("https"), "/hello", Soon());
+  EXPECT_EQ(refused.body.status().message(), "connection refused");
+  EXPECT_FALSE(refused.was_connected);
 }
 
 TEST_F(HttpClient, TellsSilenceFromARefusal) {
