@@ -97,7 +97,7 @@ std::shared_ptr<FanOut> FanOut::Start(std::shared_ptr<Connections> connections,
                                       const Deadline& deadline) {
   std::shared_ptr<FanOut> fan_out(new FanOut(std::move(connections), deadline));  // NOLINT: private
   fan_out->on_stop_.emplace(deadline.stop, [self = fan_out.get()] { self->Cancel(); });
-  for (std::size_t i = 0; i < fan_out->members_.size(); ++i) fan_out->SendFirst(i);
+  fan_out->SendFirst();
   fan_out->Finished();
   return fan_out;
 }
@@ -248,6 +248,10 @@ void FanOut::Finished() {
 }
 
 void FanOut::NoteCertificate(std::size_t index, const grpc::ClientContext& context) {
+  {
+    MutexLock lock(mutex_);
+    if (view_.endpoints[index].certificate) return;
+  }
   const auto peer = context.auth_context();
   if (peer == nullptr) return;
   const auto certificate =
@@ -256,11 +260,15 @@ void FanOut::NoteCertificate(std::size_t index, const grpc::ClientContext& conte
   Record([&](ClusterView& view) { view.endpoints[index].certificate = certificate; });
 }
 
-void FanOut::SendFirst(std::size_t index) {
-  SendStatus(index);
-  if (seen_[index] == Seen::kNoVoter) return;
-  SendMemberList(index);
-  SendReadOnce(index, seen_[index], false);
+void FanOut::SendFirst() {
+  // The reads leave first, because each waits for a round trip between the members.
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (seen_[i] != Seen::kNoVoter) SendReadOnce(i, seen_[i], false);
+  }
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    SendStatus(i);
+    if (seen_[i] != Seen::kNoVoter) SendMemberList(i);
+  }
 }
 
 void FanOut::SendStatus(std::size_t index, int repeats) {

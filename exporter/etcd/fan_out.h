@@ -69,8 +69,8 @@ class FanOut final : public Observation {
            CallKind kind = {}) WARDEN_EXCLUDES(mutex_);
   void Finished() WARDEN_EXCLUDES(mutex_);
 
-  // All that is to be asked of the endpoint right away.
-  void SendFirst(std::size_t index);
+  // Sends the calls that need no earlier answer.
+  void SendFirst();
   void SendStatus(std::size_t index, int repeats = 0);
   void SendMemberList(std::size_t index) WARDEN_EXCLUDES(mutex_);  // once
   // `seen` is what the member is, by its status now or in the last observation.
