@@ -34,8 +34,12 @@ std::string_view TypeName(MetricType type) {
 // The format's escapes: HELP texts know the backslash and the newline, label values the quote as
 // well.
 void AppendEscaped(std::string& text, std::string_view raw, bool quoted) {
-  const bool ascii = std::ranges::all_of(raw, [](char c) { return (c & 0x80) == 0; });
-  for (const char c : ascii ? std::string(raw) : ToValidUtf8(raw)) {
+  const auto is_special = [](char c) { return c == '\n' || c == '\\' || c == '"' || (c & 0x80); };
+  if (std::ranges::none_of(raw, is_special)) {
+    text.append(raw);
+    return;
+  }
+  for (const char c : ToValidUtf8(raw)) {
     if (c == '\n') {
       text += "\\n";
     } else {
