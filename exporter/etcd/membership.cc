@@ -173,14 +173,8 @@ std::vector<ReachableVoter> ReachableVoters(const ClusterView& view, const Membe
   return voters;
 }
 
-Voters CountVoters(const MemberList& members, const std::set<std::uint64_t>& reached) {
-  Voters voters;
-  for (const Member& member : members) {
-    if (member.is_learner) continue;
-    ++voters.listed;
-    if (reached.contains(member.id)) ++voters.reachable;
-  }
-  return voters;
+int CountVoters(const MemberList& members) {
+  return static_cast<int>(std::ranges::count(members, false, &Member::is_learner));
 }
 
 }  // namespace warden::etcd

@@ -65,12 +65,6 @@ struct ReachableVoter {
 std::vector<ReachableVoter> ReachableVoters(const ClusterView& view, const MemberList& members,
                                             std::optional<std::uint64_t> remembered = std::nullopt);
 
-struct Voters {
-  int listed = 0;
-  int reachable = 0;
-  // Reachable minus quorum: 0 = the next failure loses quorum, negative = lost.
-  int FailureTolerance() const { return reachable - (listed / 2 + 1); }
-};
-Voters CountVoters(const MemberList& members, const std::set<std::uint64_t>& reached);
+int CountVoters(const MemberList& members);
 
 }  // namespace warden::etcd

@@ -156,7 +156,7 @@ Attestation Attest(const AttestTools& tools, const mvcc::KeySpace& keys, std::in
         members ? "the endpoints belong to another cluster now" : "no member sent the member list";
     return attestation;
   }
-  attestation.voters = etcd::CountVoters(*members, {}).listed;
+  attestation.voters = etcd::CountVoters(*members);
   const std::vector<etcd::ReachableVoter> voters =
       etcd::ReachableVoters(view, *members, tools.cluster_id);
   std::vector<std::string> reasons;

@@ -145,8 +145,7 @@ class Rescue final : public backup::SpaceWork {
     if (plan.members.empty()) return options;
     options.selection = {.members = plan.members, .free_percent = 0};
     // MayInterrupt has allowed that a small cluster takes no writes for a moment.
-    if (etcd::CountVoters(look.members, {}).listed <= 2)
-      options.selection->ignored.emplace(kQuorumCheck);
+    if (etcd::CountVoters(look.members) <= 2) options.selection->ignored.emplace(kQuorumCheck);
     return options;
   }
 

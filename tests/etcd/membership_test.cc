@@ -308,36 +308,10 @@ TEST(DescribeMember, NamesItByNameAndId) {
   EXPECT_EQ(Describe({.id = 0x2a}), "2a") << "never started";
 }
 
-TEST(CountVoters, SaysHowManyFailuresTheClusterCanTake) {
-  struct Case {
-    int listed;
-    int down;
-    int tolerance;
-  };
-  const Case cases[] = {{1, 0, 0}, {1, 1, -1}, {2, 0, 0},  {2, 1, -1}, {3, 0, 1},
-                        {3, 1, 0}, {3, 2, -1}, {3, 3, -2}, {4, 0, 1},  {4, 1, 0}};
-  for (const Case& c : cases) {
-    ClusterView view = MakeView(c.listed);
-    for (int i = 0; i < c.down; ++i) FailStatus(view.endpoints[static_cast<std::size_t>(i)]);
-    const MemberList members = MakeList(c.listed);
-    const Voters voters = CountVoters(members, ReachedMembers(view, members));
-    EXPECT_EQ(voters.listed, c.listed);
-    EXPECT_EQ(voters.reachable, c.listed - c.down);
-    EXPECT_EQ(voters.FailureTolerance(), c.tolerance)
-        << c.listed << " members, " << c.down << " down";
-  }
-}
-
-TEST(CountVoters, CountsNeitherLearnersNorUnlistedNorStrangersNorTwice) {
-  ClusterView view = MakeView(4);
-  view.endpoints.push_back(view.endpoints[0]);
-  StatusOf(view, 1).cluster_id = kForeignClusterId;
-  MemberList members = {MakeMember(1), MakeMember(2), MakeMember(3)};  // 4 is not listed
+TEST(CountVoters, LeavesLearnersOut) {
+  MemberList members = MakeList(3);
   members[2].is_learner = true;
-  const Voters voters = CountVoters(members, ReachedMembers(view, members));
-  EXPECT_EQ(voters.listed, 2);
-  EXPECT_EQ(voters.reachable, 1);
-  EXPECT_EQ(voters.FailureTolerance(), -1);
+  EXPECT_EQ(CountVoters(members), 2);
 }
 
 }  // namespace
