@@ -44,6 +44,23 @@ function(c, w)
       |||,
     },
 
+    EtcdArchiveDamaged: {
+      group: 'archive',
+      severity: 'warning',
+      // The automatic repair from a destination comes first.
+      'for': '5m',
+      expr: |||
+        %s > 0
+        or max by (%s) (etcdwarden_archive_copy_holes) > 0
+      ||| % [w.max('cluster', 'etcdwarden_archive_holes'), destination],
+      summary: 'the continuous archive of %s is damaged{{ with $labels.destination }} at {{ . }}{{ end }}' % w.clusterName,
+      description: |||
+        Files of the archive are missing or damaged, and etcd-warden could not repair them. The
+        moments from such a hole up to the next backup cannot be restored from this place.
+        `etcd-warden backup ranges` lists the moments that are left.
+      |||,
+    },
+
     EtcdArchiveCopyFailing: {
       group: 'archive',
       severity: 'warning',

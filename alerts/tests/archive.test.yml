@@ -96,6 +96,52 @@ tests:
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
       - {eval_time: 20m, alertname: EtcdArchiveQuarantined, exp_alerts: []}
 
+  - name: one replica has a hole that is repaired, then lasting holes here and at one destination
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_archive_holes{etcd_cluster="prod",instance="a"}'
+        values: '0 1x2 0x5 1x19 0x10'
+      - {series: 'etcdwarden_archive_holes{etcd_cluster="prod",instance="b"}', values: '0x40'}
+      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="a",destination="tape"}'
+        values: '0x19 1x14 0x5'
+      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="b",destination="tape"}'
+        values: '0x40'
+      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="a",destination="nfs"}'
+        values: '0x40'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: EtcdArchiveDamaged, exp_alerts: []}
+      - {eval_time: 14m, alertname: EtcdArchiveDamaged, exp_alerts: []}
+      - eval_time: 15m
+        alertname: EtcdArchiveDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations: &here
+              summary: the continuous archive of etcd cluster prod is damaged
+              description: >-
+                Files of the archive are missing or damaged, and etcd-warden could not repair them.
+                The moments from such a hole up to the next backup cannot be restored from this
+                place. `etcd-warden backup ranges` lists the moments that are left.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
+      - eval_time: 25m
+        alertname: EtcdArchiveDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations: *here
+          - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
+            exp_annotations: &tape
+              summary: the continuous archive of etcd cluster prod is damaged at tape
+              description: >-
+                Files of the archive are missing or damaged, and etcd-warden could not repair them.
+                The moments from such a hole up to the next backup cannot be restored from this
+                place. `etcd-warden backup ranges` lists the moments that are left.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
+      - eval_time: 30m
+        alertname: EtcdArchiveDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
+            exp_annotations: *tape
+      - {eval_time: 35m, alertname: EtcdArchiveDamaged, exp_alerts: []}
+
   - name: copies of one replica fail at one destination, and wait too long at another
     interval: 1m
     input_series:

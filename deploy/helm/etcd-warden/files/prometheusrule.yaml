@@ -48,6 +48,17 @@ spec:
             summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} does not reach {{ $labels.destination }}
             description: Either the last copy to this destination failed, or more than 30 segments of the archive wait for their copy. etcd-warden tries again by itself.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
+        - alert: EtcdArchiveDamaged
+          expr: |-
+            max by (etcd_cluster) (etcdwarden_archive_holes) > 0
+            or max by (etcd_cluster, destination) (etcdwarden_archive_copy_holes) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} is damaged{{ with $labels.destination }} at {{ . }}{{ end }}
+            description: Files of the archive are missing or damaged, and etcd-warden could not repair them. The moments from such a hole up to the next backup cannot be restored from this place. `etcd-warden backup ranges` lists the moments that are left.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
         - alert: EtcdArchiveQuarantined
           expr: max by (etcd_cluster) (etcdwarden_archive_quarantined) > 0
           labels:
