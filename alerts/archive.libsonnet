@@ -38,8 +38,8 @@ function(c, w)
       expr: '%s > 0' % w.max('cluster', 'etcdwarden_archive_quarantined'),
       summary: 'a backup contradicts the continuous archive of %s' % w.clusterName,
       description: |||
-        A backup and the archive have different data for the same revisions. This part of the
-        archive is in quarantine, and no moment in it can be restored. Two members may have
+        A backup and the archive have different data for the same revisions. The changes that no
+        earlier backup has proven are in quarantine, and cannot be restored. Two members may have
         different data.
       |||,
     },

@@ -90,9 +90,9 @@ tests:
             exp_annotations:
               summary: a backup contradicts the continuous archive of etcd cluster prod
               description: >-
-                A backup and the archive have different data for the same revisions. This part of
-                the archive is in quarantine, and no moment in it can be restored. Two members may
-                have different data.
+                A backup and the archive have different data for the same revisions. The changes
+                that no earlier backup has proven are in quarantine, and cannot be restored. Two
+                members may have different data.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
       - {eval_time: 20m, alertname: EtcdArchiveQuarantined, exp_alerts: []}
 

@@ -65,7 +65,7 @@ spec:
             severity: warning
           annotations:
             summary: a backup contradicts the continuous archive of etcd cluster {{ $labels.etcd_cluster }}
-            description: A backup and the archive have different data for the same revisions. This part of the archive is in quarantine, and no moment in it can be restored. Two members may have different data.
+            description: A backup and the archive have different data for the same revisions. The changes that no earlier backup has proven are in quarantine, and cannot be restored. Two members may have different data.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
     - name: etcd-warden-backups
       rules:
