@@ -16,6 +16,7 @@ function(c, b, p)
   local behind = '%s - on (etcd_cluster) group_right () (%s > 0)' % [newest, destination('backup_copy_last_success_timestamp_seconds')];
   local covered = q.perCluster('archive_covered_timestamp_seconds');
   local archiveBehind = 'clamp_min(time() - (%s > 0), 0)' % covered;
+  local archiveCopyBehind = 'clamp_min(time() - (%s > 0), 0)' % destination('archive_copy_covered_timestamp_seconds');
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
   local quiet(steps) = p.thresholds(steps, 'transparent');
@@ -258,12 +259,14 @@ function(c, b, p)
       p.row('Continuous archive', [
         p.table(
           'Archives',
-          'The archives that are the furthest behind are at the top. Behind: a restore would lose the writes of this time. At risk: revisions that are not in the archive. Gaps: times whose moments cannot be restored. Contradicted: parts of the archive that differ from a backup.',
+          'The archives that are the furthest behind are at the top. Behind: a restore would lose the writes of this time. At risk: revisions that are not in the archive. Gaps: times whose moments cannot be restored. Contradicted: parts of the archive that differ from a backup. Holes: parts whose files are missing or damaged, in the backup directory and at the worst destination.',
           [
             p.now(archiveBehind),
             p.now(q.minPerCluster('archive_revisions_at_risk')),
             p.now(q.perCluster('archive_gaps')),
             p.now(q.perCluster('archive_quarantined')),
+            p.now(q.perCluster('archive_holes')),
+            p.now(q.perCluster('archive_copy_holes')),
             p.now(q.perCluster('archive_stored_bytes')),
           ],
           'etcd_cluster',
@@ -273,15 +276,20 @@ function(c, b, p)
             { field: 'Value #B', name: 'At risk' },
             { field: 'Value #C', name: 'Gaps' },
             { field: 'Value #D', name: 'Contradicted', thresholds: quiet([[1, 'orange']]) },
-            { field: 'Value #E', name: 'Size', unit: 'bytes', decimals: 1 },
+            { field: 'Value #E', name: 'Holes', thresholds: quiet([[1, 'orange']]) },
+            { field: 'Value #F', name: 'Holes in copies', thresholds: quiet([[1, 'orange']]) },
+            { field: 'Value #G', name: 'Size', unit: 'bytes', decimals: 1 },
           ],
           height=8,
           first='Behind'
         ),
         p.lines(
           'Archives are behind by',
-          'Time since the newest moment that can be restored, for the ten archives that are the furthest behind. A healthy archive is behind by some seconds.',
-          [p.query('topk(10, %s)' % archiveBehind, '{{etcd_cluster}}')],
+          'Time since the newest moment that can be restored, for the ten archives that are the furthest behind. A healthy archive is behind by some seconds. A line with the name of a destination is for a restore from this destination alone; it can be minutes behind while no client writes.',
+          [
+            p.query('topk(10, %s)' % archiveBehind, '{{etcd_cluster}}'),
+            p.query('topk(10, %s)' % archiveCopyBehind, '{{etcd_cluster}}: {{destination}}'),
+          ],
           unit='s',
           empty='no archive'
         ),
