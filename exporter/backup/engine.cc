@@ -122,6 +122,17 @@ void Engine::Describe(const snapshot::TakeError& failure, Job& job) const {
       ToSingleLine("back up cluster " + cluster_name_ + ": " + failure.status.message(), 2048);
 }
 
+void Engine::PauseBeforeNextTry(Milliseconds pause, const std::function<Settings()>& settings,
+                                const std::stop_token& stop) const {
+  for (; pause > tools_.retry_pause && !stop.stop_requested(); pause -= tools_.retry_pause) {
+    Pause(tools_.retry_pause, stop);
+    if (!is_awaited_()) continue;
+    const Deadline deadline{.at = tools_.clock.Steady() + Seconds(2), .stop = stop};
+    if (!snapshot::RankSources(settings().cluster->Observe(deadline)->Wait()).empty()) return;
+  }
+  Pause(pause, stop);
+}
+
 Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()>& settings,
                                         const std::function<void(const Job&)>& waits,
                                         const std::stop_token& stop) {
@@ -139,7 +150,7 @@ Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()
     Describe(*failure, job);
     job.next_try = tools_.clock.Now() + pause;
     waits(job);
-    Pause(pause, stop);
+    PauseBeforeNextTry(pause, settings, stop);
     job.stage.clear();
     job.error.clear();
     job.next_try.reset();

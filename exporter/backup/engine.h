@@ -83,6 +83,9 @@ class Engine {
   Failure TryWithPatience(Job& job, const std::function<Settings()>& settings,
                           const std::function<void(const Job&)>& waits,
                           const std::stop_token& stop);
+  // A long pause ends early if an urgent job waits and a member answers again.
+  void PauseBeforeNextTry(Milliseconds pause, const std::function<Settings()>& settings,
+                          const std::stop_token& stop) const;
   Failure TryOnce(Job& job, const Settings& settings, const std::stop_token& stop);
   // Lets the snapshot make pauses that spare etcd.
   void SlowDown(Attempt& attempt) const;
