@@ -40,7 +40,7 @@ std::filesystem::path ScratchDirectory() {
       return entry.substr(kVariable.size());
     }
   }
-  return "/var/tmp";
+  return ::faccessat(AT_FDCWD, "/var/tmp", W_OK | X_OK, AT_EACCESS) == 0 ? "/var/tmp" : "/tmp";
 }
 
 }  // namespace warden

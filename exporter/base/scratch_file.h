@@ -18,6 +18,7 @@ class ScratchFile {
   static Result<ScratchFile> Create(const std::filesystem::path& directory);
 
   Status Append(std::span<const std::byte> bytes) { return file_->Append(bytes); }
+  WritableFile& file() { return *file_; }
   // "/proc/<pid>/fd/<n>", where this process and the programs that it starts can open the file.
   const std::filesystem::path& path() const { return path_; }
 
@@ -29,7 +30,8 @@ class ScratchFile {
   std::unique_ptr<WritableFile> file_;
 };
 
-// TMPDIR, or /var/tmp: /tmp may be in memory, which large files do not fit into.
+// TMPDIR, or /var/tmp: /tmp may be in memory, which large files do not fit into. /tmp is used
+// where /var/tmp cannot be written to, as in the image.
 std::filesystem::path ScratchDirectory();
 
 }  // namespace warden
