@@ -152,10 +152,15 @@ Status TryDestination(const config::DestinationConfig& destination, Files& files
   WARDEN_RETURN_IF_ERROR(files.Remove(local));
   const Result<std::string> read =
       uploaded.ok() ? rclone.Read(name, content.size(), deadline) : Result<std::string>(uploaded);
+  const auto listed = rclone.List(deadline);
   // Whatever came of it, in whatever time: nothing is to stay there.
   const Status removed = rclone.Remove(name, {.at = SystemClock().Steady() + kRemoval, .stop = {}});
   WARDEN_RETURN_IF_ERROR(uploaded.WithContext("write a test file"));
   WARDEN_RETURN_IF_ERROR(read.status().WithContext("read the test file"));
+  WARDEN_RETURN_IF_ERROR(listed.status());
+  if (std::ranges::count(*listed, name, &RemoteFile::name) == 0) {
+    return {Code::kPermissionDenied, "the test file is not in the list of the files"};
+  }
   WARDEN_RETURN_IF_ERROR(removed.WithContext("remove the test file"));
   if (*read == content) return {};
   return {Code::kDataLoss, "the test file has other contents than were written"};

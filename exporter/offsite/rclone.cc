@@ -8,7 +8,6 @@
 
 #include "exporter/base/files.h"
 #include "exporter/base/json.h"
-#include "exporter/base/scratch_file.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/rclone_errors.h"
@@ -74,8 +73,14 @@ std::vector<std::string> CommonArguments(const std::filesystem::path& config_fil
 }
 
 Result<Ended> RunRclone(const std::string& program, const std::filesystem::path& config_file,
-                        std::vector<std::string> arguments, Sink sink, const Deadline& deadline) {
+                        std::vector<std::string> arguments, Sink sink, const Deadline& deadline,
+                        std::string_view input = {}) {
   Command command{.argv = {program}, .environment = {}, .sink = std::move(sink)};
+  if (!input.empty()) {
+    command.source = [&input]() -> Result<std::span<const std::byte>> {
+      return std::as_bytes(std::span(std::exchange(input, {})));
+    };
+  }
   // With a value, the S3 library of rclone 1.60 refuses to work.
   command.environment.push_back("AWS_CA_BUNDLE=");
   // No table for its terminal interface, which is nearly half of a short call.
@@ -106,6 +111,10 @@ std::optional<RemoteFile> FileFrom(const ParsedJson& json) {
 
 }  // namespace
 
+std::string AsDirectory(const std::string& remote) {
+  return remote + (remote.ends_with(':') || remote.ends_with('/') ? "" : "/");
+}
+
 Status CheckRemote(std::string_view remote) {
   const std::string context = "remote " + ToSingleLine(remote, 128);
   const auto refuse = [&](const char* why) {
@@ -133,19 +142,19 @@ std::string RemoteName(std::string_view remote) {
 Rclone::Rclone(RemoteOptions options, std::string program)
     : options_(std::move(options)), program_(std::move(program)) {}
 
-Result<Ended> Rclone::Call(std::vector<std::string> arguments, const Deadline& deadline,
-                           Sink sink) const {
+Result<Ended> Rclone::Call(std::vector<std::string> arguments, const Deadline& deadline, Sink sink,
+                           std::string_view input) const {
   if (!options_.bandwidth_limit.empty()) {
     arguments.push_back("--bwlimit=" + Bandwidth(options_.bandwidth_limit));
   }
-  return RunRclone(program_, options_.config_file, std::move(arguments), std::move(sink), deadline);
+  return RunRclone(program_, options_.config_file, std::move(arguments), std::move(sink), deadline,
+                   input);
 }
 
 Result<std::string> Rclone::PathOf(const std::string& name) const {
   WARDEN_RETURN_IF_ERROR(CheckRemote(options_.remote));
   WARDEN_RETURN_IF_ERROR(CheckName(name));
-  const bool joined = options_.remote.ends_with(':') || options_.remote.ends_with('/');
-  return options_.remote + (joined ? "" : "/") + name;
+  return AsDirectory(options_.remote) + name;
 }
 
 Status Rclone::Upload(const std::filesystem::path& from, const std::string& name,
@@ -261,7 +270,7 @@ Result<std::optional<RemoteFile>> Rclone::Stat(const std::string& name,
 
 Result<std::vector<RemoteFile>> Rclone::List(const Deadline& deadline) const {
   WARDEN_RETURN_IF_ERROR(CheckRemote(options_.remote));
-  return ListAt(options_.remote, deadline).WithContext("list " + options_.remote);
+  return ListAt(AsDirectory(options_.remote), deadline).WithContext("list " + options_.remote);
 }
 
 Result<std::vector<RemoteFile>> Rclone::ListAt(const std::string& directory,
@@ -333,22 +342,20 @@ Status Rclone::CallWith(const std::vector<std::string>& names, std::vector<std::
                         const Deadline& deadline) const {
   WARDEN_RETURN_IF_ERROR(CheckRemote(options_.remote));
   for (const std::string& name : names) WARDEN_RETURN_IF_ERROR(CheckName(name));
-  WARDEN_ASSIGN_OR_RETURN(ScratchFile list, ScratchFile::Create(ScratchDirectory()));
   const std::string text = Join(names, "\n") + "\n";
-  WARDEN_RETURN_IF_ERROR(list.Append(std::as_bytes(std::span(text))));
-  arguments.push_back("--files-from-raw=" + list.path().string());
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline));
+  arguments.emplace_back("--files-from-raw=-");
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline, nullptr, text));
   return StatusOf(ended);
 }
 
 Status Rclone::DownloadAll(const std::vector<std::string>& names,
                            const std::filesystem::path& directory, const Deadline& deadline) const {
-  return CallWith(names, {"copy", options_.remote, directory.string()}, deadline)
+  return CallWith(names, {"copy", AsDirectory(options_.remote), directory.string()}, deadline)
       .WithContext("download " + Count(names.size(), "file"));
 }
 
 Status Rclone::RemoveAll(const std::vector<std::string>& names, const Deadline& deadline) const {
-  return CallWith(names, {"delete", options_.remote}, deadline)
+  return CallWith(names, {"delete", AsDirectory(options_.remote)}, deadline)
       .WithContext("remove " + Count(names.size(), "file"));
 }
 

@@ -34,6 +34,10 @@ struct RemoteFile {
   std::map<std::string, std::string> hashes;
 };
 
+// The remote with a final slash. Without it, newer versions of rclone first look for a file of
+// that name, which a key for one prefix of a bucket may not do.
+std::string AsDirectory(const std::string& remote);
+
 // kInvalidArgument if it is not of the form that RemoteOptions asks for.
 Status CheckRemote(std::string_view remote);
 // The section of rclone's configuration that it names; empty for an absolute path.
@@ -87,10 +91,11 @@ class Rclone {
 
  private:
   Result<Ended> Call(std::vector<std::string> arguments, const Deadline& deadline,
-                     std::function<Status(std::span<const std::byte>)> sink = nullptr) const;
+                     std::function<Status(std::span<const std::byte>)> sink = nullptr,
+                     std::string_view input = {}) const;
   // Fails on a bad name or remote.
   Result<std::string> PathOf(const std::string& name) const;
-  // Calls rclone with the names in a file.
+  // Calls rclone with the names on its standard input.
   Status CallWith(const std::vector<std::string>& names, std::vector<std::string> arguments,
                   const Deadline& deadline) const;
   // A whole file of any place that rclone can reach.

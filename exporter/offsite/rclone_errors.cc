@@ -9,6 +9,10 @@
 namespace warden::offsite {
 namespace {
 
+constexpr const char* kEncryptedBucket =
+    "; if the bucket encrypts with KMS, set `server_side_encryption = aws:kms` in the "
+    "configuration of rclone";
+
 // Whether it begins as rclone's log lines do: "2026/11/23 10:15:00 ".
 bool HasDate(std::string_view line) {
   constexpr std::string_view kShape = "dddd/dd/dd dd:dd:dd ";
@@ -120,6 +124,9 @@ Status StatusOf(const Ended& ended) {
   if (ended.succeeded()) return {};
   const std::string words = LastWords(ended.errors);
   if (ended.signal != 0 || words.empty()) return ended.ToStatus();
+  if (words.find("corrupted on transfer") != std::string::npos) {
+    return {Code::kUnknown, "rclone: " + words + kEncryptedBucket};
+  }
   const bool lost_token = ended.errors.find("Failed to save config") != std::string::npos;
   return {
       CodeOf(ended.exit_code, words),
