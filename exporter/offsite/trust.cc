@@ -10,26 +10,46 @@ namespace {
 constexpr const char* kRemedy =
     "; if the copy is yours and older than this setting, accept it with --unproven";
 
+Status Unsigned(const std::string& description, const config::DestinationConfig& destination) {
+  return {Code::kFailedPrecondition, description + " at " + destination.name +
+                                         " has no keyed digest, so nothing proves its origin" +
+                                         kRemedy};
+}
+
 Status UnsignedManifest(const backup::Manifest& copy,
                         const config::DestinationConfig& destination) {
-  return {Code::kFailedPrecondition,
-          "the manifest of backup " + copy.id + " at " + destination.name +
-              " has no keyed digest, so nothing proves its origin" + kRemedy};
+  return Unsigned("the manifest of backup " + copy.id, destination);
 }
 
 }  // namespace
 
+Status ForgedFile(const std::string& description) {
+  return {Code::kUnauthenticated, description +
+                                      " is not what was written with the key of manifest_key_file: "
+                                      "the file was changed, or the key is another one"};
+}
+
+Status CheckOrigin(const StoredFile& file, const config::DestinationConfig& destination,
+                   Unproven unproven) {
+  if (file.proof == backup::ManifestProof::kForged) return ForgedFile(file.description);
+  if (unproven == Unproven::kAccept) return {};
+  if (destination.encrypts() && file.lacks_encryption) {
+    return {Code::kFailedPrecondition,
+            file.description + " is not encrypted, but copies to " + destination.name +
+                " are encrypted: another user may have put this copy there" + kRemedy};
+  }
+  const bool is_unsigned = file.proof == backup::ManifestProof::kUnsigned;
+  return is_unsigned ? Unsigned(file.description, destination) : Status();
+}
+
 Status CheckOrigin(const backup::Manifest& copy, backup::ManifestProof proof,
                    const config::DestinationConfig& destination, Unproven unproven) {
   if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(copy.id);
-  if (unproven == Unproven::kAccept) return {};
-  if (destination.encrypts() && !copy.stored->file.ends_with(".age")) {
-    return {Code::kFailedPrecondition,
-            "the copy of backup " + copy.id + " is not encrypted, but copies to " +
-                destination.name + " are encrypted: another user may have put this copy there" +
-                kRemedy};
-  }
-  return proof == backup::ManifestProof::kUnsigned ? UnsignedManifest(copy, destination) : Status();
+  const bool is_plain = !copy.stored->file.ends_with(".age");
+  const std::string part = is_plain && destination.encrypts() ? "the copy" : "the manifest";
+  return CheckOrigin(
+      {.description = part + " of backup " + copy.id, .proof = proof, .lacks_encryption = is_plain},
+      destination, unproven);
 }
 
 Status CompareWithRecord(const backup::Manifest& record, const backup::Manifest& copy) {

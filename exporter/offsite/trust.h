@@ -18,6 +18,18 @@ enum class Unproven { kRefuse, kAccept };
 Status CheckOrigin(const backup::Manifest& copy, backup::ManifestProof proof,
                    const config::DestinationConfig& destination, Unproven unproven);
 
+// A file at a destination that is not the copy of a backup.
+struct StoredFile {
+  std::string description;  // "segment NAME"
+  backup::ManifestProof proof = backup::ManifestProof::kNoKey;
+  bool lacks_encryption = false;  // it has keys or values, and is not encrypted
+};
+// The same rule for such a file, but a wrong signature is kUnauthenticated. Pure.
+Status CheckOrigin(const StoredFile& file, const config::DestinationConfig& destination,
+                   Unproven unproven);
+// The error for a wrong signature on such a file.
+Status ForgedFile(const std::string& description);
+
 // Returns kDataLoss if the copy differs from `record`, which is the manifest that this machine has
 // stored of the copy, or of the backup itself. Pure.
 Status CompareWithRecord(const backup::Manifest& record, const backup::Manifest& copy);
