@@ -40,7 +40,7 @@ warden_module(base
   LAYER ground
   SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc environment.cc files.cc finding.cc
           host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
-          posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc
+          posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc
           task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc
           x509.cc x509_chain.cc
@@ -157,14 +157,16 @@ warden_module(offsite
 warden_module(archive
   LAYER stores
   USES backup base bbolt config datadir etcd metrics mvcc offsite snapshot
-  SOURCES archiver.cc assemble.cc copies.cc deleted.cc eras.cc follower.cc history.cc keeper.cc
-          moment.cc proof.cc recorder.cc render.cc segment.cc standing.cc store.cc)
+  SOURCES archiver.cc assemble.cc bases.cc copies.cc copy_records.cc coverage.cc deleted.cc destination.cc
+          destination_check.cc eras.cc follower.cc history.cc inspector.cc keeper.cc leases.cc moment.cc
+          moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc render.cc retention.cc
+          segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc write_moment.cc)
 
 warden_module(recovery_point
   LAYER stores
   USES archive backup base config metrics mvcc offsite snapshot
-  SOURCES assemble.cc lookup.cc recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc
-          verify.cc)
+  SOURCES archive_report.cc archived.cc locate_archived.cc lookup.cc recovery_point.cc
+          snapshot_directory.cc snapshot_file.cc target.cc verify.cc)
 
 warden_module(restore
   LAYER procedures
@@ -181,8 +183,8 @@ warden_module(restore
 warden_module(drill
   LAYER procedures
   USES archive backup base config datadir etcd metrics mvcc offsite recovery_point snapshot
-  SOURCES choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc scratch.cc
-          steps.cc worker.cc)
+  SOURCES archive_step.cc choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc
+          scratch.cc steps.cc worker.cc)
 
 warden_module(keys
   LAYER procedures
@@ -261,7 +263,7 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES backup base collector config diagnosis drill etcd health http http_client mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis drill etcd health http http_client mvcc offsite snapshot upkeep
   SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc setup.cc snippets.cc)
 # `doctor` prints the example for Alertmanager.
 set(alertmanager_example ${PROJECT_SOURCE_DIR}/alerts/alertmanager.yml)
@@ -295,7 +297,7 @@ warden_module(cli
   USES app backup base collector config diagnosis doctor drill etcd http keys machine manual metrics mvcc
        offsite recovery_point restore snapshot upkeep
   SOURCES backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc backup_prune.cc
-          backup_release.cc backup_show.cc backup_take.cc backup_target.cc backup_verify.cc
+          backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc backup_verify.cc
           check_config.cc complete.cc completion.cc connection.cc defragment.cc doctor.cc drill.cc
           health.cc help.cc help_text.cc keys_report.cc keys_restore.cc keys_undo.cc
           man_page.cc member_replace.cc members.cc output.cc ping.cc

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "exporter/archive/follower.h"
+#include "exporter/archive/pulses.h"
 #include "exporter/archive/standing.h"
 #include "exporter/base/clock.h"
 #include "exporter/etcd/watch.h"
+#include "exporter/snapshot/take.h"
 
 namespace warden::archive {
 namespace {
@@ -15,31 +17,11 @@ namespace {
 constexpr Seconds kCopiedSegmentTime{10};
 constexpr Seconds kSegmentTime{60};
 
-constexpr Milliseconds kPulsePause{1'000};
-constexpr Seconds kPulseTime{5};
-// Questions in one round.
-constexpr std::size_t kLeasesAtOnce = 50;
+constexpr Seconds kSettingsTime{3};
 
-// Asks the cluster every second or two for its newest revision, so that it is known up to which
-// time the archive has everything, and for the lives of new leases. Runs until `stop` is requested.
-void KeepAsking(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
-                const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
-    const WallTime at = clock.Now();
-    const SteadyTime steady = clock.Steady();
-    const Deadline deadline{.at = steady + kPulseTime, .stop = stop};
-    const auto newest = watcher.Newest(deadline);
-    if (newest.ok()) board.SawNewest(newest->cluster_id, newest->revision, at, steady);
-    for (const std::int64_t lease : board.TakeAskedLeases(newest.ok() ? kLeasesAtOnce : 0)) {
-      const auto seconds = watcher.LeaseLife(lease, deadline);
-      if (seconds.ok()) {
-        board.AnswerLease({.lease = lease, .seconds = *seconds});
-      } else {
-        board.AskForLeases({lease});
-      }
-    }
-    Pause(kPulsePause, stop);
-  }
+// With a lock, other etcd-wardens may take all scheduled backups.
+Seconds BaseAgeMax(const config::BackupConfig& backup) {
+  return backup.lock ? backup.archive->keep_within / 4 : backup.archive->keep_within / 4 * 5;
 }
 
 }  // namespace
@@ -58,11 +40,25 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                .log = tools.log,
                .board = board_,
                .keep_within = config.backup->archive->keep_within,
-               .ask_for_backup = std::move(ask_for_backup)},
+               .base_age_max = BaseAgeMax(*config.backup),
+               .ask_for_backup = std::move(ask_for_backup),
+               .keys = [this] { return ReadKeys(); },
+               .read_settings =
+                   [this](bool with_users, const std::stop_token& stop) {
+                     return ReadSettings(with_users, stop);
+                   }},
               store_) {
+  const auto& drill = config.backup->drill;
+  const CopierTools copier_tools{.cluster = config.name,
+                                 .catalogue = config.backup->directory,
+                                 .clock = tools.clock,
+                                 .log = tools.log,
+                                 .board = board_,
+                                 .keys = [this] { return ReadKeys(); },
+                                 .on_repair = [this] { keeper_.Wake(); },
+                                 .identity_file = drill ? drill->age_identity_file : ""};
   for (const config::DestinationConfig& destination : config.backup->destinations) {
-    copiers_.push_back(std::make_unique<SegmentCopier>(
-        config.name, store_, config.backup->directory, destination, tools.clock, tools.log));
+    copiers_.push_back(std::make_unique<SegmentCopier>(copier_tools, store_, destination));
   }
 }
 
@@ -83,18 +79,33 @@ void Archiver::Stop() {
 
 DigestKeys Archiver::ReadKeys() const {
   const Result<DigestKeys> keys = DigestKeys::Read(config_.backup->manifest_key_file);
+  const bool was_readable = keys_are_readable_.exchange(keys.ok());
   if (keys.ok()) return *keys;
+  if (!was_readable) return {};
   // A segment that is not proven is better than none.
   tools_.log.Log(LogLevel::kError, "a segment of the archive has no keyed digest",
                  {{"etcd_cluster", config_.name}, {"error", keys.error()}});
   return {};
 }
 
+ClusterSettings Archiver::ReadSettings(bool with_users, const std::stop_token& stop) const {
+  const Deadline deadline{.at = tools_.clock.Steady() + kSettingsTime, .stop = stop};
+  ClusterSettings settings = SettingsOf(cluster_->Observe(deadline)->Wait());
+  if (!with_users) return settings;
+  const Result<std::uint64_t> revision = watcher_->AuthRevision(deadline);
+  if (revision.ok()) settings.auth_revision = *revision;
+  return settings;
+}
+
 void Archiver::Start(const std::stop_token& stop) {
   threads_.emplace_back().Start(stop, [this](const std::stop_token& own) {
     const bool is_copied = !config_.backup->destinations.empty();
     Follower follower({.cluster = config_.name,
-                       .members = cluster_,
+                       .find_members =
+                           [this](const Deadline& deadline) {
+                             return snapshot::FindSources(
+                                 {*cluster_, tools_.files, tools_.clock, tools_.log}, deadline);
+                           },
                        .watcher = *watcher_,
                        .files = tools_.files,
                        .clock = tools_.clock,
@@ -106,7 +117,7 @@ void Archiver::Start(const std::stop_token& stop) {
     follower.Run(own);
   });
   threads_.emplace_back().Start(stop, [this](const std::stop_token& own) {
-    KeepAsking(*watcher_, tools_.clock, board_, own);
+    AskForPulsesAndLeases(*watcher_, tools_.clock, board_, own);
   });
   threads_.emplace_back().Start(stop, [this](const std::stop_token& own) { keeper_.Run(own); });
   for (const auto& copier : copiers_) {

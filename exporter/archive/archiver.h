@@ -1,6 +1,7 @@
 // The continuous archive of one cluster: the threads that fill it and look after it.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -54,12 +55,14 @@ class Archiver {
 
  private:
   DigestKeys ReadKeys() const;
+  ClusterSettings ReadSettings(bool with_users, const std::stop_token& stop) const;
 
   const config::ClusterConfig config_;
   const std::shared_ptr<etcd::Cluster> cluster_;
   const ArchiverTools tools_;
   const std::unique_ptr<etcd::Watcher> watcher_;
   const ArchiveStore store_;
+  mutable std::atomic<bool> keys_are_readable_ = true;
   StandingBoard board_;
   Keeper keeper_;
   std::vector<std::unique_ptr<SegmentCopier>> copiers_;

@@ -3,9 +3,11 @@
 #include <random>
 #include <utility>
 
+#include "exporter/archive/write_moment.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/risk_note.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/report.h"
@@ -15,13 +17,11 @@ namespace warden::archive {
 namespace {
 
 constexpr const char* kAssembledBy = "assemble";
-// Manifests have this text, and IsAssembled looks for it: do not change it.
-constexpr const char* kNoAttestation = "it was assembled from a backup and the archive";
 
 Status CheckFreeSpace(Files& files, const Files::Path& catalogue, const FoundMoment& moment) {
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes, files.FreeBytes(catalogue));
   // The next backup needs room as well.
-  const std::uint64_t needed = 2 * moment.base.size_bytes + moment.bytes;
+  const std::uint64_t needed = 2 * moment.base.manifest.size_bytes + moment.bytes;
   if (free_bytes >= needed) return {};
   return {Code::kResourceExhausted, catalogue.string() + ": " + FormatBytes(free_bytes) +
                                         " are free, but " + FormatBytes(needed) +
@@ -32,7 +32,7 @@ Status CheckFreeSpace(Files& files, const Files::Path& catalogue, const FoundMom
 // backup than it is.
 backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
                           const snapshot::Verification& verification, WallTime now) {
-  backup::Manifest manifest = moment.base;
+  backup::Manifest manifest = moment.base.manifest;
   manifest.id = backup::MakeId(moment.time, std::random_device()());
   manifest.job_id.clear();
   manifest.file = backup::SnapshotName(manifest.id);
@@ -42,16 +42,19 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   manifest.sha256 = verification.sha256;
   manifest.database_sha256 = verification.database_sha256;
   manifest.verification_level = static_cast<int>(verification.level());
-  manifest.attestation = {.reason = kNoAttestation};
+  manifest.attestation = {.reason = kAssembledReason};
   manifest.contents = snapshot::ContentsToJson(*verification.inspection);
   manifest.started = moment.time;
   manifest.created = moment.time;
   manifest.duration = {};
   manifest.trigger = {};
-  manifest.notes = {"assembled from backup " + moment.base.id + " (revision " +
+  manifest.notes = {"assembled from backup " + moment.base.manifest.id + " (revision " +
                     std::to_string(moment.position.revision) +
-                    ") and the archive; users, roles "
-                    "and alarms are those of that backup"};
+                    ") and the archive; the members, the version, users, roles and alarms are "
+                    "those of that backup"};
+  for (const Finding& risk : moment.risks) {
+    manifest.notes.push_back(backup::ToNote(risk));
+  }
   if (past == PastOfKeys::kDropped) {
     manifest.notes.push_back("earlier revisions of the keys are left out");
   }
@@ -62,25 +65,44 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   return manifest;
 }
 
-}  // namespace
-
-bool IsAssembled(const backup::Manifest& backup) {
-  return backup.attestation.reason == kNoAttestation;
+// A result never has a better proof than its weakest input.
+void SetOrigin(const Base& base, const Provenance& segments, const DigestKeys& keys,
+               backup::Manifest& manifest) {
+  if (manifest.fetched_from.empty()) manifest.fetched_from = segments.fetched_from;
+  const bool is_proven = base.proof == backup::ManifestProof::kProven && !segments.is_unsigned;
+  backup::Sign(manifest, is_proven ? keys : DigestKeys());
 }
 
-Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Moment& moment,
-                                        const AssembleTools& tools) {
+// The same state is written in the same way, so a repeated command makes no second backup.
+std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
+                                         const backup::Manifest& manifest,
+                                         const AssembleTools& tools) {
+  const Result<backup::Listing> listing = backup::ListBackups(tools.files, catalogue);
+  if (!listing.ok()) return std::nullopt;
+  for (const backup::Manifest& each : listing->backups) {
+    const bool is_same = each.verified() && each.sha256 == manifest.sha256 &&
+                         each.notes == manifest.notes &&
+                         each.fetched_from == manifest.fetched_from &&
+                         each.keyed_digest.empty() == manifest.keyed_digest.empty();
+    if (is_same && OpenBase(tools.files, catalogue, each, tools.keys, tools.stop).ok()) return each;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
+                                        const FoundMoment& found, const AssembleTools& tools) {
   Files& files = tools.files;
-  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(tools.manifest_key_file));
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(files, catalogue));
-  WARDEN_ASSIGN_OR_RETURN(const FoundMoment found,
-                          FindMoment(files, catalogue, listing.backups, moment, tools.stop));
-  if (found.revision == found.position.revision) return found.base;
   WARDEN_RETURN_IF_ERROR(CheckFreeSpace(files, catalogue, found));
   const std::string name = backup::MakeId(tools.clock.Now(), std::random_device()()) + ".db";
   const TemporaryFile output(files, catalogue / (name + std::string(kPartialSuffix)));
-  WARDEN_ASSIGN_OR_RETURN(const PastOfKeys past, WriteMoment(files, catalogue, found, output.path(),
-                                                             tools.stop, tools.progress));
+  const PastOfKeys past = ChoosePast(archive, found, tools.quota_bytes);
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(output.path()));
+  WARDEN_RETURN_IF_ERROR(
+      WriteMoment(archive, found, {files, *file, output.path(), past, tools.stop, tools.progress}));
+  WARDEN_RETURN_IF_ERROR(file->Sync());
+  WARDEN_RETURN_IF_ERROR(file->Close());
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verification,
                           snapshot::VerifyFile(files, output.path(), {.stop = tools.stop}));
   if (!verification.ok()) {
@@ -93,8 +115,10 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Mome
                                        ", not " + std::to_string(found.revision));
   }
   backup::Manifest manifest = Describe(found, past, verification, tools.clock.Now());
-  // The archive was written by this machine, or its origin is proven.
-  backup::Sign(manifest, keys);
+  SetOrigin(found.base, archive.provenance(), tools.keys, manifest);
+  if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, tools)) {
+    return backup::Pin(files, catalogue, same->id, manifest.holds.front());
+  }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
                           backup::LockChanges(files, catalogue));
   WARDEN_RETURN_IF_ERROR(

@@ -3,6 +3,8 @@
 // Members, users and alarms have no history, so they are those of the base backup.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <stop_token>
 
 #include "exporter/archive/moment.h"
@@ -20,19 +22,16 @@ inline constexpr Seconds kAssembledHold{7L * 24 * 3600};
 struct AssembleTools {
   Files& files;
   const Clock& clock;
-  Files::Path manifest_key_file = {};
+  DigestKeys keys = {};
+  std::optional<std::uint64_t> quota_bytes = {};  // see ChoosePast
   std::stop_token stop = {};
   mvcc::Progress progress = {};  // of the writing
 };
 
-// Writes the moment, verifies the file, and publishes it in the catalogue, dated to the moment. If
-// a backup has exactly this state, returns that backup. Fails as FindMoment and WriteMoment;
-// kResourceExhausted: there is too little free space.
-Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Moment& moment,
-                                        const AssembleTools& tools);
-
-// Whether AssembleBackup made the backup: it has the same changes as the archive, so it cannot
-// prove the archive.
-bool IsAssembled(const backup::Manifest& backup);
+// Writes a replayed moment, verifies the file, and publishes it in the catalogue, dated to the
+// moment. It is signed only if all its inputs are. If the catalogue has the same backup already,
+// returns that backup. Fails as WriteMoment; kResourceExhausted: there is too little free space.
+Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
+                                        const FoundMoment& moment, const AssembleTools& tools);
 
 }  // namespace warden::archive

@@ -1,88 +1,83 @@
-// The archive at the destinations: the files of the complete segments, in the directory `archive`
-// there, encrypted like the copies of backups.
-//
-//   copies/<destination>/archive.json   up to which revision each chain was copied
+// Keeps the archive at a destination up to date: it copies each complete segment and then the
+// record of its chain, deletes what retention has deleted, and checks the copies once an hour.
 #pragma once
 
-#include <cstdint>
-#include <limits>
+#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
-#include "exporter/archive/store.h"
+#include "exporter/archive/destination.h"
+#include "exporter/archive/standing.h"
 #include "exporter/base/clock.h"
-#include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/mutex.h"
-#include "exporter/base/record.h"
-#include "exporter/base/result.h"
-#include "exporter/config/backup_config.h"
 
 namespace warden::archive {
 
-// What is known to be at a destination.
-struct CopiedArchive {
-  std::map<std::string, std::int64_t> until;  // the newest revision of each chain
-  std::size_t pending = 0;                    // complete segments that are not there yet
-  std::optional<WallTime> last_success;
-  std::string error;  // of the last attempt; empty: it succeeded
-
-  void ListFields(RecordFields& fields) {
-    fields("chains", until);
-    fields("last_success", last_success);
-  }
+// All outlive the copier.
+struct CopierTools {
+  std::string cluster;  // the configured name
+  Files::Path catalogue;
+  const Clock& clock;
+  Logger& log;
+  const StandingBoard& board;
+  std::function<DigestKeys()> keys;
+  std::function<void()> on_repair;
+  Files::Path identity_file = {};  // opens encrypted copies for a repair; may be empty
 };
 
-// Copies the segments of one cluster to one destination. For one thread, but for state().
+// For one thread, but for state().
 class SegmentCopier {
  public:
-  SegmentCopier(std::string cluster, const ArchiveStore& store, Files::Path catalogue,
-                config::DestinationConfig destination, const Clock& clock, Logger& log);
+  SegmentCopier(CopierTools tools, const ArchiveStore& store,
+                config::DestinationConfig destination);
 
-  // Copies each segment soon after it is complete, and deletes there what retention deletes here.
+  // Runs until `stop` is requested.
   void Run(const std::stop_token& stop);
+  // One round, which also stores its outcome in state().
+  Status Look(const std::stop_token& stop);
 
   const std::string& destination() const { return destination_.name; }
   CopiedArchive state() const WARDEN_EXCLUDES(mutex_);
 
  private:
-  Files::Path StatePath() const;
-  void Load();
-  void Save(const CopiedArchive& state) WARDEN_EXCLUDES(mutex_);
-  Status CopyNew(CopiedArchive& state, const std::stop_token& stop);
-  Status CopySegment(const SegmentFile& segment, const Deadline& deadline);
-  Status RemoveOld(CopiedArchive& state, const Deadline& deadline);
+  // The record of a chain must not name a revision that the destination lacks, so recent versions
+  // of the record wait here for their segments.
+  struct ChainCopy {
+    std::deque<Chain> waiting;
+    std::optional<Chain> uploaded;
+    SteadyTime uploaded_at{};
+    SteadyTime changed_at{};  // when an upload last had a new revision
+  };
 
-  const std::string cluster_;
+  void Publish(const ArchiveDestination& there, const CopiedArchive& state) WARDEN_EXCLUDES(mutex_);
+  Status CopyNew(const ArchiveDestination& there, CopiedArchive& state,
+                 const std::stop_token& stop);
+  Status CopyRecord(const ArchiveDestination& there, const Chain& chain, CopiedArchive& state,
+                    const Deadline& deadline);
+  bool HasBase(const Chain& chain, const CopiedArchive& state);
+  bool IsCheckDue();
+  Status Check(const ArchiveDestination& there, CopiedArchive& state, const Deadline& deadline);
+
+  const CopierTools tools_;
   const ArchiveStore& store_;
-  const Files::Path catalogue_;
-  const config::DestinationConfig destination_;  // that of the segments
-  const Clock& clock_;
-  Logger& log_;
+  const config::DestinationConfig destination_;
+  bool is_loaded_ = false;
+  std::map<std::string, ChainCopy> chains_;
+  std::string based_;  // the chain for which the destination is known to have a base
+  std::vector<Hole> holes_;
+  SteadyTime next_check_{};
+  std::optional<SteadyTime> damage_seen_;
+  std::size_t checks_ = 0;
+  std::string last_read_;
+  std::string check_error_;
+
   mutable Mutex mutex_;
   CopiedArchive state_ WARDEN_GUARDED_BY(mutex_);
 };
-
-struct FetchSegmentsOptions {
-  Files::Path identity_file = {};      // the age private key that opens encrypted segments
-  Files::Path manifest_key_file = {};  // every segment must be written with one of its keys
-  bool accepts_unproven = false;       // also segments without such a proof
-};
-
-struct RevisionRange {
-  std::int64_t after = 0;
-  std::int64_t last = std::numeric_limits<std::int64_t>::max();
-};
-
-// Brings the segments with these revisions into the archive of this machine, where they are chains
-// that have ended. Returns how many are new. kFailedPrecondition: nothing proves that a segment is
-// ours. kResourceExhausted: there is too little free space.
-Result<std::size_t> FetchSegments(const ArchiveStore& store,
-                                  const config::DestinationConfig& destination,
-                                  const RevisionRange& range, const FetchSegmentsOptions& options,
-                                  const Clock& clock, const Deadline& deadline);
 
 }  // namespace warden::archive

@@ -2,65 +2,61 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 
 namespace warden::archive {
 namespace {
 
-// nullopt: the chain does not have the revision, or the segment cannot be read.
-std::optional<std::string> ContentIn(const ArchiveStore& store, const ArchiveListing& listing,
-                                     const Chain& chain, std::int64_t revision) {
-  for (const SegmentFile& file : listing.segments) {
-    if (file.chain != chain.id || file.first > revision || file.last < revision) continue;
-    const Result<Segment> segment = store.Read(file);
-    if (!segment.ok()) return std::nullopt;
-    std::optional<std::string> content;
-    segment->ForEach([&](const ArchivedRevision& each) {
-      if (each.revision == revision) content = each.content;
-      return each.revision < revision;
-    });
-    return content;
-  }
-  return std::nullopt;
+// nullptr: no segment of the chain has the revision.
+const SegmentFile* SegmentWith(std::span<const SegmentFile> files, std::int64_t revision) {
+  const auto found = std::ranges::find_if(files, [&](const SegmentFile& file) {
+    return file.first <= revision && revision <= file.last;
+  });
+  return found == files.end() ? nullptr : &*found;
 }
 
-// The newest revision of a chain.
-std::int64_t NewestIn(const ArchiveStore& store, const ArchiveListing& listing,
-                      const Chain& chain) {
-  std::int64_t newest = chain.after;
-  for (const SegmentFile& file : listing.segments) {
-    if (file.chain != chain.id) continue;
-    const Result<Segment> open = file.is_open ? store.Read(file) : Status(Code::kNotFound, "");
-    newest = std::max(newest, file.is_open ? (open.ok() ? open->last() : newest) : file.last);
-  }
-  return newest;
+// nullopt: the segment cannot be read.
+std::optional<std::string> LinkIn(const Result<Segment>& segment, std::int64_t revision) {
+  std::optional<std::string> link;
+  if (!segment.ok()) return link;
+  segment->ForEach([&](const ArchivedRevision& each) {
+    if (each.revision == revision) link = LinkTo(each.content);
+    return each.revision < revision;
+  });
+  return link;
 }
 
 // Whether the later chain has another history than the earlier one. They can have the same
 // revisions up to the backup that was restored, so the newest common revision tells.
-bool HasOtherHistory(const ArchiveStore& store, const ArchiveListing& listing, const Chain& earlier,
-                     const Chain& later) {
+bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& read,
+                     const Chain& earlier, const Chain& later) {
   // Revisions only rise. A fetched chain may lack its begin.
   if (!earlier.is_fetched() && later.after < earlier.after) return true;
-  const std::int64_t common =
-      std::min(NewestIn(store, listing, earlier), NewestIn(store, listing, later));
-  const auto before = ContentIn(store, listing, earlier, common);
-  const auto now = ContentIn(store, listing, later, common);
+  const std::int64_t common = std::min(listing.NewestOf(earlier), listing.NewestOf(later));
+  const SegmentFile* one = SegmentWith(listing.SegmentsOf(earlier), common);
+  const SegmentFile* other = SegmentWith(listing.SegmentsOf(later), common);
+  if (one == nullptr || other == nullptr) return false;
+  const auto before = LinkIn(read(*one), common);
+  const auto now = LinkIn(read(*other), common);
   return before && now && *before != *now;
 }
 
 }  // namespace
 
-Eras Eras::Find(const ArchiveStore& store, const ArchiveListing& listing) {
+Eras Eras::Find(const ArchiveListing& listing, const SegmentReader& read) {
   Eras eras;
-  for (std::size_t i = 1; i < listing.chains.size(); ++i) {
-    const Chain& later = listing.chains[i];
-    const bool begins_era = std::any_of(
-        listing.chains.begin(), listing.chains.begin() + static_cast<std::ptrdiff_t>(i),
-        [&](const Chain& earlier) {
-          return earlier.cluster_id == later.cluster_id && eras.Of(earlier) == eras.Of(later) &&
-                 HasOtherHistory(store, listing, earlier, later);
-        });
-    if (begins_era) eras.begins_[later.cluster_id].push_back(later.begun());
+  for (auto later = listing.chains.begin(); later != listing.chains.end(); ++later) {
+    std::vector<WallTime>& begins = eras.begins_[later->cluster_id];
+    const bool begins_era = std::any_of(listing.chains.begin(), later, [&](const Chain& earlier) {
+      return eras.Of(earlier) == eras.Of(*later) && HasOtherHistory(listing, read, earlier, *later);
+    });
+    if (begins_era) begins.push_back(later->begun());
+    if (!later->is_abandoned) continue;
+    // The restore was at some time after the cluster was last seen with this history. Several
+    // etcd-wardens have seen it for the last time at different times.
+    const WallTime end = std::max(later->covered, later->begun()) + Milliseconds(1);
+    if (!eras.IsAbandoned(eras.Of(*later))) begins.push_back(end);
+    begins.back() = std::max(begins.back(), end);
   }
   return eras;
 }
@@ -71,6 +67,11 @@ Era Eras::At(std::uint64_t cluster_id, WallTime time) const {
   return {.cluster_id = cluster_id,
           .number = static_cast<int>(std::ranges::count_if(
               begins->second, [&](WallTime begin) { return begin <= time; }))};
+}
+
+bool Eras::IsAbandoned(const Era& era) const {
+  const auto begins = begins_.find(era.cluster_id);
+  return begins != begins_.end() && era.number < std::ssize(begins->second);
 }
 
 }  // namespace warden::archive

@@ -4,6 +4,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,17 +17,23 @@ namespace warden::archive {
 struct Era {
   std::uint64_t cluster_id = 0;
   int number = 0;
+
   friend auto operator<=>(const Era&, const Era&) = default;
 };
 
 class Eras {
  public:
+  using SegmentReader = std::function<Result<Segment>(const SegmentFile&)>;
+
   Eras() = default;
-  // Compares the revisions that chains have in common.
-  static Eras Find(const ArchiveStore& store, const ArchiveListing& listing);
+  // An era ends with a chain that was abandoned, and before a chain that has other content for the
+  // same revision. `listing` is that of an ArchiveReader.
+  static Eras Find(const ArchiveListing& listing, const SegmentReader& read);
 
   Era At(std::uint64_t cluster_id, WallTime time) const;
   Era Of(const Chain& chain) const { return At(chain.cluster_id, chain.begun()); }
+  // Whether another era or another cluster has followed.
+  bool IsAbandoned(const Era& era) const;
 
  private:
   std::map<std::uint64_t, std::vector<WallTime>> begins_;  // of every era but the first

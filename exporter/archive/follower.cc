@@ -5,42 +5,35 @@
 #include <vector>
 
 #include "exporter/base/text.h"
-#include "exporter/snapshot/take.h"
 
 namespace warden::archive {
 namespace {
 
 constexpr Seconds kAnswerTime{5};
-constexpr Milliseconds kRetryFirst{500};
-constexpr Milliseconds kRetryLast{10'000};
+constexpr Milliseconds kRetryFirst{250};
+constexpr Milliseconds kRetryLast{4'000};
 // Room that the archive leaves: for two backups, and more.
 constexpr std::uint64_t kBackupsLeft = 2;
 constexpr std::uint64_t kSpareBytes = std::uint64_t{64} << 20;
 constexpr Seconds kSpaceInterval{5};
-constexpr Seconds kMarkInterval{30};
 // Of so many watches in a row that leave out a revision, the chain ends.
 constexpr int kGapsMax = 2;
+// A member that sends nothing for so long is left. The time doubles with each such watch in a row,
+// because a very large revision needs longer. After the last one, the chain ends.
+constexpr Seconds kPatience{10};
+constexpr int kStallsMax = 4;
 
 }  // namespace
 
 void Follower::Run(const std::stop_token& stop) {
   Milliseconds pause = kRetryFirst;
   while (!stop.stop_requested()) {
-    const std::int64_t before = recorder_.recorded().received;
     const Status end = Follow(stop);
-    tools_.board.SetRecorded(recorder_.recorded());
     if (stop.stop_requested()) break;
-    const bool has_moved = recorder_.recorded().received != before;
-    attempts_ = has_moved ? 0 : attempts_ + 1;
-    pause = has_moved ? kRetryFirst : std::min(pause * 2, kRetryLast);
+    pause = attempts_ == 0 ? kRetryFirst : std::min(pause * 2, kRetryLast);
     Report(end);
     Pause(pause, stop);
   }
-  // The next start completes the segment.
-  if (!recorder_.Sync().ok()) return;
-  tools_.board.SetRecorded(recorder_.recorded());
-  // Without this mark, the last seconds can only be restored by revision.
-  MarkCovered().ok();
 }
 
 void Follower::Report(const Status& trouble) {
@@ -51,58 +44,76 @@ void Follower::Report(const Status& trouble) {
                  {{"etcd_cluster", tools_.cluster}, {"error", trouble}});
 }
 
-Status Follower::End(const std::string& reason, bool is_quarantined) {
+Status Follower::Recording(Status result) {
+  if (result.ok()) {
+    tools_.board.SetRecorded(recorder_.recorded());
+  } else {
+    is_resumed_ = false;
+    watch_.failure = result;
+  }
+  return result;
+}
+
+Status Follower::End(const std::string& reason, Ending ending) {
   tools_.log.Log(LogLevel::kWarn, "the archive begins a new chain with the next backup",
                  {{"etcd_cluster", tools_.cluster},
                   {"chain", recorder_.recorded().chain},
                   {"reason", reason}});
-  WARDEN_RETURN_IF_ERROR(MarkCovered());
-  return recorder_.End(reason, is_quarantined);
+  gaps_ = 0;
+  stalls_ = 0;
+  return Recording(recorder_.End(reason, ending));
 }
 
-Result<std::int64_t> Follower::CheckChain(const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const etcd::NewestRevision newest, tools_.watcher.Newest(deadline));
-  if (!recorder_.has_chain()) return newest.revision;
-  const Recorded& recorded = recorder_.recorded();
-  const std::int64_t behind = newest.revision - recorded.received;
-  std::string reason;
-  if (newest.cluster_id != recorded.cluster_id) {
-    reason = "the cluster now has the id " + FormatId(newest.cluster_id);
-  } else if (behind < 0) {
-    reason = "the cluster went back to revision " + std::to_string(newest.revision);
-  } else if (behind > kBehindMax) {
-    reason = "the archive was " + std::to_string(behind) + " revisions behind";
+Status Follower::Prepare() {
+  if (!is_resumed_) {
+    WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
+    WARDEN_RETURN_IF_ERROR(Recording(recorder_.Resume()));
+    is_resumed_ = true;
   }
-  if (!reason.empty()) WARDEN_RETURN_IF_ERROR(End(reason));
-  return newest.revision;
+  return ApplyJudgements();
 }
 
-Result<snapshot::Source> Follower::ChooseMember(const Deadline& deadline) {
-  const snapshot::Tools tools{
-      .cluster = *tools_.members, .files = tools_.files, .clock = tools_.clock, .log = tools_.log};
-  WARDEN_ASSIGN_OR_RETURN(std::vector<snapshot::Source> sources,
-                          snapshot::FindSources(tools, deadline));
+Status Follower::CheckChain(const std::vector<snapshot::Source>& members, std::int64_t newest) {
+  if (!recorder_.has_chain()) return {};
+  const Recorded& recorded = recorder_.recorded();
+  const std::uint64_t cluster_id = members.front().status.cluster_id;
+  if (cluster_id != recorded.cluster_id) {
+    return End("the cluster now has the id " + FormatId(cluster_id), Ending::kAbandoned);
+  }
+  // Some versions of etcd answer a linearizable read with old data after a pause.
+  const bool has_revision = std::ranges::any_of(members, [&](const snapshot::Source& member) {
+    return member.works && member.status.revision >= recorded.received;
+  });
+  if (newest < recorded.received && !has_revision) {
+    return End("the cluster went back to revision " + std::to_string(newest), Ending::kAbandoned);
+  }
+  const std::int64_t behind = newest - recorded.received;
+  if (behind <= kBehindMax) return {};
+  return End("the archive was " + std::to_string(behind) + " revisions behind", Ending::kGap);
+}
+
+Result<snapshot::Source> Follower::ChooseMember(std::vector<snapshot::Source> members) const {
   // A learner refuses the watch, and a member that is behind would send older revisions first.
   const std::int64_t received = recorder_.recorded().received;
-  std::erase_if(sources, [&](const snapshot::Source& source) {
-    return source.status.is_learner || source.status.revision < received;
+  std::erase_if(members, [&](const snapshot::Source& member) {
+    return member.status.is_learner || member.status.revision < received;
   });
   // A member that does not work accepts a watch, and sends nothing.
-  if (std::ranges::any_of(sources, &snapshot::Source::works)) {
-    std::erase_if(sources, [](const snapshot::Source& source) { return !source.works; });
+  if (std::ranges::any_of(members, &snapshot::Source::works)) {
+    std::erase_if(members, [](const snapshot::Source& member) { return !member.works; });
   }
-  if (!sources.empty()) return sources[attempts_ % sources.size()];
+  if (!members.empty()) return members[(attempts_ - 1) % members.size()];
   return Status(Code::kUnavailable,
                 "no member has reached revision " + std::to_string(received) + " yet");
 }
 
-Status Follower::CheckFreeSpace(std::uint64_t database_bytes) const {
+Status Follower::CheckFreeSpace() const {
   WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(store_.directory()));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
                           tools_.files.FreeBytes(store_.directory()));
   const Standing standing = tools_.board.Get();
   const std::uint64_t backup_bytes = standing.kept ? standing.kept->backup_bytes : 0;
-  const std::uint64_t needed = kBackupsLeft * std::max(database_bytes, backup_bytes) + kSpareBytes;
+  const std::uint64_t needed = kBackupsLeft * std::max(database_bytes_, backup_bytes) + kSpareBytes;
   if (free_bytes >= needed) return {};
   return {Code::kResourceExhausted, store_.directory().string() + ": " + FormatBytes(free_bytes) +
                                         " are free, and the next backups need " +
@@ -110,91 +121,131 @@ Status Follower::CheckFreeSpace(std::uint64_t database_bytes) const {
 }
 
 Status Follower::Follow(const std::stop_token& stop) {
-  if (!is_resumed_) {
-    WARDEN_RETURN_IF_ERROR(CheckFreeSpace(database_bytes_));
-    WARDEN_RETURN_IF_ERROR(recorder_.Resume());
-    is_resumed_ = true;
-    tools_.board.SetRecorded(recorder_.recorded());
+  ++attempts_;
+  WARDEN_RETURN_IF_ERROR(Prepare());
+  const auto in_time = [&] {
+    return Deadline{.at = tools_.clock.Steady() + kAnswerTime, .stop = stop};
+  };
+  // This comes first, because it also lets gRPC connect again in the background (etcd/channel.h).
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<snapshot::Source> members,
+                          tools_.find_members(in_time()));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t newest,
+                          tools_.watcher.Newest(members.front().status.cluster_id, in_time()));
+  WARDEN_RETURN_IF_ERROR(CheckChain(members, newest));
+  WARDEN_ASSIGN_OR_RETURN(const snapshot::Source member, ChooseMember(members));
+  database_bytes_ = static_cast<std::uint64_t>(member.status.db_bytes);
+  WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
+  if (member.status.quota_bytes) recorder_.NoteQuota(*member.status.quota_bytes);
+  return Watch(member, newest, stop);
+}
+
+Status Follower::Watch(const snapshot::Source& member, std::int64_t newest,
+                       const std::stop_token& stop) {
+  watch_ = {.seen = newest, .fragments_until = needs_fragments_ ? newest : 0};
+  const Result<std::int64_t> from = recorder_.WatchFrom(newest);
+  WARDEN_RETURN_IF_ERROR(Recording(from.status()));
+  const etcd::RpcError end = tools_.watcher.Watch(
+      member.endpoint, {.from = *from, .in_fragments = needs_fragments_},
+      {.take = [this](const etcd::WatchMessage& message) { return Take(message); },
+       .look = [this] { return Look(); }},
+      stop);
+  WARDEN_RETURN_IF_ERROR(AfterWatch(end));
+  return etcd::ToStatus(end).WithContext(member.endpoint.url);
+}
+
+Status Follower::Take(const etcd::WatchMessage& message) {
+  WARDEN_RETURN_IF_ERROR(TakePulses());
+  const std::int64_t before = recorder_.recorded().received;
+  WARDEN_RETURN_IF_ERROR(Recording(recorder_.Accept(message)));
+  watch_.last_message = tools_.clock.Steady();
+  if (message.is_first) {
+    watch_.began = watch_.last_message;
+    tools_.board.SetFollowing(true, "");
+    reported_.clear();
+  } else if (recorder_.recorded().received != before) {
+    attempts_ = 0;
+    stalls_ = 0;
+    gaps_ = 0;
   }
-  const Deadline deadline{.at = tools_.clock.Steady() + kAnswerTime, .stop = stop};
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t newest, CheckChain(deadline));
-  WARDEN_ASSIGN_OR_RETURN(const snapshot::Source source, ChooseMember(deadline));
-  database_bytes_ = static_cast<std::uint64_t>(source.status.db_bytes);
-  WARDEN_RETURN_IF_ERROR(CheckFreeSpace(database_bytes_));
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t from, recorder_.WatchFrom(newest));
-  Status failure;  // of the recorder
-  const etcd::WatchVisitor visitor{.take =
-                                       [&](const etcd::WatchMessage& message) {
-                                         failure = recorder_.Accept(message);
-                                         if (failure.ok() && message.is_first) {
-                                           tools_.board.SetFollowing(true, "");
-                                           reported_.clear();
-                                         }
-                                         return failure;
-                                       },
-                                   .look =
-                                       [&] {
-                                         failure = Look();
-                                         return failure;
-                                       }};
-  const etcd::RpcError end = tools_.watcher.Watch(source.endpoint, from, visitor, stop);
-  if (failure.ok()) {
-    if (end.code == Code::kOutOfRange) return End(end.message);
-    return etcd::ToStatus(end).WithContext(source.endpoint.url);
+  return {};
+}
+
+Status Follower::TakePulses() {
+  for (const Pulse& pulse : tools_.board.TakePulses()) {
+    // An earlier pulse may be from before a restore.
+    if (!watch_.began || pulse.steady < *watch_.began) continue;
+    if (pulse.revision < watch_.seen) {
+      return {Code::kUnavailable, "the cluster shows an earlier revision than before"};
+    }
+    watch_.seen = pulse.revision;
+    recorder_.NotePulse(pulse);
   }
-  // What is in memory only comes again.
-  is_resumed_ = false;
-  gaps_ = failure.code() == Code::kDataLoss ? gaps_ + 1 : 0;
-  if (failure.code() != Code::kAborted && gaps_ < kGapsMax) return failure;
-  gaps_ = 0;
-  WARDEN_RETURN_IF_ERROR(recorder_.Resume());
-  is_resumed_ = true;
-  WARDEN_RETURN_IF_ERROR(End(failure.message()));
-  return failure;
+  return {};
+}
+
+void Follower::TakeLeases() {
+  tools_.board.AskForLeases(recorder_.TakeNewLeases());
+  for (const LeaseLife& life : tools_.board.TakeLeaseLives()) recorder_.NoteLease(life);
 }
 
 Status Follower::Look() {
-  WARDEN_RETURN_IF_ERROR(recorder_.Look());
-  tools_.board.AskForLeases(recorder_.TakeNewLeases());
-  for (const LeaseLife& life : tools_.board.TakeLeaseLives()) {
-    WARDEN_RETURN_IF_ERROR(recorder_.NoteLease(life));
-  }
-  tools_.board.SetRecorded(recorder_.recorded());
-  while (const auto judgement = tools_.board.TakeJudgement()) {
-    WARDEN_RETURN_IF_ERROR(Apply(*judgement));
-  }
+  WARDEN_RETURN_IF_ERROR(TakePulses());
+  TakeLeases();
+  WARDEN_RETURN_IF_ERROR(Recording(recorder_.Look(tools_.board.NextAskedLease().has_value())));
+  WARDEN_RETURN_IF_ERROR(ApplyJudgements());
   const SteadyTime now = tools_.clock.Steady();
-  if (now - marked_ > kMarkInterval) {
-    marked_ = now;
-    WARDEN_RETURN_IF_ERROR(MarkCovered());
-  }
   if (now - looked_for_space_ > kSpaceInterval) {
     looked_for_space_ = now;
-    WARDEN_RETURN_IF_ERROR(CheckFreeSpace(database_bytes_));
+    WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
   }
-  if (!tools_.board.IsStalled(now)) return {};
+  if (watch_.fragments_until > 0 && recorder_.recorded().received >= watch_.fragments_until) {
+    needs_fragments_ = false;
+    return {Code::kUnavailable, "the watch for very large messages is no longer needed"};
+  }
+  const std::optional<SteadyTime> waiting = recorder_.waiting_since();
+  watch_.has_stalled =
+      waiting && now - std::max(*waiting, watch_.last_message) > kPatience * (1 << stalls_);
+  if (!watch_.has_stalled) return {};
   return {Code::kUnavailable, "the member sends no events, although the cluster has new revisions"};
 }
 
-Status Follower::MarkCovered() {
-  const Standing standing = tools_.board.Get();
-  if (!standing.covered || standing.recorded.chain.empty()) return {};
-  return recorder_.Change([&](Chain& chain) {
-    chain.covered = *standing.covered;
-    chain.covered_revision = standing.covered_revision;
-  });
+Status Follower::AfterWatch(const etcd::RpcError& end) {
+  if (const Status failure = watch_.failure; !failure.ok()) {
+    gaps_ += failure.code() == Code::kDataLoss ? 1 : 0;
+    const bool is_other_history = failure.code() == Code::kAborted;
+    if (!is_other_history && gaps_ < kGapsMax) return failure;
+    WARDEN_RETURN_IF_ERROR(Prepare());
+    WARDEN_RETURN_IF_ERROR(
+        End(failure.message(), is_other_history ? Ending::kAbandoned : Ending::kGap));
+    return failure;
+  }
+  TakeLeases();
+  WARDEN_RETURN_IF_ERROR(Recording(recorder_.Finish()));
+  if (end.code == Code::kOutOfRange) return End(end.message, Ending::kGap);
+  if (end.code == Code::kResourceExhausted && end.reason != etcd::Reason::kCanceled) {
+    needs_fragments_ = true;
+  }
+  if (!watch_.has_stalled || ++stalls_ < kStallsMax) return {};
+  needs_fragments_ = false;
+  const std::string next = std::to_string(recorder_.recorded().received + 1);
+  return End("no member has sent revision " + next, Ending::kUnreceivable);
 }
 
-Status Follower::Apply(const Judgement& judgement) {
-  if (judgement.chain != recorder_.recorded().chain) return {};
-  if (judgement.fault.empty()) {
-    return recorder_.Change([&](Chain& chain) {
-      chain.proven = judgement.revision;
-      chain.proven_by = judgement.backup;
-    });
+Status Follower::ApplyJudgements() {
+  while (const std::optional<Judgement> judgement = tools_.board.TakeJudgement()) {
+    WARDEN_RETURN_IF_ERROR(Recording(recorder_.Change(judgement->chain, [&](Chain& chain) {
+      if (!judgement->fault.empty()) {
+        chain.quarantined = judgement->fault;
+        return;
+      }
+      chain.proven = judgement->revision;
+      chain.proven_by = judgement->backup;
+    })));
+    if (judgement->fault.empty() || judgement->chain != recorder_.recorded().chain) continue;
+    WARDEN_RETURN_IF_ERROR(End(judgement->fault, Ending::kGap));
+    return {Code::kUnavailable, judgement->fault};
   }
-  WARDEN_RETURN_IF_ERROR(End(judgement.fault, true));
-  return {Code::kAborted, judgement.fault};
+  return {};
 }
 
 }  // namespace warden::archive

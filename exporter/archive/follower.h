@@ -4,9 +4,12 @@
 // with the same content: a restored cluster can continue the old revisions with other data.
 #pragma once
 
-#include <memory>
+#include <functional>
+#include <optional>
 #include <stop_token>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/standing.h"
@@ -15,7 +18,6 @@
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/result.h"
-#include "exporter/etcd/cluster.h"
 #include "exporter/etcd/watch.h"
 #include "exporter/snapshot/source.h"
 
@@ -28,7 +30,8 @@ inline constexpr std::int64_t kBehindMax = 20'000;
 // All outlive the follower.
 struct FollowerTools {
   std::string cluster;  // the configured name
-  std::shared_ptr<etcd::Cluster> members;
+  // As snapshot::FindSources.
+  std::function<Result<std::vector<snapshot::Source>>(const Deadline&)> find_members;
   etcd::Watcher& watcher;
   Files& files;
   const Clock& clock;
@@ -39,36 +42,57 @@ struct FollowerTools {
 // For one thread.
 class Follower {
  public:
-  Follower(const FollowerTools& tools, const ArchiveStore& store, RecorderOptions options)
-      : tools_(tools), store_(store), recorder_(store, tools.clock, std::move(options)) {}
+  Follower(FollowerTools tools, const ArchiveStore& store, RecorderOptions options)
+      : tools_(std::move(tools)),
+        store_(store),
+        recorder_(store, tools_.clock, std::move(options)) {}
 
   // Follows until `stop` is requested.
   void Run(const std::stop_token& stop);
+  // One watch, from its begin to its end. Returns why it has ended. Afterwards everything that has
+  // arrived is in complete segments, unless the disk fails.
+  Status Follow(const std::stop_token& stop);
 
  private:
-  // One watch, from its begin to its end, which is always a failure.
-  Status Follow(const std::stop_token& stop);
-  // Ends a chain that the cluster does not continue, or continues too far ahead. Returns the newest
-  // revision.
-  Result<std::int64_t> CheckChain(const Deadline& deadline);
-  Result<snapshot::Source> ChooseMember(const Deadline& deadline);
-  Status CheckFreeSpace(std::uint64_t database_bytes) const;
+  // What is known about the running watch.
+  struct Progress {
+    std::optional<SteadyTime> began;  // when the member accepted the watch
+    SteadyTime last_message{};
+    std::int64_t seen = 0;  // the highest revision that the cluster has shown
+    // Fragments cost etcd much more, so they are used only up to this revision; 0: not at all.
+    std::int64_t fragments_until = 0;
+    bool has_stalled = false;
+    Status failure;  // of the recorder
+  };
+
+  Status Prepare();
+  // Ends a chain that the cluster does not continue, or continues too far ahead.
+  Status CheckChain(const std::vector<snapshot::Source>& members, std::int64_t newest);
+  Result<snapshot::Source> ChooseMember(std::vector<snapshot::Source> members) const;
+  Status CheckFreeSpace() const;
+  Status Watch(const snapshot::Source& member, std::int64_t newest, const std::stop_token& stop);
+  Status Take(const etcd::WatchMessage& message);
   Status Look();
-  Status End(const std::string& reason, bool is_quarantined = false);
-  Status Apply(const Judgement& judgement);
-  // Writes down up to which time the archive has everything.
-  Status MarkCovered();
+  Status TakePulses();
+  void TakeLeases();
+  Status AfterWatch(const etcd::RpcError& end);
+  Status End(const std::string& reason, Ending ending);
+  Status ApplyJudgements();
+  // Passes on a result of the recorder, which must resume after a failure.
+  Status Recording(Status result);
   void Report(const Status& trouble);
 
   const FollowerTools tools_;
   const ArchiveStore& store_;
   Recorder recorder_;
+  Progress watch_;
   bool is_resumed_ = false;   // the recorder has what is on the disk
+  bool needs_fragments_ = false;
   std::size_t attempts_ = 0;  // in a row that brought nothing: each takes another member
+  int stalls_ = 0;            // in a row, without a new revision
   int gaps_ = 0;              // in a row
   std::uint64_t database_bytes_ = 0;
   SteadyTime looked_for_space_{};
-  SteadyTime marked_{};
   std::string reported_;
 };
 

@@ -47,20 +47,45 @@ Result<Position> PositionOf(const mvcc::KeySpace& snapshot, std::uint64_t cluste
   return position;
 }
 
-Result<History> History::Open(const ArchiveStore& store, const Eras& eras, const Era& era) {
-  History history(store);
-  WARDEN_ASSIGN_OR_RETURN(ArchiveListing listing, store.List());
-  for (SegmentFile& segment : listing.segments) {
-    const Chain* chain = listing.Find(segment.chain);
-    if (chain == nullptr || !chain->quarantined.empty() || eras.Of(*chain) != era) continue;
-    history.segments_.push_back(std::move(segment));
+History::History(const ArchiveReader& archive, const Era& era) : archive_(&archive) {
+  for (const Chain& chain : archive.listing().chains) {
+    if (archive.eras().Of(chain) != era) continue;
+    for (const SegmentFile& file : archive.listing().SegmentsOf(chain)) {
+      const std::int64_t last = std::min(file.last, chain.usable_until());
+      if (last >= file.first) segments_.push_back({.file = &file, .last = last});
+    }
   }
-  // Of several that have a revision, the one that reaches furthest.
-  std::ranges::sort(history.segments_, std::greater<>(), &SegmentFile::last);
-  return history;
+  std::ranges::stable_sort(segments_, {}, [](const Usable& each) { return each.file->first; });
 }
 
-History::Step History::Follow(const Segment& segment, Position& position,
+std::int64_t History::Reach(std::int64_t revision) const {
+  for (const Usable& each : segments_) {
+    if (each.file->first <= revision + 1) revision = std::max(revision, each.last);
+  }
+  return revision;
+}
+
+Status History::Prefetch(std::int64_t after, std::int64_t last) const {
+  std::vector<SegmentFile> files;
+  for (const Usable& each : segments_) {
+    if (after >= last || each.file->first > after + 1) break;
+    if (each.last <= after) continue;
+    files.push_back(*each.file);
+    after = each.last;
+  }
+  return archive_->Prefetch(files);
+}
+
+void History::ForEachSegmentAfter(std::int64_t revision,
+                                  const std::function<bool(const Segment&)>& visitor) const {
+  for (const Usable& each : segments_) {
+    if (each.file->first <= revision) continue;
+    const Result<Segment> segment = archive_->Read(*each.file);
+    if (segment.ok() ? !visitor(*segment) : !IsFaultOfFile(segment.error())) return;
+  }
+}
+
+History::Step History::Follow(const Segment& segment, std::int64_t last, Position& position,
                               const std::function<bool(const ArchivedRevision&)>& visitor) {
   const bool has_revision = segment.header().cluster_id == position.cluster_id &&
                             segment.first() <= position.revision + 1 &&
@@ -78,6 +103,7 @@ History::Step History::Follow(const Segment& segment, Position& position,
       step.fits = position.link.empty() || LinkTo(revision.content) == position.link;
       return step.fits;
     }
+    if (revision.revision > last) return false;
     position.revision = revision.revision;
     newest = revision.content;
     step.goes_on = visitor(revision);
@@ -90,15 +116,15 @@ History::Step History::Follow(const Segment& segment, Position& position,
 std::optional<History::Step> History::FollowAny(
     Reading& reading, const std::function<bool(const ArchivedRevision&)>& visitor) const {
   Position& reached = reading.reached;
-  for (const SegmentFile& file : segments_) {
-    if (file.first > reached.revision + 1 || file.last <= reached.revision) continue;
-    const Result<Segment> segment = store_->Read(file);
+  for (const auto& [file, last] : segments_) {
+    if (file->first > reached.revision + 1) break;
+    if (last <= reached.revision) continue;
+    const Result<Segment> segment = archive_->Read(*file);
     if (!segment.ok()) {
-      // An open segment gets another name when it is complete.
-      if (segment.error().code() != Code::kNotFound) reading.obstacle = segment.error();
+      reading.obstacle = segment.error();
       continue;
     }
-    const Step step = Follow(*segment, reached, visitor);
+    const Step step = Follow(*segment, last, reached, visitor);
     if (step.fits) {
       std::ranges::copy(segment->leases(), std::back_inserter(reading.leases));
       reading.obstacle = {};
@@ -106,9 +132,9 @@ std::optional<History::Step> History::FollowAny(
     }
     const bool is_ours = segment->header().cluster_id == reached.cluster_id;
     if (!is_ours || segment->last() <= reached.revision || !reading.obstacle.ok()) continue;
-    reading.obstacle = {Code::kFailedPrecondition,
-                        "what the archive has behind revision " + std::to_string(reached.revision) +
-                            " belongs to another history of the cluster"};
+    reading.obstacle = {Code::kNotFound, "what the archive has behind revision " +
+                                             std::to_string(reached.revision) +
+                                             " belongs to another history of the cluster"};
   }
   return std::nullopt;
 }
@@ -126,8 +152,27 @@ Result<Reading> History::ForEachAfter(const Position& position,
   return reading;
 }
 
-mvcc::RecordSource Join(const mvcc::KeySpace& snapshot, const History& history,
-                        const Position& position, std::int64_t revision) {
+Status History::ForEachRecordUntil(const Position& position, std::int64_t revision,
+                                   const RecordVisitor& visitor,
+                                   const std::stop_token& stop) const {
+  if (revision <= position.revision) return {};
+  Status visited;
+  const auto visit = [&](const ArchivedRevision& each) {
+    const Status parsed = ForEachRecord(each.content, [&](const ArchivedRecord& record) {
+      if (visited.ok()) visited = visitor(each.revision, record);
+    });
+    if (visited.ok()) visited = parsed;
+    return visited.ok() && each.revision < revision;
+  };
+  WARDEN_ASSIGN_OR_RETURN(const Reading reading, ForEachAfter(position, visit, stop));
+  if (!visited.ok() || reading.reached.revision == revision) return visited;
+  WARDEN_RETURN_IF_ERROR(reading.obstacle);
+  return {Code::kNotFound,
+          "the archive ends with revision " + std::to_string(reading.reached.revision)};
+}
+
+mvcc::RecordSource JoinRecords(const mvcc::KeySpace& snapshot, const History& history,
+                               const Position& position, std::int64_t revision) {
   return [&snapshot, &history, position, revision](const mvcc::KeySpace::Visitor& visitor,
                                                    const std::stop_token& stop) -> Status {
     std::uint64_t next = 0;
@@ -139,26 +184,18 @@ mvcc::RecordSource Join(const mvcc::KeySpace& snapshot, const History& history,
           return goes_on;
         },
         stop));
-    if (!goes_on || revision <= position.revision) return {};
-    Status damage;
+    if (!goes_on) return {};
     std::string raw;
-    const auto read = history.ForEachAfter(
-        position,
-        [&](const ArchivedRevision& archived) {
-          if (archived.revision > revision) return false;
-          const Status records = ForEachRecord(archived.content, [&](const ArchivedRecord& record) {
-            if (!goes_on || !damage.ok()) return;
-            mvcc::Entry entry{.number = next++, .record = {}, .raw = {}};
-            damage = ToEntry(archived.revision, record, raw, entry);
-            if (damage.ok()) goes_on = visitor(entry);
-          });
-          if (damage.ok()) damage = records;
-          return goes_on && damage.ok() && archived.revision < revision;
+    Status read = history.ForEachRecordUntil(
+        position, revision,
+        [&](std::int64_t main, const ArchivedRecord& record) {
+          mvcc::Entry entry{.number = next++, .record = {}, .raw = {}};
+          WARDEN_RETURN_IF_ERROR(ToEntry(main, record, raw, entry));
+          goes_on = visitor(entry);
+          return goes_on ? Status() : Status(Code::kCancelled, "the visitor has enough");
         },
         stop);
-    if (!read.ok()) return read.error();
-    if (damage.ok() && read->reached.revision < revision) return read->obstacle;
-    return damage;
+    return goes_on ? read : Status();
   };
 }
 

@@ -9,8 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/archive/eras.h"
-#include "exporter/archive/store.h"
+#include "exporter/archive/reader.h"
 #include "exporter/base/result.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/mvcc/visible.h"
@@ -32,40 +31,55 @@ struct Reading {
   bool has_more = false;  // the visitor ended it; otherwise the archive has no later revision
   Position reached;
   std::vector<LeaseLife> leases = {};  // those of the segments that were read
-  // Why later revisions, which the archive has, were not visited: a segment is damaged (kDataLoss),
-  // or the cluster had another history then (kFailedPrecondition).
+  // Why later revisions, which the archive has, were not visited: a segment cannot be used
+  // (ArchiveReader::Read), or the cluster had another history then (kNotFound).
   Status obstacle = {};
 };
 
 class History {
  public:
-  // Reads the names of the segments that belong to the era. `store` outlives it.
-  static Result<History> Open(const ArchiveStore& store, const Eras& eras, const Era& era);
+  // Has the segments of the era, as far as they are not in quarantine. `archive` outlives it.
+  History(const ArchiveReader& archive, const Era& era);
 
+  // The newest revision to which the names of the segments lead from this revision.
+  std::int64_t Reach(std::int64_t revision) const;
+  // Downloads the segments that lead from one revision to the other.
+  Status Prefetch(std::int64_t after, std::int64_t last) const;
   // Visits every revision behind the position, in order. Fails only with kCancelled.
   Result<Reading> ForEachAfter(const Position& position,
                                const std::function<bool(const ArchivedRevision&)>& visitor,
                                const std::stop_token& stop) const;
 
+  // Visits each change up to the revision. Fails as the visitor, or if the revision is not reached.
+  using RecordVisitor = std::function<Status(std::int64_t revision, const ArchivedRecord&)>;
+  Status ForEachRecordUntil(const Position& position, std::int64_t revision,
+                            const RecordVisitor& visitor, const std::stop_token& stop) const;
+  // Visits the readable segments that begin behind the revision, until the visitor returns false.
+  void ForEachSegmentAfter(std::int64_t revision,
+                           const std::function<bool(const Segment&)>& visitor) const;
+
  private:
-  explicit History(const ArchiveStore& store) : store_(&store) {}
+  struct Usable {
+    const SegmentFile* file = nullptr;
+    std::int64_t last = 0;  // lower than that of the file if the rest is in quarantine
+  };
   // Whether the segment continues the position; visits its later revisions, and moves the position.
   struct Step {
     bool fits = false;
     bool goes_on = true;
   };
-  static Step Follow(const Segment& segment, Position& position,
+  static Step Follow(const Segment& segment, std::int64_t last, Position& position,
                      const std::function<bool(const ArchivedRevision&)>& visitor);
   // The first segment that fits. nullopt: there is none.
   std::optional<Step> FollowAny(Reading& reading,
                                 const std::function<bool(const ArchivedRevision&)>& visitor) const;
 
-  const ArchiveStore* store_;
-  std::vector<SegmentFile> segments_;  // that may be restored
+  const ArchiveReader* archive_;
+  std::vector<Usable> segments_;  // by their first revisions
 };
 
 // The records of a snapshot and, behind them, those of the archive up to `revision`.
-mvcc::RecordSource Join(const mvcc::KeySpace& snapshot, const History& history,
-                        const Position& position, std::int64_t revision);
+mvcc::RecordSource JoinRecords(const mvcc::KeySpace& snapshot, const History& history,
+                               const Position& position, std::int64_t revision);
 
 }  // namespace warden::archive

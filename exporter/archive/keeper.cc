@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "exporter/archive/assemble.h"
+#include "exporter/archive/bases.h"
 #include "exporter/archive/deleted.h"
 #include "exporter/archive/proof.h"
 #include "exporter/backup/changes.h"
@@ -13,122 +13,35 @@
 namespace warden::archive {
 namespace {
 
-constexpr Milliseconds kPoll{1'000};
+constexpr Milliseconds kPoll{500};
 constexpr std::chrono::minutes kLookInterval{1};
-constexpr std::chrono::minutes kAskAgain{10};
-constexpr const char* kArchiveHold = "archive";
-
-// Whether the archive has a hold on the backup that lasts for a while yet.
-bool HasHold(const backup::Manifest& backup, WallTime until) {
-  return std::ranges::any_of(backup.holds, [&](const backup::Hold& hold) {
-    return hold.by == kArchiveHold && hold.IsActive(until);
-  });
-}
+// One round reads segments for so long, so that new periods are published soon.
+constexpr Seconds kReadingTime{1};
+constexpr Seconds kAskAgainFirst{20};
+constexpr Seconds kAskAgainLast{600};
+constexpr Seconds kSettingsInterval{15};
+constexpr std::chrono::minutes kUsersInterval{1};
 
 void EraseHold(backup::Manifest& backup) {
   std::erase_if(backup.holds, [](const backup::Hold& hold) { return hold.by == kArchiveHold; });
 }
 
-// Of the chain's segments, the newest revision.
-std::int64_t NewestOf(const Chain& chain, const ArchiveListing& archive) {
-  std::int64_t newest = chain.after;
-  for (const SegmentFile& segment : archive.segments) {
-    if (segment.chain == chain.id) newest = std::max(newest, segment.last);
-  }
-  return newest;
-}
-
-void PlanHolds(const std::vector<const backup::Manifest*>& backups, const backup::Manifest* oldest,
-               Seconds keep_within, WallTime now, KeepPlan& plan) {
-  const backup::Manifest* held = nullptr;
-  for (const backup::Manifest* backup : backups) {
-    const bool is_needed = oldest == nullptr || backup->created >= oldest->created;
-    const bool has_hold = HasHold(*backup, now);
-    if (has_hold && !is_needed) plan.release.push_back(backup->id);
-    if (!is_needed) continue;
-    if (has_hold || held == nullptr || backup->created - held->created >= keep_within / 4) {
-      // One that ends soon is renewed.
-      if (!HasHold(*backup, now + keep_within)) plan.hold.push_back(backup->id);
-      held = backup;
-    }
-  }
-}
-
-Kept Summarize(const ArchiveListing& archive, const Eras& eras,
-               const std::vector<backup::Manifest>& backups) {
-  Kept kept{.size_bytes = archive.size_bytes()};
-  if (!backups.empty()) kept.backup_bytes = backups.front().size_bytes;
-  std::size_t own = 0;
-  for (const Chain& chain : archive.chains) {
-    kept.quarantined += chain.quarantined.empty() ? 0 : 1;
-    own += chain.is_fetched() ? 0 : 1;
-    if (!chain.is_fetched()) kept.proven = chain.proven;
-    const auto on_chain = BackupsOn(chain, NewestOf(chain, archive), backups, eras);
-    if (on_chain.empty() || !chain.quarantined.empty()) continue;
-    kept.based = chain.id;
-    kept.spans.push_back({.from = on_chain.front()->created,
-                          .to = chain.is_open() ? std::nullopt : std::optional(chain.covered)});
-  }
-  kept.gaps = own == 0 ? 0 : own - 1;
-  return kept;
-}
-
 }  // namespace
-
-std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
-                                               const std::vector<backup::Manifest>& backups,
-                                               const Eras& eras) {
-  std::vector<const backup::Manifest*> found;
-  for (const backup::Manifest& backup : backups) {
-    const bool is_on = backup.verified() && backup.revision && !IsAssembled(backup) &&
-                       eras.At(backup.cluster_id, backup.created) == eras.Of(chain) &&
-                       *backup.revision >= chain.after && *backup.revision <= newest;
-    if (is_on) found.push_back(&backup);
-  }
-  std::ranges::sort(found, {}, [](const backup::Manifest* backup) { return *backup->revision; });
-  return found;
-}
-
-KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
-                     const Eras& eras, Seconds keep_within, WallTime now) {
-  KeepPlan plan;
-  const WallTime begin = now - keep_within;
-  for (const Chain& chain : archive.chains) {
-    const auto on_chain = BackupsOn(chain, NewestOf(chain, archive), backups, eras);
-    const bool is_old = !chain.is_open() && chain.ended_at < begin;
-    // From this backup on, every moment since `begin` can be restored.
-    const backup::Manifest* oldest = nullptr;
-    for (const backup::Manifest* backup : on_chain) {
-      if (backup->created <= begin) oldest = backup;
-    }
-    std::int64_t needed_from = oldest == nullptr ? 0 : *oldest->revision + 1;
-    if (is_old) needed_from = std::numeric_limits<std::int64_t>::max();
-    for (const SegmentFile& segment : archive.segments) {
-      if (segment.chain == chain.id && !segment.is_open && segment.last < needed_from) {
-        plan.old_segments.push_back(segment);
-      }
-    }
-    if (is_old) {
-      plan.old_chains.push_back(chain);
-      for (const backup::Manifest* backup : on_chain) {
-        if (HasHold(*backup, now)) plan.release.push_back(backup->id);
-      }
-    } else if (chain.quarantined.empty()) {
-      PlanHolds(on_chain, oldest, keep_within, now, plan);
-    }
-  }
-  return plan;
-}
 
 void Keeper::Run(const std::stop_token& stop) {
   SteadyTime looked{};
-  std::string chain;
+  SteadyTime watched = tools_.clock.Steady();
+  Recorded seen;
   while (!stop.stop_requested()) {
-    const std::string now = tools_.board.Get().recorded.chain;
-    const bool is_due = tools_.clock.Steady() - looked > kLookInterval || now != chain;
+    const Recorded now = tools_.board.Get().recorded;
+    const SteadyTime steady = tools_.clock.Steady();
+    const bool is_due = steady - looked > kLookInterval || now.chain != seen.chain ||
+                        now.period_from != seen.period_from ||
+                        (awaits_range_ && now.covered != seen.covered) ||
+                        (!asked_for_.empty() && looked < ask_again_ && steady >= ask_again_);
     if (is_woken_.exchange(false) || is_due) {
-      looked = tools_.clock.Steady();
-      chain = now;
+      looked = steady;
+      seen = now;
       const Status look = Look(stop);
       const std::string text = look.ok() ? "" : ToSingleLine(look.message());
       if (!look.ok() && !stop.stop_requested() && text != reported_) {
@@ -137,68 +50,129 @@ void Keeper::Run(const std::stop_token& stop) {
       }
       reported_ = text;
     }
+    if (steady - watched > kSettingsInterval) {
+      watched = steady;
+      WatchSettings(stop);
+    }
     Pause(kPoll, stop);
   }
 }
 
 Status Keeper::Look(const std::stop_token& stop) {
   const Standing standing = tools_.board.Get();
+  const DigestKeys keys = tools_.keys();
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
                           backup::ListBackups(tools_.files, tools_.catalogue));
-  WARDEN_ASSIGN_OR_RETURN(const ArchiveListing archive, store_.List());
-  const Eras eras = Eras::Find(store_, archive);
-  Status proof;
-  if (const Chain* chain = archive.Find(standing.recorded.chain)) {
-    const auto backups =
-        BackupsOn(*chain, std::numeric_limits<std::int64_t>::max(), listing.backups, eras);
-    proof = backups.empty() ? AskForBackup(chain->id) : Prove(*chain, backups, eras, stop);
-  }
-  Kept kept = Summarize(archive, eras, listing.backups);
-  if (proof.code() == Code::kDataLoss) kept.trouble = ToSingleLine(proof.message());
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store_, nullptr, keys));
+  const Inspection inspection = inspector_.Inspect(
+      archive, listing.backups, keys, {.at = tools_.clock.Steady() + kReadingTime, .stop = stop});
+  if (stop.stop_requested()) return {};
+  const Kept kept = Summarize(archive.listing(), inspection);
   tools_.board.SetKept(kept);
-  WARDEN_RETURN_IF_ERROR(
-      Carry(PlanKeeping(listing.backups, archive, eras, tools_.keep_within, tools_.clock.Now())));
-  return proof;
+  for (const std::string& hole : kept.holes) {
+    if (std::ranges::count(reported_holes_, hole) > 0) continue;
+    tools_.log.Log(LogLevel::kError, "a part of the archive cannot be restored",
+                   {{"etcd_cluster", tools_.cluster}, {"reason", hole}});
+  }
+  reported_holes_ = kept.holes;
+  if (inspection.unchecked > 0) Wake();
+  const Status carried = Carry(PlanKeeping(inspection.intact_backups, archive.listing(),
+                                           archive.eras(), tools_.keep_within, tools_.clock.Now()));
+  awaits_range_ = false;
+  base_settings_.reset();
+  const Chain* chain = archive.listing().Find(standing.recorded.chain);
+  if (chain == nullptr) return carried;
+  const Bases bases = BackupsOn(*chain, std::numeric_limits<std::int64_t>::max(),
+                                inspection.intact_backups, archive.eras());
+  if (!bases.empty()) base_settings_ = SettingsOf(*bases.back());
+  const std::string need = FindNeed(archive, *chain, bases, inspection);
+  awaits_range_ = need.empty() && (!kept.growth || kept.growth->chain != chain->id);
+  WARDEN_RETURN_IF_ERROR(AskForBackup(need));
+  WARDEN_RETURN_IF_ERROR(Prove(archive, *chain, bases, stop));
+  return carried;
 }
 
-Status Keeper::AskForBackup(const std::string& chain) {
+std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
+                             const Inspection& inspection) {
+  if (bases.empty()) return "chain " + chain.id + " has no backup";
+  const backup::Manifest& newest = *bases.back();
+  for (const Hole& hole : inspection.coverage.holes) {
+    if (hole.chain == chain.id && hole.last > *newest.revision) return hole.Describe();
+  }
+  const bool is_old = tools_.clock.Now() - newest.created > tools_.base_age_max &&
+                      archive.listing().NewestOf(chain) > *newest.revision;
+  return is_old ? "backup " + newest.id + " is too old to prove the archive" : "";
+}
+
+Status Keeper::AskForBackup(const std::string& need) {
   const SteadyTime now = tools_.clock.Steady();
-  if (asked_for_ == chain && now - asked_at_ < kAskAgain) return {};
-  WARDEN_RETURN_IF_ERROR(
-      tools_.ask_for_backup().WithContext("ask for the backup with which a chain begins"));
-  asked_for_ = chain;
-  asked_at_ = now;
-  return {};
+  if (need.empty()) asked_for_.clear();
+  if (need.empty() || (need == asked_for_ && now < ask_again_)) return {};
+  ask_pause_ = need == asked_for_ ? std::min(2 * ask_pause_, kAskAgainLast) : kAskAgainFirst;
+  ask_again_ = now + ask_pause_;
+  asked_for_ = need;
+  tools_.log.Log(LogLevel::kInfo, "the archive asks for a backup",
+                 {{"etcd_cluster", tools_.cluster}, {"reason", need}});
+  return tools_.ask_for_backup().WithContext("ask for a backup");
 }
 
-Status Keeper::Prove(const Chain& chain, const std::vector<const backup::Manifest*>& backups,
-                     const Eras& eras, const std::stop_token& stop) {
+void Keeper::WatchSettings(const std::stop_token& stop) {
+  if (!base_settings_ || !tools_.board.Get().is_following) return;
+  const SteadyTime now = tools_.clock.Steady();
+  const bool with_users =
+      base_settings_->has_auth == true && now - asked_for_users_ > kUsersInterval;
+  if (with_users) asked_for_users_ = now;
+  const ClusterSettings settings = tools_.read_settings(with_users, stop);
+  const std::string changes = DescribeChanges(*base_settings_, settings);
+  if (changes.empty() && (with_users || base_settings_->has_auth != true))
+    asked_for_changes_.clear();
+  // If a backup does not show a change, further backups would not show it either.
+  const std::string change = changes + std::to_string(settings.auth_revision.value_or(0));
+  if (changes.empty() || !asked_for_changes_.insert(change).second) return;
+  tools_.log.Log(LogLevel::kInfo, "the archive asks for a backup",
+                 {{"etcd_cluster", tools_.cluster}, {"reason", changes}});
+  if (!tools_.ask_for_backup().ok()) asked_for_changes_.erase(change);
+}
+
+Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
+                     const std::stop_token& stop) {
   if (chain.id != std::exchange(judged_chain_, chain.id)) judged_ = 0;
   const std::int64_t proven = std::max(chain.proven, judged_);
-  const Standing standing = tools_.board.Get();
   const backup::Manifest* before = nullptr;
-  for (const backup::Manifest* backup : backups) {
+  for (const backup::Manifest* backup : bases) {
     if (before != nullptr && *backup->revision > std::max(proven, *before->revision)) {
-      if (*backup->revision > standing.recorded.revision) {
-        if (standing.is_following) Wake();  // the archive will soon have the revision
-        return {};
-      }
-      const auto fault = CompareBackups(store_, tools_.catalogue, eras, *before, *backup, stop);
-      if (!fault.ok()) return fault.error().WithContext("compare with backup " + backup->id);
-      judged_ = *backup->revision;
-      if (!fault->empty()) {
-        tools_.log.Log(LogLevel::kError, "the archive is not what the cluster has",
-                       {{"etcd_cluster", tools_.cluster}, {"reason", *fault}});
-      }
-      tools_.board.Judge({.chain = chain.id,
-                          .revision = *backup->revision,
-                          .backup = backup->id,
-                          .fault = *fault});
-      Wake();  // for the next backup
-      return {};
+      const bool has_arrived = *backup->revision <= archive.listing().NewestOf(chain);
+      // For the next backup, or until the archive has the revision.
+      if (has_arrived || tools_.board.Get().is_following) Wake();
+      return has_arrived ? Compare(archive, chain, *before, *backup, stop) : Status();
     }
     if (before == nullptr || *backup->revision <= proven) before = backup;
   }
+  return {};
+}
+
+Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
+                       const backup::Manifest& before, const backup::Manifest& after,
+                       const std::stop_token& stop) {
+  const auto fault = CompareBackups(archive, tools_.files, tools_.catalogue, before, after, stop);
+  if (!fault.ok() || !fault->empty()) {
+    // A damaged backup says nothing about the archive; the next round leaves it out.
+    const DigestKeys keys = tools_.keys();
+    if (!inspector_.CheckBackup(before, keys, stop) || !inspector_.CheckBackup(after, keys, stop)) {
+      return {};
+    }
+  }
+  judged_ = *after.revision;
+  if (!fault.ok()) {
+    inspector_.Distrust(archive.listing(), *before.revision, *after.revision);
+    return fault.error().WithContext("compare with backup " + after.id);
+  }
+  if (!fault->empty()) {
+    tools_.log.Log(LogLevel::kError, "the archive is not what the cluster has",
+                   {{"etcd_cluster", tools_.cluster}, {"reason", *fault}});
+  }
+  tools_.board.Judge(
+      {.chain = chain.id, .revision = *after.revision, .backup = after.id, .fault = *fault});
   return {};
 }
 

@@ -1,17 +1,20 @@
-// Looks after what the archive has: it asks for the backup with which a chain begins, compares the
-// archive with each later backup, and deletes what is older than the configuration asks for.
+// Looks after what the archive has: it checks its files, asks for the backups that it needs,
+// compares it with each later backup, and deletes what is older than the configuration asks for.
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "exporter/archive/eras.h"
+#include "exporter/archive/inspector.h"
+#include "exporter/archive/retention.h"
+#include "exporter/archive/settings.h"
 #include "exporter/archive/standing.h"
-#include "exporter/archive/store.h"
-#include "exporter/backup/catalogue.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
@@ -28,50 +31,58 @@ struct KeeperTools {
   Logger& log;
   StandingBoard& board;
   Seconds keep_within{};  // every moment of this time can be restored
+  // After so long without a backup, the keeper asks for one: only backups prove the archive and
+  // let its older segments go.
+  Seconds base_age_max{};
   std::function<Status()> ask_for_backup;
+  std::function<DigestKeys()> keys;
+  // Asks the cluster. `with_users` costs a raft entry.
+  std::function<ClusterSettings(bool with_users, const std::stop_token&)> read_settings;
 };
-
-// The backups from which the archive is restored are held: one in each quarter of the time, so that
-// the archive never has to reach back much further than the time.
-struct KeepPlan {
-  std::vector<std::string> hold;     // backups that get a hold
-  std::vector<std::string> release;  // backups that need theirs no more
-  std::vector<SegmentFile> old_segments;
-  std::vector<Chain> old_chains;  // without segments, or whose segments are all old
-};
-// Pure.
-KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
-                     const Eras& eras, Seconds keep_within, WallTime now);
-
-// The backups that etcd sent and that belong to a chain, the oldest first. Pure.
-std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
-                                               const std::vector<backup::Manifest>& backups,
-                                               const Eras& eras);
 
 class Keeper {
  public:
-  Keeper(KeeperTools tools, const ArchiveStore& store) : tools_(std::move(tools)), store_(store) {}
+  Keeper(KeeperTools tools, const ArchiveStore& store)
+      : tools_(std::move(tools)),
+        store_(store),
+        inspector_(tools_.files, tools_.clock, tools_.catalogue) {}
 
   // Runs until `stop` is requested.
   void Run(const std::stop_token& stop);
-  // There is a new backup. Thread-safe.
+  // One round.
+  Status Look(const std::stop_token& stop);
+  // There is a new backup, or a file was repaired. Thread-safe.
   void Wake() { is_woken_ = true; }
 
  private:
-  Status Look(const std::stop_token& stop);
-  Status AskForBackup(const std::string& chain);
+  using Bases = std::vector<const backup::Manifest*>;
+
+  // Why the chain needs a backup; empty: it needs none.
+  std::string FindNeed(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
+                       const Inspection& inspection);
+  Status AskForBackup(const std::string& need);
+  void WatchSettings(const std::stop_token& stop);
   // Compares the chain with the next backup that was not compared yet.
-  Status Prove(const Chain& chain, const std::vector<const backup::Manifest*>& backups,
-               const Eras& eras, const std::stop_token& stop);
+  Status Prove(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
+               const std::stop_token& stop);
+  Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& before,
+                 const backup::Manifest& after, const std::stop_token& stop);
   Status Carry(const KeepPlan& plan);
 
   const KeeperTools tools_;
   const ArchiveStore& store_;
+  Inspector inspector_;
   std::atomic<bool> is_woken_ = true;
-  std::string judged_chain_;  // the last one that was compared, and up to which revision
+  bool awaits_range_ = false;  // the chain has a base, but no time after it is covered yet
+  std::string judged_chain_;   // the last one that was compared, and up to which revision
   std::int64_t judged_ = 0;
-  std::string asked_for_;  // the chain for which a backup was asked
-  SteadyTime asked_at_{};
+  std::string asked_for_;  // the need for which a backup was asked
+  SteadyTime ask_again_{};
+  Seconds ask_pause_{};
+  std::optional<ClusterSettings> base_settings_;  // of the newest base of the chain
+  std::set<std::string> asked_for_changes_;
+  SteadyTime asked_for_users_{};
+  std::vector<std::string> reported_holes_;
   std::string reported_;
 };
 

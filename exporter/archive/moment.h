@@ -2,72 +2,65 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <functional>
+#include <limits>
 #include <optional>
 #include <stop_token>
-#include <string>
+#include <vector>
 
+#include "exporter/archive/bases.h"
 #include "exporter/archive/history.h"
-#include "exporter/backup/manifest.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/result.h"
-#include "exporter/mvcc/inspect.h"
-#include "exporter/mvcc/key_space.h"
+#include "exporter/archive/leases.h"
+#include "exporter/archive/reader.h"
+#include "exporter/base/finding.h"
 
 namespace warden::archive {
 
-// A backup of the catalogue, to be read.
-struct OpenSnapshot {
-  std::unique_ptr<ReadableFile> file;
-  std::uint64_t database_bytes = 0;
-  std::unique_ptr<mvcc::KeySpace> keys;
-};
-Result<OpenSnapshot> OpenBackup(Files& files, const Files::Path& catalogue,
-                                const backup::Manifest& backup);
-
-// The wanted state: that at a revision, or the newest of a time. Exactly one is set.
+// The wanted state: that at a revision, or the newest of a time. With neither, the newest state.
 struct Moment {
   std::optional<std::int64_t> revision = {};
   std::optional<WallTime> time = {};
 };
 
-// The newest verified backup that is not behind the moment; nullptr: there is none. The newest
-// backup comes first.
-const backup::Manifest* FindBase(const std::vector<backup::Manifest>& backups,
-                                 const Moment& moment);
-
-// The newest revision to which the archive leads from the backup.
-Result<std::int64_t> NewestBehind(Files& files, const Files::Path& catalogue,
-                                  const backup::Manifest& backup, const std::stop_token& stop);
-
 // A state that the archive has.
 struct FoundMoment {
-  backup::Manifest base;  // the backup before it
-  Position position;      // of that backup
+  Base base;
+  Position position;  // of the base
+  // Below the position if only the base has the revision, in the history of its keys.
   std::int64_t revision = 0;
   WallTime time{};          // when the archive learnt of the revision
-  std::uint64_t bytes = 0;  // of the changes between the backup and the revision
-  std::vector<LeaseLife> leases = {};
+  std::uint64_t bytes = 0;  // of the changes between the base and the revision
+  RestoredLeases leases = {};
+  Status obstacle = {};       // why a replay to the end has not reached later revisions
+  bool ends_at_hole = false;  // it is the newest state only because a file is missing or damaged
+  Findings risks = {};        // of the state itself
+  Findings remarks = {};      // about the choice of this state
+
+  bool is_replayed() const { return revision > position.revision; }
 };
 
-// `backups` are those of the catalogue, the newest first. kNotFound: no backup and no archive lead
-// to the moment; the message says which moments there are. Else fails as History::ForEachAfter.
-Result<FoundMoment> FindMoment(Files& files, const Files::Path& catalogue,
-                               const std::vector<backup::Manifest>& backups, const Moment& moment,
-                               const std::stop_token& stop);
+inline constexpr std::int64_t kEndOfArchive = std::numeric_limits<std::int64_t>::max();
 
-// What became of the history of the keys, which etcd needs for nothing after a restore.
-enum class PastOfKeys {
-  kAll,      // every revision since the compaction of the backup
-  kDropped,  // only the state at the moment
+// Reads the changes from the base up to the revision, or up to kEndOfArchive. kNotFound: the
+// archive does not lead there. Otherwise fails as ArchiveReader::Read.
+Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t revision,
+                           const std::stop_token& stop);
+
+// Where states are looked for. All outlive the call.
+struct MomentSources {
+  const ArchiveReader& archive;
+  const std::vector<backup::Manifest>& backups;  // the newest first
+  // As OpenBase. After kDataLoss, an earlier backup is tried.
+  std::function<Result<Base>(const backup::Manifest&)> open;
+  WallTime now;
+  std::stop_token stop = {};
 };
 
-// Writes the snapshot into the new file `output`, with the trailer of `etcdctl snapshot save`, and
-// syncs it. Drops the history if the file would otherwise be more than twice as large as the backup
-// and a GiB.
-Result<PastOfKeys> WriteMoment(Files& files, const Files::Path& catalogue,
-                               const FoundMoment& moment, const Files::Path& output,
-                               const std::stop_token& stop, const mvcc::Progress& progress);
+// The base that "latest" begins with; nullptr: there is none.
+const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now);
+
+// Finds exactly the wanted state. An error names the nearest states. kDataLoss: a file is damaged
+// or missing, so a copy may help. kNotFound: the archive never had the state, or has deleted it.
+Result<FoundMoment> FindMoment(const MomentSources& sources, const Moment& moment);
 
 }  // namespace warden::archive

@@ -3,8 +3,8 @@
 #include <map>
 #include <memory>
 
+#include "exporter/archive/bases.h"
 #include "exporter/archive/history.h"
-#include "exporter/archive/moment.h"
 #include "exporter/mvcc/key_table.h"
 
 namespace warden::archive {
@@ -52,28 +52,22 @@ std::optional<std::int64_t> FirstDifference(const Digests& one, const Digests& o
 
 }  // namespace
 
-Result<std::string> CompareBackups(const ArchiveStore& store, const Files::Path& catalogue,
-                                   const Eras& eras, const backup::Manifest& before,
+Result<std::string> CompareBackups(const ArchiveReader& archive, Files& files,
+                                   const Files::Path& catalogue, const backup::Manifest& before,
                                    const backup::Manifest& after, const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot old, OpenBackup(store.files(), catalogue, before));
-  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot fresh, OpenBackup(store.files(), catalogue, after));
-  WARDEN_ASSIGN_OR_RETURN(const History history,
-                          History::Open(store, eras, eras.At(after.cluster_id, after.created)));
+  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot old, OpenSnapshotFile(files, catalogue / before.file));
+  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot fresh,
+                          OpenSnapshotFile(files, catalogue / after.file));
+  const History history(archive, archive.EraOf(after));
   WARDEN_ASSIGN_OR_RETURN(const Position start, PositionOf(*old.keys, before.cluster_id, stop));
   WARDEN_ASSIGN_OR_RETURN(const Position end, PositionOf(*fresh.keys, after.cluster_id, stop));
-  const auto reading = history.ForEachAfter(
-      start, [&](const ArchivedRevision& revision) { return revision.revision < end.revision; },
-      stop);
-  if (!reading.ok()) return reading.error();
-  const std::int64_t reached = reading->reached.revision;
-  if (reached < end.revision) {
-    WARDEN_RETURN_IF_ERROR(reading->obstacle);
-    return Status(Code::kNotFound, "the archive ends with revision " + std::to_string(reached));
+  if (history.Reach(start.revision) < end.revision) {
+    return Status(Code::kNotFound, "the archive does not lead to backup " + after.id);
   }
   const std::int64_t compacted = fresh.keys->contents().compaction().revision;
   WARDEN_ASSIGN_OR_RETURN(
       const Digests archived,
-      DigestRecords(Join(*old.keys, history, start, end.revision), compacted, stop));
+      DigestRecords(JoinRecords(*old.keys, history, start, end.revision), compacted, stop));
   WARDEN_ASSIGN_OR_RETURN(
       const Digests taken,
       DigestRecords([&](const mvcc::KeySpace::Visitor& visitor,

@@ -5,8 +5,7 @@
 #include <stop_token>
 #include <string>
 
-#include "exporter/archive/eras.h"
-#include "exporter/archive/store.h"
+#include "exporter/archive/reader.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
@@ -15,8 +14,8 @@ namespace warden::archive {
 
 // Returns where the two differ, in one line; empty: nowhere. kNotFound: the archive does not lead
 // from the one to the other. Else fails as History::ForEachAfter and mvcc::KeySpace::ForEach.
-Result<std::string> CompareBackups(const ArchiveStore& store, const Files::Path& catalogue,
-                                   const Eras& eras, const backup::Manifest& before,
+Result<std::string> CompareBackups(const ArchiveReader& archive, Files& files,
+                                   const Files::Path& catalogue, const backup::Manifest& before,
                                    const backup::Manifest& after, const std::stop_token& stop);
 
 }  // namespace warden::archive

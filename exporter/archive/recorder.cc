@@ -1,9 +1,10 @@
 #include "exporter/archive/recorder.h"
+#include "exporter/archive/deleted.h"
+#include "exporter/backup/manifest.h"
 
 #include <algorithm>
+#include <random>
 #include <span>
-
-#include "exporter/backup/queue.h"
 
 namespace warden::archive {
 namespace {
@@ -13,18 +14,22 @@ constexpr std::size_t kBufferBytes = std::size_t{256} << 10;
 // Above it, all leases count as new again.
 constexpr std::size_t kLeasesMax = 100'000;
 
-struct KeyChange {
-  bool is_delete = false;
-  std::string record;
-  friend bool operator==(const KeyChange&, const KeyChange&) = default;
-};
+// The periods are saved so often while revisions arrive, and so often while none arrive.
+constexpr Seconds kBusySaveInterval{2};
+constexpr Seconds kIdleSaveInterval{5};
+constexpr Seconds kLeasePatience{2};
 
-std::vector<KeyChange> ChangesIn(std::string_view content) {
-  std::vector<KeyChange> changes;
+// The content of the revision without its deletions.
+std::string KeepPuts(std::int64_t revision, std::string_view content) {
+  std::string puts = EncodeRevision(revision, {});
   const Status read = ForEachRecord(content, [&](const ArchivedRecord& record) {
-    changes.push_back({.is_delete = record.is_delete, .record = std::string(record.record)});
+    if (!record.is_delete) AppendChange(puts, {.record = std::string(record.record)});
   });
-  return read.ok() ? changes : std::vector<KeyChange>();
+  return read.ok() ? puts : std::string(content);
+}
+
+bool HasOnlyDeletions(std::int64_t revision, std::string_view content) {
+  return KeepPuts(revision, content) == EncodeRevision(revision, {});
 }
 
 }  // namespace
@@ -32,7 +37,7 @@ std::vector<KeyChange> ChangesIn(std::string_view content) {
 Status Recorder::Resume() {
   chain_.reset();
   file_.reset();
-  pending_.clear();
+  pending_revision_ = 0;
   buffer_.clear();
   dirty_since_.reset();
   last_content_.clear();
@@ -53,6 +58,7 @@ Status Recorder::Resume() {
   }
   const Chain* newest = nullptr;
   for (Chain& chain : listing.chains) {
+    if (!chain.is_fetched()) newest_id_ = std::max(newest_id_, chain.id_time());
     if (!chain.is_open() || chain.is_fetched()) continue;
     if (newest != nullptr) WARDEN_RETURN_IF_ERROR(Close(*newest, "another chain has begun"));
     newest = &chain;
@@ -72,22 +78,31 @@ Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing
     if (segment.chain == chain.id && !segment.is_open) last = &segment;
   }
   // Nothing was written.
-  if (last == nullptr) return store_.Remove(chain);
+  if (last == nullptr && chain.covered_revision <= chain.after + 1) return store_.Remove(chain);
+  if (last == nullptr || last->last < chain.covered_revision) {
+    return Close(chain, "the newest segment is missing");
+  }
+  if (!chain.quarantined.empty()) return Close(chain, chain.quarantined);
   const Result<Segment> segment = store_.Read(*last);
-  if (segment.status().code() == Code::kDataLoss) return Close(chain, segment.error().message());
-  if (!segment.ok()) return segment.error();
+  if (!segment.ok()) return Close(chain, segment.error().message());
   segment->ForEach([&](const ArchivedRevision& revision) {
     if (revision.revision == segment->last()) last_content_ = revision.content;
     return true;
   });
-  chain_ = chain;
-  last_ = segment->last();
+  UseChain(chain, segment->last(), segment->last());
+  return {};
+}
+
+void Recorder::UseChain(Chain chain, std::int64_t last, std::int64_t newest) {
+  tracker_.emplace(clock_, chain.periods, newest);
+  saved_periods_ = 0;
+  last_ = last;
   recorded_ = {.chain = chain.id,
                .cluster_id = chain.cluster_id,
                .after = chain.after,
-               .revision = last_,
-               .received = last_};
-  return {};
+               .revision = last,
+               .received = last};
+  chain_ = std::move(chain);
 }
 
 Result<std::int64_t> Recorder::WatchFrom(std::int64_t newest) {
@@ -98,69 +113,79 @@ Result<std::int64_t> Recorder::WatchFrom(std::int64_t newest) {
   }
   // No transaction has made revision 1. With the newest revision, a chain can be compared with
   // others.
-  begin_at_ = newest > 1 ? newest : 0;
+  begin_at_ = newest > 1 && !skips_newest_ ? newest : 0;
   return chain_ ? last_ : begin_at_;
 }
 
 Status Recorder::Begin(const etcd::WatchMessage& message) {
   const std::int64_t after = begin_at_ > 0 ? begin_at_ - 1 : message.revision;
-  chain_ = Chain{.id = backup::NewId(clock_), .cluster_id = message.cluster_id, .after = after};
-  last_ = after;
+  // The ids keep the order of the chains, even if the clock was set back.
+  newest_id_ = std::max<WallTime>(clock_.Now(), newest_id_ + Milliseconds(1));
+  UseChain({.id = backup::MakeId(newest_id_, std::random_device()()),
+            .cluster_id = message.cluster_id,
+            .after = after},
+           after, std::max(after, begin_at_));
   last_content_.clear();
   is_resuming_ = false;
-  recorded_ = {.chain = chain_->id,
-               .cluster_id = chain_->cluster_id,
-               .after = last_,
-               .revision = last_,
-               .received = last_};
+  skips_newest_ = false;
   return store_.Save(*chain_);
 }
 
 Status Recorder::Accept(const etcd::WatchMessage& message) {
   if (message.is_first) {
     // What came of a revision over an earlier connection comes again.
-    pending_.clear();
-    late_until_ = message.revision;
+    pending_revision_ = 0;
+    waiting_since_.reset();
     is_resuming_ = chain_ && !last_content_.empty();
     if (!chain_) WARDEN_RETURN_IF_ERROR(Begin(message));
+    tracker_->ForgetPulses();
   }
   if (!chain_) return {Code::kInternal, "events came before the answer to the watch"};
   if (message.cluster_id != chain_->cluster_id) {
     return {Code::kAborted, "the endpoint belongs to another cluster now"};
   }
   for (const etcd::KeyEvent& event : message.events) {
-    if (!pending_.empty() && pending_.back().revision != event.revision) {
+    if (pending_revision_ != event.revision) {
       WARDEN_RETURN_IF_ERROR(AppendRevision());
+      pending_revision_ = event.revision;
+      pending_ = EncodeRevision(event.revision, {});
     }
-    pending_.push_back(event);
+    AppendChange(pending_, event);
+    if (event.lease == 0 || !known_leases_.insert(event.lease).second) continue;
+    new_leases_.push_back(event.lease);
+    if (known_leases_.size() > kLeasesMax) known_leases_.clear();
   }
-  return message.ends_a_revision && !pending_.empty() ? AppendRevision() : Status();
+  return message.ends_a_revision ? AppendRevision() : Status();
+}
+
+void Recorder::NotePulse(const Pulse& pulse) {
+  if (!chain_) return;
+  // Until the newest revision has come again, the cluster may have another history. A revision of
+  // deletions may not come at all (see IsKnown).
+  if (!is_resuming_ || HasOnlyDeletions(last_, last_content_)) return tracker_->Add(pulse);
+  if (!waiting_since_) waiting_since_ = pulse.steady;
+}
+
+std::optional<SteadyTime> Recorder::waiting_since() const {
+  if (!chain_) return std::nullopt;
+  return is_resuming_ && waiting_since_ ? waiting_since_ : tracker_->waiting_since();
 }
 
 bool Recorder::IsKnown(std::string_view content) const {
   if (content == last_content_) return true;
   // Before 3.4.36 and 3.5.18, etcd leaves out the deletions at the revision of a compaction. If the
   // history is another one nevertheless, the next backup shows it.
-  std::vector<KeyChange> without_deletes = ChangesIn(last_content_);
-  std::erase_if(without_deletes, [](const KeyChange& change) { return change.is_delete; });
-  return !without_deletes.empty() && without_deletes == ChangesIn(content);
+  return content == KeepPuts(last_, last_content_);
 }
 
 Status Recorder::AppendRevision() {
-  const std::int64_t revision = pending_.back().revision;
-  for (const etcd::KeyEvent& event : pending_) {
-    if (event.lease == 0 || !known_leases_.insert(event.lease).second) continue;
-    new_leases_.push_back(event.lease);
-    if (known_leases_.size() > kLeasesMax) known_leases_.clear();
-  }
-  std::string content = EncodeRevision(revision, std::exchange(pending_, {}));
+  const std::int64_t revision = std::exchange(pending_revision_, 0);
+  if (revision == 0) return {};
+  std::string content = std::exchange(pending_, {});
   if (is_resuming_ && revision >= last_) {
     is_resuming_ = false;
-    const std::vector<KeyChange> known = ChangesIn(last_content_);
     // For the reason above, a revision of deletions only does not come at all.
-    const bool is_left_out =
-        revision == last_ + 1 &&
-        std::ranges::all_of(known, [](const KeyChange& change) { return change.is_delete; });
+    const bool is_left_out = revision == last_ + 1 && HasOnlyDeletions(last_, last_content_);
     const bool is_same = revision == last_ && IsKnown(content);
     if (!is_same && !is_left_out) {
       return {Code::kAborted, "revision " + std::to_string(last_) +
@@ -172,7 +197,7 @@ Status Recorder::AppendRevision() {
   if (revision <= last_) return {};
   // And they leave out deletions at the revision of a compaction: then the chain begins behind it.
   if (last_content_.empty() && revision == last_ + 2 && revision == begin_at_ + 1) {
-    WARDEN_RETURN_IF_ERROR(Change([&](Chain& chain) { chain.after = begin_at_; }));
+    WARDEN_RETURN_IF_ERROR(Change(chain_->id, [&](Chain& chain) { chain.after = begin_at_; }));
     last_ = begin_at_;
     recorded_.after = last_;
   }
@@ -183,7 +208,15 @@ Status Recorder::AppendRevision() {
 
 Status Recorder::Append(std::int64_t revision, std::string content) {
   if (!file_) WARDEN_RETURN_IF_ERROR(Open(revision));
-  buffer_ += EncodeFrame(clock_.Now(), content, revision <= late_until_);
+  const WallTime arrived = clock_.Now();
+  buffer_ += EncodeFrameHead(arrived, content, tracker_->Arrive(revision));
+  if (content.size() < kBufferBytes) {
+    buffer_ += content;
+  } else {
+    WARDEN_RETURN_IF_ERROR(Flush());
+    WARDEN_RETURN_IF_ERROR(file_->Append(std::as_bytes(std::span(content))));
+    open_.size_bytes += content.size();
+  }
   last_ = revision;
   last_content_ = std::move(content);
   recorded_.received = last_;
@@ -191,14 +224,10 @@ Status Recorder::Append(std::int64_t revision, std::string content) {
   return buffer_.size() < kBufferBytes ? Status() : Flush();
 }
 
-Status Recorder::NoteLease(const LeaseLife& lease) {
-  if (!file_) {
-    lives_.push_back(lease);
-    return {};
-  }
+void Recorder::NoteLease(const LeaseLife& lease) {
+  if (!file_) return lives_.push_back(lease);
   buffer_ += EncodeLease(clock_.Now(), lease.lease, lease.seconds);
   if (!dirty_since_) dirty_since_ = clock_.Steady();
-  return {};
 }
 
 Status Recorder::Open(std::int64_t first) {
@@ -246,28 +275,66 @@ Status Recorder::Complete() {
   return store_.Complete(open_, options_.keys()).status();
 }
 
-Status Recorder::Look() {
-  const SteadyTime now = clock_.Steady();
-  if (dirty_since_ && now - *dirty_since_ >= options_.sync_time) WARDEN_RETURN_IF_ERROR(Sync());
-  const bool is_full = open_.size_bytes + buffer_.size() >= options_.segment_bytes;
-  if (file_ && (is_full || now - opened_ >= options_.segment_time)) return Complete();
+bool Recorder::ArePeriodsDue(SteadyTime now) const {
+  if (!chain_ || tracker_->periods().empty()) return false;
+  if (tracker_->begun() != saved_periods_) return true;
+  const Period& period = tracker_->periods().back();
+  const bool is_idle = period.last_revision == chain_->covered_revision;
+  return period.to != chain_->covered &&
+         now - saved_ >= (is_idle ? kIdleSaveInterval : kBusySaveInterval);
+}
+
+Status Recorder::SavePeriods() {
+  if (!chain_ || tracker_->begun() == 0) return {};
+  WARDEN_RETURN_IF_ERROR(Sync());
+  if (saved_periods_ != tracker_->begun()) {
+    saved_periods_ = tracker_->begun();
+    tracker_->ForgetUntil(ReadDeleted(store_).until[chain_->id]);
+  }
+  saved_ = clock_.Steady();
+  const Period& period = tracker_->periods().back();
+  chain_->periods = tracker_->periods();
+  chain_->covered = period.to;
+  chain_->covered_revision = period.last_revision;
+  if (quota_bytes_ > 0) chain_->quota_bytes = quota_bytes_;
+  WARDEN_RETURN_IF_ERROR(store_.Save(*chain_));
+  // The file has whole milliseconds.
+  recorded_.period_from = std::chrono::floor<Milliseconds>(period.from);
+  recorded_.covered = std::chrono::floor<Milliseconds>(period.to);
   return {};
 }
 
-Status Recorder::Change(const std::function<void(Chain&)>& change) {
-  if (!chain_) return {};
-  change(*chain_);
-  return store_.Save(*chain_);
+Status Recorder::Look(bool awaits_leases) {
+  const SteadyTime now = clock_.Steady();
+  if (dirty_since_ && now - *dirty_since_ >= options_.sync_time) WARDEN_RETURN_IF_ERROR(Sync());
+  if (ArePeriodsDue(now)) WARDEN_RETURN_IF_ERROR(SavePeriods());
+  const bool is_full = open_.size_bytes + buffer_.size() >= options_.segment_bytes;
+  const Nanoseconds age_max = options_.segment_time + (awaits_leases ? kLeasePatience : Seconds(0));
+  return file_ && (is_full || now - opened_ >= age_max) ? Complete() : Status();
 }
 
-Status Recorder::End(const std::string& reason, bool is_quarantined) {
+Status Recorder::Finish() {
+  WARDEN_RETURN_IF_ERROR(SavePeriods());
+  return Complete();
+}
+
+Status Recorder::Change(const std::string& id, const std::function<void(Chain&)>& change) {
+  if (chain_ && chain_->id == id) {
+    change(*chain_);
+    return store_.Save(*chain_);
+  }
+  Result<Chain> ended = store_.Load(id);
+  if (!ended.ok()) return ended.error().code() == Code::kNotFound ? Status() : ended.error();
+  change(*ended);
+  return store_.Save(*ended);
+}
+
+Status Recorder::End(const std::string& reason, Ending ending) {
   if (!chain_) return {};
-  WARDEN_RETURN_IF_ERROR(Complete());
-  WARDEN_RETURN_IF_ERROR(Change([&](Chain& chain) {
-    chain.ended = reason;
-    chain.ended_at = clock_.Now();
-    if (is_quarantined) chain.quarantined = reason;
-  }));
+  WARDEN_RETURN_IF_ERROR(Finish());
+  chain_->is_abandoned = ending == Ending::kAbandoned;
+  WARDEN_RETURN_IF_ERROR(Close(*chain_, reason));
+  skips_newest_ = ending == Ending::kUnreceivable;
   chain_.reset();
   recorded_ = {};
   return {};

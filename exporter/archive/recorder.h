@@ -35,7 +35,16 @@ struct Recorded {
   std::int64_t after = 0;     // the revision before the first one of the chain
   std::int64_t revision = 0;  // the newest; `after` if the chain is still empty
   std::int64_t received = 0;  // the newest that came
+  WallTime period_from{};     // the begin and the end of the newest period, as the file has them
+  WallTime covered{};
   friend bool operator==(const Recorded&, const Recorded&) = default;
+};
+
+// Why a chain ends.
+enum class Ending {
+  kGap,           // the history of the cluster goes on
+  kAbandoned,     // the cluster has another history
+  kUnreceivable,  // as kGap, but the next chain must not ask for an existing revision
 };
 
 // For one thread.
@@ -59,17 +68,25 @@ class Recorder {
   // A failure of this and of the next function leaves the recorder useless until Resume.
   // kAborted: the cluster has another history. kDataLoss: a revision is missing. Else as Files.
   Status Accept(const etcd::WatchMessage& message);
-  // Syncs and completes the segment when it is time.
-  Status Look();
-  // Remembers how long a lease lives, for a restore.
-  Status NoteLease(const LeaseLife& lease);
-
+  // Syncs, completes the segment and saves the periods when it is time. With `awaits_leases`, the
+  // segment stays open a little longer, because the next write may be far away.
+  Status Look(bool awaits_leases = false);
   // Everything that came is on stable storage then.
   Status Sync();
-  // Changes what is known of the chain, if there is one, durably.
-  Status Change(const std::function<void(Chain&)>& change);
+  // After a watch: everything that came is in complete segments then.
+  Status Finish();
+  // Changes what is known of a chain durably. A chain that no longer exists is left alone.
+  Status Change(const std::string& id, const std::function<void(Chain&)>& change);
   // Nothing follows: the next message begins another chain.
-  Status End(const std::string& reason, bool is_quarantined = false);
+  Status End(const std::string& reason, Ending ending = Ending::kGap);
+
+  // Remembers how long a lease lives, for a restore.
+  void NoteLease(const LeaseLife& lease);
+  void NoteQuota(std::int64_t bytes) { quota_bytes_ = bytes; }
+  // The pulse must have begun after the first message of the running watch.
+  void NotePulse(const Pulse& pulse);
+  // Since when the cluster has had a revision that has not arrived; nullopt: it has none.
+  std::optional<SteadyTime> waiting_since() const;
 
   const Recorded& recorded() const { return recorded_; }
   // The leases that keys have named for the first time since the last call.
@@ -81,6 +98,9 @@ class Recorder {
   Status ContinueChain(const Chain& chain, const ArchiveListing& listing);
   Status Begin(const etcd::WatchMessage& message);
   Status AppendRevision();
+  void UseChain(Chain chain, std::int64_t last, std::int64_t newest);
+  Status SavePeriods();
+  bool ArePeriodsDue(SteadyTime now) const;
   // Whether the newest revision, which came again, is what the archive has.
   bool IsKnown(std::string_view content) const;
   Status Append(std::int64_t revision, std::string content);
@@ -97,8 +117,15 @@ class Recorder {
   std::string last_content_;     // empty: unknown
   bool is_resuming_ = false;     // the newest revision is to come again
   std::int64_t begin_at_ = 0;    // the first revision of the next chain; 0: the next one
-  std::int64_t late_until_ = 0;  // what comes up to here was written before the watch began
-  std::vector<etcd::KeyEvent> pending_;
+  bool skips_newest_ = false;    // the next chain begins with the next write
+  WallTime newest_id_{};         // the time in the id of the newest chain
+  std::int64_t quota_bytes_ = 0;
+  std::int64_t pending_revision_ = 0;  // whose changes are arriving; 0: none
+  std::string pending_;
+  std::optional<PeriodTracker> tracker_;  // set together with chain_
+  std::size_t saved_periods_ = 0;
+  SteadyTime saved_{};
+  std::optional<SteadyTime> waiting_since_;
 
   std::unique_ptr<WritableFile> file_;
   SegmentFile open_;

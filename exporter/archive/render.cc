@@ -18,6 +18,14 @@ void RenderCopies(metrics::Page& page, const std::string& cluster, const std::st
   page.Gauge("archive_copy_pending",
              "Segments of the continuous archive that still have to be copied to the destination.",
              static_cast<double>(copied.pending), {here, there});
+  page.Gauge("archive_copy_covered_timestamp_seconds",
+             "Newest time that can be restored from the destination alone. 0 if none is known.",
+             copied.covered ? ToUnixSeconds(*copied.covered) : 0, {here, there});
+  if (!copied.holes) return;
+  page.Gauge("archive_copy_holes",
+             "Parts of the continuous archive that are missing or damaged at the destination, and "
+             "could not be repaired. Absent before the first check.",
+             static_cast<double>(copied.holes->size()), {here, there});
 }
 
 }  // namespace
@@ -33,7 +41,7 @@ void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubjec
   gauge("archive_following", "1 if the continuous archive follows the cluster.",
         standing.is_following ? 1 : 0);
   gauge("archive_covered_timestamp_seconds",
-        "Every moment up to this time can be restored with the continuous archive. 0 if none can.",
+        "Newest time that can be restored with the continuous archive. 0 if none can.",
         until ? ToUnixSeconds(*until) : 0);
   gauge("archive_revision", "Newest revision in the continuous archive. 0 if it has none.",
         static_cast<double>(standing.recorded.revision));
@@ -47,9 +55,12 @@ void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubjec
   gauge("archive_stored_bytes", "Size of the continuous archive on this machine.",
         static_cast<double>(standing.kept->size_bytes));
   gauge("archive_gaps",
-        "Gaps in the continuous archive: no moment between the end of one chain and the first "
-        "backup of the next one can be restored.",
-        static_cast<double>(standing.kept->gaps));
+        "Gaps in the continuous archive, between two chains or at a hole. No moment from a gap up "
+        "to the next backup can be restored.",
+        static_cast<double>(standing.kept->gaps + standing.kept->lost.size()));
+  gauge("archive_holes",
+        "Parts of the continuous archive whose files are missing or damaged on this machine.",
+        static_cast<double>(standing.kept->holes.size()));
   gauge("archive_quarantined",
         "Chains of the continuous archive in quarantine, because a backup has other data.",
         static_cast<double>(standing.kept->quarantined));

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "exporter/archive/copies.h"
+#include "exporter/archive/destination.h"
 #include "exporter/archive/standing.h"
 #include "exporter/metrics/page.h"
 

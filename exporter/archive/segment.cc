@@ -8,6 +8,7 @@
 #include "exporter/base/sha256.h"
 #include "exporter/bbolt/page.h"
 #include "exporter/bbolt/page_writer.h"
+#include "exporter/mvcc/wire.h"
 #include "exporter/offsite/zstd.h"
 
 namespace warden::archive {
@@ -64,13 +65,18 @@ bool IsLease(std::string_view content) {
 std::string EncodeRevision(std::int64_t revision, const std::vector<etcd::KeyEvent>& events) {
   std::string content;
   AppendInteger(content, revision);
-  AppendInteger(content, static_cast<std::uint32_t>(events.size()));
-  for (const etcd::KeyEvent& event : events) {
-    AppendInteger(content, static_cast<std::uint8_t>(event.is_delete ? 1 : 0));
-    AppendInteger(content, static_cast<std::uint32_t>(event.record.size()));
-    content += event.record;
-  }
+  AppendInteger(content, std::uint32_t{0});
+  for (const etcd::KeyEvent& event : events) AppendChange(content, event);
   return content;
+}
+
+void AppendChange(std::string& content, const etcd::KeyEvent& event) {
+  std::string count;
+  AppendInteger(count, At<std::uint32_t>(content, 8) + 1);
+  content.replace(8, count.size(), count);
+  AppendInteger(content, static_cast<std::uint8_t>(event.is_delete ? 1 : 0));
+  AppendInteger(content, static_cast<std::uint32_t>(event.record.size()));
+  content += event.record;
 }
 
 std::string LinkTo(std::string_view content) {
@@ -86,18 +92,19 @@ std::string EncodeHeader(const SegmentHeader& header) {
   return bytes + link;
 }
 
-std::string EncodeFrame(WallTime time, std::string_view content, bool is_late) {
-  std::string body;
-  body.reserve(kTimeBytes + content.size());
+std::string EncodeFrameHead(WallTime time, std::string_view content, bool is_late) {
   const auto at =
       static_cast<std::uint64_t>(std::chrono::floor<microseconds>(time).time_since_epoch().count());
-  AppendInteger(body, is_late ? at | kLate : at);
-  body += content;
-  std::string frame;
-  frame.reserve(kFrameHeadBytes + body.size());
-  AppendInteger(frame, static_cast<std::uint32_t>(body.size()));
-  AppendInteger(frame, Crc32c().Add(body).value());
-  return frame + body;
+  std::string stamp;
+  AppendInteger(stamp, is_late ? at | kLate : at);
+  std::string head;
+  AppendInteger(head, static_cast<std::uint32_t>(stamp.size() + content.size()));
+  AppendInteger(head, Crc32c().Add(stamp).Add(content).value());
+  return head + stamp;
+}
+
+std::string EncodeFrame(WallTime time, std::string_view content, bool is_late) {
+  return EncodeFrameHead(time, content, is_late).append(content);
 }
 
 std::string EncodeLease(WallTime time, std::int64_t lease, std::int64_t seconds) {
@@ -106,6 +113,19 @@ std::string EncodeLease(WallTime time, std::int64_t lease, std::int64_t seconds)
   AppendInteger(content, lease);
   AppendInteger(content, seconds);
   return EncodeFrame(time, content);
+}
+
+std::string_view ArchivedRecord::key() const {
+  mvcc::WireReader field(record);
+  return field.Next() && field.is_bytes() && field.number() == 1 ? field.bytes() : "";
+}
+
+std::int64_t ArchivedRecord::lease() const {
+  constexpr std::uint32_t kLeaseField = 6;
+  for (mvcc::WireReader field(record); field.Next();) {
+    if (field.is_varint() && field.number() == kLeaseField) return field.integer();
+  }
+  return 0;
 }
 
 Status ForEachRecord(std::string_view content,
@@ -199,8 +219,13 @@ Result<Segment> Segment::ParseUnfinished(std::string bytes) {
   return segment;
 }
 
-bool Segment::IsProven(const DigestKeys& keys) const {
-  return keys.Match(SignedText(Sha256Of(std::string_view(bytes_).substr(0, frames_end_))), digest_);
+backup::ManifestProof Segment::Prove(const DigestKeys& keys) const {
+  using backup::ManifestProof;
+  if (keys.empty()) return ManifestProof::kNoKey;
+  if (digest_.find_first_not_of('0') == std::string::npos) return ManifestProof::kUnsigned;
+  // Parse has compared this SHA-256 with the content.
+  const std::string_view sha256 = std::string_view(bytes_).substr(frames_end_ + 12, kSha256Bytes);
+  return keys.Match(SignedText(sha256), digest_) ? ManifestProof::kProven : ManifestProof::kForged;
 }
 
 bool Segment::ForEach(const std::function<bool(const ArchivedRevision&)>& visitor) const {
@@ -230,7 +255,9 @@ std::vector<LeaseLife> Segment::leases() const {
 }
 
 std::string Segment::Finish(const DigestKeys& keys) const {
-  std::string file = bytes_.substr(0, frames_end_);
+  std::string file;
+  file.reserve(frames_end_ + kFooterBytes);
+  file.append(bytes_, 0, frames_end_);
   const std::string sha256 = Sha256Of(file);
   AppendInteger(file, std::uint32_t{0});
   AppendInteger(file, last_);

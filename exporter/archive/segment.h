@@ -6,7 +6,7 @@
 //   footer  0 u32 | last revision u64 | SHA-256 of header and frames | keyed digest, 64 bytes
 //
 // The time is when the archive learnt of the revision, in microseconds since 1970. If its highest
-// bit is set, the revision is older: the archive did not follow the cluster then.
+// bit is set, the revision is late: it may have been written much earlier (periods.h).
 //
 // The content of a frame is one of these:
 //
@@ -26,6 +26,7 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/backup/manifest_proof.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/result.h"
@@ -43,10 +44,14 @@ struct SegmentHeader {
 
 // All changes of one revision, in the order in which they were made.
 std::string EncodeRevision(std::int64_t revision, const std::vector<etcd::KeyEvent>& events);
+// Adds a further change to what EncodeRevision has returned.
+void AppendChange(std::string& content, const etcd::KeyEvent& event);
 // The link to a revision with this content.
 std::string LinkTo(std::string_view content);
 
 std::string EncodeHeader(const SegmentHeader& header);
+// The bytes of a frame before its content.
+std::string EncodeFrameHead(WallTime time, std::string_view content, bool is_late);
 std::string EncodeFrame(WallTime time, std::string_view content, bool is_late = false);
 std::string EncodeLease(WallTime time, std::int64_t lease, std::int64_t seconds);
 
@@ -61,6 +66,9 @@ struct ArchivedRecord {
   std::int64_t sub = 0;
   bool is_delete = false;
   std::string_view record;
+
+  std::string_view key() const;
+  std::int64_t lease() const;  // 0: none
 };
 // Calls the visitor for each change of a revision. kDataLoss: the content makes no sense.
 Status ForEachRecord(std::string_view content,
@@ -68,7 +76,7 @@ Status ForEachRecord(std::string_view content,
 
 struct LeaseLife {
   std::int64_t lease = 0;
-  std::int64_t seconds = 0;
+  std::int64_t seconds = 0;  // 0: the lease had ended when etcd was asked
 };
 
 // What a segment says, checked. Not larger than some revisions more than the recorder's limit.
@@ -83,8 +91,8 @@ class Segment {
   const SegmentHeader& header() const { return header_; }
   std::int64_t last() const { return last_; }  // below first(): it has no revision
   std::int64_t first() const { return header_.first; }
-  // Whether the segment was written with one of the keys.
-  bool IsProven(const DigestKeys& keys) const;
+  // Checks the keyed digest of a complete segment.
+  backup::ManifestProof Prove(const DigestKeys& keys) const;
 
   // Visits the revisions in order until the visitor returns false. Returns whether it always
   // returned true.

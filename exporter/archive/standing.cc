@@ -6,9 +6,8 @@
 namespace warden::archive {
 namespace {
 
-constexpr std::size_t kQuestionsMax = 1'000;
-constexpr std::size_t kLeasesAskedMax = 10'000;
-constexpr Seconds kPatience{10};
+constexpr std::size_t kPulsesMax = 1'000;
+constexpr std::size_t kLeasesAskedMax = 1'000'000;
 
 }  // namespace
 
@@ -23,53 +22,45 @@ void StandingBoard::SetFollowing(bool is_following, std::string trouble) {
   standing_.trouble = std::move(trouble);
 }
 
+std::uint64_t StandingBoard::cluster_id() const {
+  MutexLock lock(mutex_);
+  return standing_.recorded.cluster_id;
+}
+
 void StandingBoard::SetRecorded(const Recorded& recorded) {
   MutexLock lock(mutex_);
   if (standing_.recorded == recorded) return;
-  if (recorded.chain != standing_.recorded.chain) {
-    open_.clear();
-    has_gone_back_ = false;
-    // They say nothing about the new chain.
-    standing_.newest = 0;
-    standing_.covered.reset();
-    standing_.covered_revision = 0;
-  }
+  if (recorded.chain != standing_.recorded.chain) standing_.newest = 0;
   standing_.recorded = recorded;
-  Settle();
+  GrowSpan();
 }
 
-bool StandingBoard::IsStalled(SteadyTime now) const {
+void StandingBoard::AddPulse(std::uint64_t cluster_id, const Pulse& pulse) {
   MutexLock lock(mutex_);
-  const std::int64_t received = standing_.recorded.received;
-  return std::ranges::any_of(open_, [&](const Question& question) {
-    return question.revision > received && now - question.steady > kPatience;
-  });
+  if (cluster_id == 0 || cluster_id != standing_.recorded.cluster_id) return;
+  standing_.newest = pulse.revision;
+  if (pulses_.size() == kPulsesMax) pulses_.clear();
+  pulses_.push_back(pulse);
 }
 
-void StandingBoard::SawNewest(std::uint64_t cluster_id, std::int64_t revision, WallTime at,
-                              SteadyTime steady) {
+std::vector<Pulse> StandingBoard::TakePulses() {
   MutexLock lock(mutex_);
-  if (cluster_id != standing_.recorded.cluster_id) return;
-  // A restore has made the revisions lower: they say nothing about the chain any more.
-  has_gone_back_ = has_gone_back_ || revision < standing_.newest;
-  standing_.newest = revision;
-  if (has_gone_back_) return;
-  if (open_.size() == kQuestionsMax) open_.pop_front();
-  open_.push_back({.revision = revision, .at = at, .steady = steady});
-  Settle();
+  return std::exchange(pulses_, {});
 }
 
-void StandingBoard::Settle() {
-  while (!open_.empty() && open_.front().revision <= standing_.recorded.revision) {
-    standing_.covered = open_.front().at;
-    standing_.covered_revision = open_.front().revision;
-    open_.pop_front();
-  }
+void StandingBoard::GrowSpan() {
+  if (!standing_.kept || !standing_.kept->growth) return;
+  const Kept::Growth& growth = *standing_.kept->growth;
+  const Recorded& recorded = standing_.recorded;
+  if (growth.chain != recorded.chain || growth.period_from != recorded.period_from) return;
+  Kept::Span& span = standing_.kept->spans.back();
+  span.to = std::max(span.to, std::min(recorded.covered, growth.limit));
 }
 
 void StandingBoard::SetKept(const Kept& kept) {
   MutexLock lock(mutex_);
   standing_.kept = kept;
+  GrowSpan();
 }
 
 void StandingBoard::Judge(Judgement judgement) {
@@ -88,23 +79,20 @@ std::optional<Judgement> StandingBoard::TakeJudgement() {
 void StandingBoard::AskForLeases(const std::vector<std::int64_t>& leases) {
   if (leases.empty()) return;
   MutexLock lock(mutex_);
-  // Of a burst, the rest begins a short life after a restore.
+  // The lives of further leases stay unknown.
   const std::size_t room = kLeasesAskedMax - std::min(kLeasesAskedMax, asked_leases_.size());
   const auto end = leases.begin() + static_cast<std::ptrdiff_t>(std::min(room, leases.size()));
   asked_leases_.insert(asked_leases_.end(), leases.begin(), end);
 }
 
-std::vector<std::int64_t> StandingBoard::TakeAskedLeases(std::size_t most) {
+std::optional<std::int64_t> StandingBoard::NextAskedLease() const {
   MutexLock lock(mutex_);
-  const auto end =
-      asked_leases_.begin() + static_cast<std::ptrdiff_t>(std::min(most, asked_leases_.size()));
-  std::vector<std::int64_t> taken(asked_leases_.begin(), end);
-  asked_leases_.erase(asked_leases_.begin(), end);
-  return taken;
+  return asked_leases_.empty() ? std::nullopt : std::optional(asked_leases_.front());
 }
 
 void StandingBoard::AnswerLease(const LeaseLife& life) {
   MutexLock lock(mutex_);
+  if (!asked_leases_.empty()) asked_leases_.pop_front();
   lease_lives_.push_back(life);
 }
 

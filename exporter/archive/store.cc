@@ -35,13 +35,63 @@ std::optional<std::int64_t> RevisionIn(std::string_view digits) {
 
 }  // namespace
 
-WallTime Chain::begun() const {
+WallTime Chain::id_time() const {
   // "20261123T101500042Z-3fa9c1d2"
   if (!backup::IsId(id)) return {};
   const std::string text = id.substr(0, 4) + "-" + id.substr(4, 2) + "-" + id.substr(6, 5) + ":" +
                            id.substr(11, 2) + ":" + id.substr(13, 2) + "." + id.substr(15, 4);
   const Result<WallTime> time = ParseTime(text);
   return time.ok() ? *time : WallTime();
+}
+
+WallTime Chain::begun() const {
+  if (periods.empty()) return id_time();
+  std::int64_t steps = 0;
+  for (const Period& period : periods) steps += period.clock_step;
+  const Seconds back(std::clamp<std::int64_t>(steps, -kUnixSecondsMax.count(), 0));
+  return std::min(id_time(), periods.front().from) + back;
+}
+
+std::string Hole::Describe() const {
+  return "revisions " + std::to_string(first) + " to " + std::to_string(last) + " of chain " +
+         chain + " are missing or damaged";
+}
+
+Period AssumePeriod(const Chain& chain) {
+  return {.from = chain.id_time(),
+          .to = std::max(chain.covered, chain.id_time()),
+          .first_revision = chain.after,
+          .last_revision = std::max(chain.covered_revision, chain.after),
+          .is_inexact = true};
+}
+
+Result<Chain> ReadChain(const std::string& id, const ParsedJson& record) {
+  WARDEN_ASSIGN_OR_RETURN(Chain chain, ReadRecord<Chain>(record));
+  chain.id = id;
+  if (FindField(record, "periods") != nullptr) return chain;
+  chain.periods = {AssumePeriod(chain)};
+  for (const char* words : {"went back to revision", "is not what it was", "now has the id"}) {
+    chain.is_abandoned = chain.is_abandoned || chain.ended.find(words) != std::string::npos;
+  }
+  return chain;
+}
+
+std::span<const SegmentFile> ArchiveListing::SegmentsOf(const Chain& chain) const {
+  const auto own = std::ranges::equal_range(segments, chain.id, {}, &SegmentFile::chain);
+  return {own.begin(), own.end()};
+}
+
+std::int64_t ArchiveListing::NewestOf(const Chain& chain) const {
+  const std::span<const SegmentFile> own = SegmentsOf(chain);
+  return std::max({chain.after, chain.covered_revision, own.empty() ? 0 : own.back().last});
+}
+
+void ArchiveListing::Sort() {
+  std::ranges::sort(chains, {}, &Chain::id);
+  // A complete segment comes before the open segment that it was made of.
+  std::ranges::sort(segments, {}, [](const SegmentFile& segment) {
+    return std::tie(segment.chain, segment.first, segment.is_open, segment.last);
+  });
 }
 
 const Chain* ArchiveListing::Find(std::string_view id) const {
@@ -102,20 +152,22 @@ Result<ArchiveListing> ArchiveStore::List() const {
     if (!entry.name.ends_with(kChainSuffix)) continue;
     const std::string id = entry.name.substr(0, entry.name.size() - kChainSuffix.size());
     if (!backup::IsId(id)) continue;
-    Result<Chain> chain = LoadRecord<Chain>(*files_, directory_ / entry.name);
+    Result<Chain> chain = Load(id);
     if (chain.status().code() == Code::kNotFound) continue;
     if (!chain.ok()) {
       const std::string why = "the file of the chain cannot be read: " + chain.error().message();
-      chain = Chain{.ended = why, .quarantined = why};
+      chain = Chain{.id = id, .ended = why, .quarantined = why};
     }
-    chain->id = id;
     listing.chains.push_back(*std::move(chain));
   }
-  std::ranges::sort(listing.chains, {}, &Chain::id);
-  std::ranges::sort(listing.segments, {}, [](const SegmentFile& segment) {
-    return std::tie(segment.chain, segment.first);
-  });
+  listing.Sort();
   return listing;
+}
+
+Result<Chain> ArchiveStore::Load(const std::string& id) const {
+  const Files::Path path = directory_ / (id + std::string(kChainSuffix));
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson record, LoadRecord(*files_, path));
+  return ReadChain(id, record).WithContext(path.string());
 }
 
 Status ArchiveStore::Save(const Chain& chain) const {
@@ -123,18 +175,27 @@ Status ArchiveStore::Save(const Chain& chain) const {
   return SaveRecord(*files_, directory_ / (chain.id + std::string(kChainSuffix)), chain);
 }
 
+Result<Segment> ParseSegmentFile(const SegmentFile& file, std::string_view bytes) {
+  WARDEN_ASSIGN_OR_RETURN(Segment segment, Decompress(bytes));
+  if (segment.first() == file.first && segment.last() == file.last) return segment;
+  return Status(Code::kDataLoss, "the file has revisions " + std::to_string(segment.first()) +
+                                     " to " + std::to_string(segment.last()));
+}
+
 Result<Segment> ArchiveStore::Read(const SegmentFile& file) const {
   const Files::Path path = directory_ / file.name;
-  WARDEN_ASSIGN_OR_RETURN(std::string bytes, files_->ReadAll(path, kFileBytesMax));
-  Result<Segment> segment =
-      file.is_open ? Segment::ParseUnfinished(std::move(bytes)) : Decompress(bytes);
-  if (segment.ok() && !file.is_open &&
-      (segment->first() != file.first || segment->last() != file.last)) {
-    return Status(Code::kDataLoss, path.string() + ": the file has revisions " +
-                                       std::to_string(segment->first()) + " to " +
-                                       std::to_string(segment->last()));
+  Result<std::string> bytes = files_->ReadAll(path, kFileBytesMax);
+  if (bytes.ok()) {
+    return (file.is_open ? Segment::ParseUnfinished(*std::move(bytes))
+                         : ParseSegmentFile(file, *bytes))
+        .WithContext(path.string());
   }
-  return std::move(segment).WithContext(path.string());
+  if (!file.is_open || bytes.error().code() != Code::kNotFound) return bytes.error();
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveListing listing, List());
+  for (const SegmentFile& each : listing.segments) {
+    if (!each.is_open && each.chain == file.chain && each.first == file.first) return Read(each);
+  }
+  return bytes.error();
 }
 
 Result<SegmentFile> ArchiveStore::Complete(const SegmentFile& open, const DigestKeys& keys) const {

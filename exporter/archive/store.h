@@ -9,10 +9,13 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "exporter/archive/periods.h"
 #include "exporter/archive/segment.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/clock.h"
@@ -29,7 +32,7 @@ struct Chain {
   std::int64_t after = 0;  // the revision before the first one of the chain
   std::string ended;       // why no revision follows; empty: the chain goes on
   WallTime ended_at{};
-  // Why the chain must not be restored; empty: it may be. Then it has ended, too.
+  // Why the revisions after `proven` must not be restored; empty: they may be.
   std::string quarantined;
   std::int64_t proven = 0;  // up to this revision, a backup has the same records; 0: nothing is
   std::string proven_by;    // the id of that backup
@@ -37,10 +40,19 @@ struct Chain {
   WallTime covered{};
   std::int64_t covered_revision = 0;
   std::string fetched_from = {};  // the destination that it came from; empty: written here
+  std::vector<Period> periods = {};  // the oldest first; the last one ends at `covered`
+  bool is_abandoned = false;         // it has ended because the cluster has another history
+  std::int64_t quota_bytes = 0;      // of the cluster; 0: unknown
 
   bool is_open() const { return ended.empty(); }
   bool is_fetched() const { return !fetched_from.empty(); }
-  WallTime begun() const;  // as the id says
+  // The highest revision that may be restored.
+  std::int64_t usable_until() const {
+    return quarantined.empty() ? std::numeric_limits<std::int64_t>::max() : proven;
+  }
+  WallTime id_time() const;
+  // When the chain began. If the clock was set back since, the time is corrected by as much.
+  WallTime begun() const;
 
   void ListFields(RecordFields& fields) {
     fields("cluster_id", HexId{cluster_id});
@@ -53,8 +65,16 @@ struct Chain {
     fields("covered_until", covered);
     fields("covered_revision", covered_revision);
     fields("fetched_from", fetched_from, Presence::kOptional);
+    fields("periods", periods, Presence::kAdded);
+    fields("abandoned", is_abandoned, Presence::kAdded);
+    fields("quota_bytes", quota_bytes, Presence::kAdded);
   }
 };
+
+// Reads the record of a chain, and adds what the records of earlier versions lack.
+Result<Chain> ReadChain(const std::string& id, const ParsedJson& record);
+// The only period of a chain whose record has no periods.
+Period AssumePeriod(const Chain& chain);
 
 struct SegmentFile {
   std::string name;
@@ -63,6 +83,17 @@ struct SegmentFile {
   std::int64_t last = 0;  // of an open segment: the highest number, since it grows
   std::uint64_t size_bytes = 0;
   bool is_open = false;
+  bool is_here = true;    // in the backup directory
+  bool is_there = false;  // at the destination that is being read
+};
+
+// Revisions that a chain once had, and that no good file has now.
+struct Hole {
+  std::string chain;
+  std::int64_t first = 0;
+  std::int64_t last = 0;
+
+  std::string Describe() const;
 };
 
 struct ArchiveListing {
@@ -70,6 +101,10 @@ struct ArchiveListing {
   std::vector<SegmentFile> segments;  // by chain, then by revision
 
   const Chain* Find(std::string_view id) const;
+  std::span<const SegmentFile> SegmentsOf(const Chain& chain) const;
+  // The newest revision that the chain has, or had before a file was lost.
+  std::int64_t NewestOf(const Chain& chain) const;
+  void Sort();
   std::uint64_t size_bytes() const;
 };
 
@@ -77,6 +112,9 @@ struct ArchiveListing {
 std::string SegmentName(std::string_view chain, std::int64_t first, std::int64_t last);
 // Files of other forms are none of the archive: kInvalidArgument.
 Result<SegmentFile> ParseSegmentName(const std::string& name);
+
+// Unpacks the file of a complete segment, and compares it with its name. Fails with kDataLoss.
+Result<Segment> ParseSegmentFile(const SegmentFile& file, std::string_view bytes);
 
 class ArchiveStore {
  public:
@@ -86,9 +124,10 @@ class ArchiveStore {
 
   // Nothing is there yet: an empty listing. A chain whose file makes no sense is in quarantine.
   Result<ArchiveListing> List() const;
+  Result<Chain> Load(const std::string& id) const;
   Status Save(const Chain& chain) const;
 
-  // A segment that vanishes meanwhile is kNotFound.
+  // Finds an open segment also if it was completed meanwhile.
   Result<Segment> Read(const SegmentFile& file) const;
   // Makes a complete segment of an open one, durably, and removes the open one. Returns it; without
   // a revision, it is only removed.
@@ -98,6 +137,8 @@ class ArchiveStore {
   Status Remove(const Chain& chain) const;
 
   const Files::Path& directory() const { return directory_; }
+  // For files on their way to or from a destination.
+  Files::Path spool() const { return directory_ / backup::kSpoolName; }
   Files::Path OpenPath(std::string_view chain, std::int64_t first) const;
   Files& files() const { return *files_; }
 

@@ -7,7 +7,7 @@
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
-#include "exporter/recovery_point/assemble.h"
+#include "exporter/recovery_point/locate_archived.h"
 
 namespace warden::cli {
 namespace {
@@ -31,9 +31,13 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
   BackupTools tools(console, "");
   const auto target = LoadTarget(flags.target);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const Result<backup::Manifest> backup = recovery_point::Assemble(
-      *target->cluster, flags.moment.target(), flags.from,
-      flags.identity.ForFetch(flags.accepts_unproven), tools.ForRecovery(interruption.token()));
+  const Result<backup::Manifest> backup =
+      recovery_point::Assemble({.source = "latest",
+                                .target = flags.moment.target(),
+                                .cluster = target->cluster,
+                                .destination = flags.from,
+                                .fetch = flags.identity.ForFetch(flags.accepts_unproven)},
+                               tools.ForRecovery(interruption.token()));
   if (!backup.ok()) return Fail(console, kFailed, backup.error().WithContext("assemble a backup"));
   const std::string revision = std::to_string(backup->revision.value_or(0));
   Print(console, flags.format.format(), {"ID", "REVISION", "TIME", "SIZE"},

@@ -2,9 +2,12 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/source_flags.h"
+#include "exporter/recovery_point/archive_report.h"
 #include "exporter/recovery_point/verify.h"
 
 namespace warden::cli {
@@ -13,8 +16,31 @@ namespace {
 struct BackupVerifyFlags {
   BackupFlags target;
   FormatFlag format;
+  IdentityFlag identity;
   std::vector<std::string> ids;
 };
+
+// Returns whether nothing was wrong.
+bool AddArchive(const BackupVerifyFlags& flags, const BackupTarget& target, BackupTools& tools,
+                std::vector<Row>& rows, Json& json) {
+  const Interruption interruption;
+  bool ok = true;
+  for (const recovery_point::VerifiedArchive& place : recovery_point::VerifyArchive(
+           *target.cluster, flags.identity.file(), tools.ForRecovery(interruption.token()))) {
+    const std::string id =
+        place.destination.empty() ? "archive" : "archive at " + place.destination;
+    std::vector<std::string> findings = place.findings;
+    if (place.unchecked > 0) {
+      findings.push_back(Count(place.unchecked, "segment") +
+                         " not checked, for lack of a record, a signature or --identity");
+    }
+    const std::string finding = ToSingleLine(Join(findings, "; "), 2048);
+    rows.push_back({id, Count(place.checked, "segment"), finding.empty() ? "ok" : finding});
+    json.push_back({{"id", id}, {"ok", place.findings.empty()}, {"finding", finding}});
+    ok = ok && place.findings.empty();
+  }
+  return ok;
+}
 
 int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
   BackupTools tools(console);
@@ -29,8 +55,9 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
     rows.push_back({backup.id, FormatBytes(backup.size_bytes), wrong.empty() ? "ok" : wrong});
     json.push_back({{"id", backup.id}, {"ok", wrong.empty()}, {"finding", wrong}});
   }
+  const bool is_archive_ok = !flags.ids.empty() || AddArchive(flags, *target, tools, rows, json);
   Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
-  return report->ok ? kSuccess : kFailed;
+  return report->ok && is_archive_ok ? kSuccess : kFailed;
 }
 
 }  // namespace
@@ -40,9 +67,12 @@ Run DeclareBackupVerify(CLI::App& app) {
   app.add_option("id", flags->ids, "Ids of the backups, or \"latest\"; default: all backups")
       ->type_name("ID");
   flags->target.Declare(app);
+  flags->identity.Declare(app);
   flags->format.Declare(app);
   app.footer(
-      "Reads every byte of the backups. Checks levels 0 to 2 and the SHA-256 in the manifest.");
+      "Reads every byte of the backups. Checks levels 0 to 2 and the SHA-256 in the manifest.\n"
+      "Without ids, also reads the continuous archive here and at each destination, and repairs\n"
+      "each side from the other. Exit code 1: something was wrong, even if it is repaired now.");
   return [flags](Console& console) { return RunBackupVerify(console, *flags); };
 }
 

@@ -28,6 +28,7 @@ Run DeclareBackupFetch(CLI::App& app);
 Run DeclareBackupList(CLI::App& app);
 Run DeclareBackupPin(CLI::App& app);
 Run DeclareBackupPrune(CLI::App& app);
+Run DeclareBackupRanges(CLI::App& app);
 Run DeclareBackupRebuild(CLI::App& app);
 Run DeclareBackupRelease(CLI::App& app);
 Run DeclareBackupShow(CLI::App& app);

@@ -26,12 +26,14 @@ struct KeysRestoreFlags {
   IdentityFlag identity;
   MomentFlags moment;
   std::string from;
+  std::string destination;
   std::vector<std::string> prefixes;
   std::vector<std::string> namespaces;
   std::vector<std::string> keys;
   std::string leases = "drop";
   std::string receipt;
   int rate = 500;
+  bool unproven = false;
   bool all = false;
   bool changed = false;
   bool apply = false;
@@ -80,19 +82,24 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .source = flags.from,
       .target = flags.moment.target(),
       .cluster = flags.connection.config_file().empty() ? nullptr : &target.cluster,
-      .fetch = flags.identity.ForFetch(),
+      .destination = flags.destination,
+      .fetch = flags.identity.ForFetch(flags.unproven),
+      .prefers_backup = true,
       .opens_keys = true};
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
-                          recovery_point::Open(request, tools.ForRecovery()));
+                          recovery_point::Open(request, tools.ForRecovery(interruption.token())));
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools.ForRecovery()));
   const recovery_point::Location& found = point.location;
-  const keys::RestoreSource source{.keys = point.snapshot->keys(),
-                                   .revision = revision,
-                                   .name = found.is_backup ? found.manifest->id : flags.from,
-                                   .file = found.is_backup ? found.path.string() : flags.from,
-                                   .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
-                                   .lineage = found.lineage,
-                                   .verify = [&] { return point.snapshot->CheckDigest(); }};
+  const keys::RestoreSource source{
+      .keys = point.snapshot->keys(),
+      .revision = revision,
+      .name = found.name,
+      .file = found.is_backup ? flags.from + " --config.file " + flags.connection.config_file()
+                              : flags.from,
+      .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
+      .lineage = found.lineage,
+      .newer_values = &found.newer_values,
+      .verify = [&] { return point.snapshot->CheckDigest(); }};
   const auto cluster = etcd::MakeCluster(target.options, clock);
   PosixFiles own_files(PosixFiles::NewFiles::kOfCaller);
   ConsoleProgress progress(console, console.err);
@@ -126,9 +133,16 @@ Run DeclareKeysRestore(CLI::App& app) {
   auto flags = std::make_shared<KeysRestoreFlags>();
   app.add_option("--from", flags->from,
                  "Snapshot file, packed or not; or with --config.file the id of a backup, or "
-                 "\"latest\"")
+                 "\"latest\": the newest backup, or with --at-time or --at-revision that state of "
+                 "the archive")
       ->required()
       ->type_name("SNAPSHOT|BACKUP-ID");
+  app.add_option(
+         "--destination", flags->destination,
+         "Destination from which to read what is missing or damaged in the backup directory")
+      ->type_name("NAME");
+  app.add_flag("--unproven", flags->unproven,
+               "With --destination: also accept files without proof of origin");
   const auto add_list = [&](const char* name, std::vector<std::string>& values, const char* help) {
     return app.add_option(name, values, help)->allow_extra_args(false);  // keys can follow
   };

@@ -91,9 +91,9 @@ Status PlanFlags::ParsePlaces(restore::PlacesWanted& data_dirs,
 }
 
 void PlanFlags::DeclareSource(CLI::App& app, const char* snapshot) {
-  app.add_option(
-         snapshot, snapshot_,
-         "Snapshot file, packed or not; or with --config.file the id of a backup, or \"latest\"")
+  app.add_option(snapshot, snapshot_,
+                 "Snapshot file, packed or not; or with --config.file the id of a backup, or "
+                 "\"latest\" for the newest state of the backups and the archive")
       ->type_name("SNAPSHOT|BACKUP-ID");
   app.add_option("--config.file", config_file_,
                  "Configuration file of the etcd-warden whose catalogue has the backup")
@@ -103,8 +103,7 @@ void PlanFlags::DeclareSource(CLI::App& app, const char* snapshot) {
       ->type_name("NAME");
   app.add_option(
          "--from", from_,
-         "Destination from which to fetch the backup if the backup is missing or damaged in the "
-         "catalogue")
+         "Destination from which to fetch what is missing or damaged in the backup directory")
       ->type_name("NAME");
   app.add_flag("--unproven", unproven_,
                "With --from: also accept a copy without proof of origin, such as a copy that was "
@@ -179,6 +178,11 @@ Result<restore::Plan> PlanFlags::Make(const recovery_point::Tools& tools) const 
   if (config_file_.empty()) return restore::CreatePlan(std::move(options), tools);
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(config_file_));
   WARDEN_ASSIGN_OR_RETURN(options.source.cluster, BackupCluster(*config, cluster_));
+  if (app_->count("--quota-backend-bytes") > 0) {
+    options.source.quota_bytes = options.cluster.quota_bytes;
+  } else if (const auto configured = options.source.cluster->quota_backend_bytes) {
+    options.cluster.quota_bytes = *configured;
+  }
   return restore::CreatePlan(std::move(options), tools);
 }
 

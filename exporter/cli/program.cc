@@ -15,7 +15,7 @@
 namespace warden::cli {
 namespace {
 
-constexpr std::array<Command, 40> kCommands = {{
+constexpr std::array<Command, 41> kCommands = {{
     {"serve", "Run the daemon: exporter, scheduled backups and backups for alerts", DeclareServe},
     {"check-config", "Check a configuration file and every file that it names", DeclareCheckConfig},
     {"doctor", "Find faults and gaps, from endpoints to destinations, and print what to do",
@@ -44,7 +44,7 @@ constexpr std::array<Command, 40> kCommands = {{
     {"backup list", "List the backups in the catalogue", DeclareBackupList},
     {"backup take", "Take a backup now", DeclareBackupTake},
     {"backup show", "Show everything that is known about a backup", DeclareBackupShow},
-    {"backup verify", "Verify backups in the catalogue", DeclareBackupVerify},
+    {"backup verify", "Verify the backups and the continuous archive", DeclareBackupVerify},
     {"backup pin", "Keep a backup, so that retention does not delete it", DeclareBackupPin},
     {"backup unpin", "Let retention delete a pinned backup again", DeclareBackupUnpin},
     {"backup release", "Take a backup out of quarantine", DeclareBackupRelease},
@@ -52,6 +52,8 @@ constexpr std::array<Command, 40> kCommands = {{
      DeclareBackupAdopt},
     {"backup prune", "Delete the backups that retention does not keep, or list them",
      DeclareBackupPrune},
+    {"backup ranges", "List the times and revisions that can be restored, and the gaps",
+     DeclareBackupRanges},
     {"backup assemble", "Make a backup of an earlier moment with the continuous archive",
      DeclareBackupAssemble},
     {"backup copy", "Copy backups to their destinations", DeclareBackupCopy},

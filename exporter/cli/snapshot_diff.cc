@@ -134,10 +134,10 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
                  "two snapshots are required, or one snapshot with --at-revision or --at-time"});
   }
   BackupTools tools(console);
-  auto before = recovery_point::Open(flags.read.RequestFor(flags.before), tools.ForRecovery());
+  auto before = flags.read.Open(flags.before, tools, {});
   if (!before.ok()) return Fail(console, kFailed, before.error());
-  auto after = recovery_point::Open(
-      flags.read.RequestFor(flags.after.empty() ? flags.before : flags.after), tools.ForRecovery());
+  auto after = flags.read.Open(flags.after.empty() ? flags.before : flags.after, tools,
+                               {.with_target = false});
   if (!after.ok()) return Fail(console, kFailed, after.error());
   const auto revision = before->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
   if (!revision.ok()) return FailOnFlags(console, revision.error());
@@ -167,7 +167,10 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
 
 Run DeclareSnapshotDiff(CLI::App& app) {
   auto flags = std::make_shared<SnapshotDiffFlags>();
-  app.add_option("before", flags->before, "Older snapshot")->required()->type_name("FILE");
+  app.add_option("before", flags->before,
+                 "Older snapshot; or with --config.file the id of a backup, or \"latest\"")
+      ->required()
+      ->type_name("FILE");
   app.add_option("after", flags->after,
                  "Newer snapshot; with --at-revision or --at-time, default: the same snapshot")
       ->type_name("FILE");

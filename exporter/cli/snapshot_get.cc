@@ -113,7 +113,7 @@ int PrintValues(Console& console, const SnapshotGetFlags& flags, recovery_point:
 int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
   if (const Status keys = CheckKeys(flags); !keys.ok()) return Fail(console, kUsage, keys);
   BackupTools tools(console);
-  auto point = recovery_point::Open(flags.read.RequestFor(flags.file), tools.ForRecovery());
+  auto point = flags.read.Open(flags.file, tools, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
   const auto revision = point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
@@ -126,9 +126,7 @@ int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
 
 Run DeclareSnapshotGet(CLI::App& app) {
   auto flags = std::make_shared<SnapshotGetFlags>();
-  app.add_option("file", flags->file, "Snapshot, packed or not, or a file member/snap/db")
-      ->required()
-      ->type_name("FILE");
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
   app.add_option("key", flags->keys,
                  "Key whose value is printed unchanged; on a terminal, control characters are "
                  "printed as text. Several keys need -w json")

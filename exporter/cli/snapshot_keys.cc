@@ -57,7 +57,7 @@ Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const mvcc::K
 
 int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
   BackupTools tools(console);
-  auto point = recovery_point::Open(flags.read.RequestFor(flags.file), tools.ForRecovery());
+  auto point = flags.read.Open(flags.file, tools, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
   const auto revision = point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
@@ -73,9 +73,7 @@ int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
 
 Run DeclareSnapshotKeys(CLI::App& app) {
   auto flags = std::make_shared<SnapshotKeysFlags>();
-  app.add_option("file", flags->file, "Snapshot, packed or not, or a file member/snap/db")
-      ->required()
-      ->type_name("FILE");
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
   app.add_option("--prefix", flags->prefix, "List only keys that begin with this prefix");
   flags->read.Declare(app, "List");
   flags->format.Declare(app);

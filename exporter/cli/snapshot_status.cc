@@ -18,7 +18,7 @@ using recovery_point::StockStatus;
 
 struct SnapshotStatusFlags {
   std::string file;
-  IdentityFlag identity;
+  ReadFlags read;
   FormatFlag format;
 };
 
@@ -90,8 +90,16 @@ Json ToJson(const StockStatus& status, const mvcc::Inspection& inspection,
 
 int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
   BackupTools tools(console);
-  const auto status =
-      recovery_point::ReadStatus(flags.file, flags.identity.file(), tools.ForRecovery());
+  const auto point = flags.read.Open(flags.file, tools, {.opens_keys = false});
+  if (!point.ok()) return Fail(console, kFailed, point.error());
+  if (point->target.given()) {
+    return Fail(
+        console, kUsage,
+        {Code::kInvalidArgument,
+         "this state is only in the history of " + point->location.name +
+             ", whose status is that of its newest revision; omit --at-time and --at-revision"});
+  }
+  const auto status = recovery_point::ReadStatus(*point, tools.ForRecovery());
   if (!status.ok()) return Fail(console, kFailed, status.error());
   if (!status->members_doubt.empty()) {
     console.err
@@ -111,10 +119,8 @@ int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
 
 Run DeclareSnapshotStatus(CLI::App& app) {
   auto flags = std::make_shared<SnapshotStatusFlags>();
-  app.add_option("file", flags->file, "Snapshot, packed or not, or a file member/snap/db")
-      ->required()
-      ->type_name("FILE");
-  flags->identity.Declare(app);
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
+  flags->read.Declare(app, "With \"latest\", describe");
   flags->format.Declare(app);
   app.footer(
       "The first table, and the first fields of -w json, have the same values as etcdctl or "

@@ -1,7 +1,8 @@
 #include "exporter/cli/source_flags.h"
 
+#include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
-#include "exporter/cli/backup_target.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -41,32 +42,48 @@ void MomentFlags::Declare(CLI::App& app, const std::string& action) {
       ->check(CheckIsRevision);
   app.add_option("--at-time", target_.time,
                  action +
-                     " the keys as they were at this time, such as 2026-11-23T10:15:00Z: the "
-                     "newest revision that is certainly not later, as far as the backup directory "
-                     "knows")
+                     " the keys as they were at this time, such as 2026-11-23T10:15:00Z. Without "
+                     "the continuous archive: the newest revision that is certainly not later")
       ->type_name("TIME")
       ->check(CheckIsTime);
 }
 
 void ReadFlags::Declare(CLI::App& app, const std::string& action) {
   moment_.Declare(app, action);
-  app.add_option("--config.file", config_file_,
-                 "With --at-time: configuration file that names the backup directory, if the "
-                 "snapshot is a copy in another directory")
+  app.add_option(
+         "--config.file", config_file_,
+         "Configuration file that names the backup directory: for a backup, for \"latest\", "
+         "and for --at-time with a copy in another directory")
       ->type_name("FILE");
   app.add_option("--cluster", cluster_,
                  "With --config.file: name of the cluster; required if several clusters have "
                  "backups")
       ->type_name("NAME");
+  app.add_option("--from", from_,
+                 "With --config.file: destination from which to read what is missing or damaged in "
+                 "the backup directory")
+      ->type_name("NAME");
+  app.add_flag("--unproven", unproven_, "With --from: also accept files without proof of origin");
   identity_.Declare(app);
 }
 
-recovery_point::Request ReadFlags::RequestFor(const std::string& file) const {
-  return {.source = file,
-          .target = moment_.target(),
-          .fetch = identity_.ForFetch(),
-          .is_plain_file = true,
-          .opens_keys = true};
+Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, BackupTools& tools,
+                                                      const Use& use) const {
+  recovery_point::Request request{
+      .source = name,
+      .target = use.with_target ? moment_.target() : recovery_point::RecoveryTarget(),
+      .destination = from_,
+      .fetch = identity_.ForFetch(unproven_),
+      .is_plain_file = config_file_.empty() || !recovery_point::NamesBackup(name) ||
+                       tools.files().Stat(name).ok(),
+      .opens_keys = use.opens_keys};
+  if (request.is_plain_file) return recovery_point::Open(request, tools.ForRecovery());
+  WARDEN_RETURN_IF_ERROR(moment_.Check());
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(config_file_));
+  WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, cluster_));
+  if (from_.empty()) return recovery_point::Open(request, tools.ForRecovery());
+  const Interruption interruption;  // the downloads are removed
+  return recovery_point::Open(request, tools.ForRecovery(interruption.token()));
 }
 
 Result<Files::Path> ReadFlags::BackupDirectory() const {

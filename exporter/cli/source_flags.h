@@ -6,6 +6,7 @@
 #include <string>
 
 #include "exporter/base/result.h"
+#include "exporter/cli/backup_target.h"
 #include "exporter/recovery_point/recovery_point.h"
 
 namespace warden::cli {
@@ -34,13 +35,21 @@ class MomentFlags {
   recovery_point::RecoveryTarget target_;
 };
 
-// The flags of the commands that read the keys of a file: the moment, the configuration that knows
-// its times, and the identity.
+// The flags of the commands that read a state: the moment, the configuration that knows the backups
+// and the archive, and the identity.
 class ReadFlags {
  public:
   void Declare(CLI::App& app, const std::string& action);
   bool has_target() const { return moment_.target().given(); }
-  recovery_point::Request RequestFor(const std::string& file) const;
+
+  struct Use {
+    bool with_target = true;
+    bool opens_keys = true;
+  };
+  // `name` is a file; or with --config.file the id of a backup or "latest", unless a file has this
+  // name. kInvalidArgument is about the flags.
+  Result<recovery_point::RecoveryPoint> Open(const std::string& name, BackupTools& tools,
+                                             const Use& use) const;
   // Returns the backup directory of --config.file, or an empty path without this flag.
   Result<Files::Path> BackupDirectory() const;
 
@@ -48,7 +57,13 @@ class ReadFlags {
   MomentFlags moment_;
   std::string config_file_;
   std::string cluster_;
+  std::string from_;
+  bool unproven_ = false;
   IdentityFlag identity_;
 };
+
+inline constexpr const char* kStateHelp =
+    "Snapshot, packed or not, or a file member/snap/db; or with --config.file the id of a backup, "
+    "or \"latest\" for the backups and the archive";
 
 }  // namespace warden::cli

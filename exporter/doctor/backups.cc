@@ -4,6 +4,7 @@
 #include <random>
 #include <utility>
 
+#include "exporter/archive/standing.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/jobs.h"
 #include "exporter/base/text.h"
@@ -70,7 +71,28 @@ Findings CheckRoom(const config::ClusterConfig& cluster, std::uint64_t database_
 
 std::string SubjectOf(const Finding& finding) {
   if (finding.alert.starts_with("EtcdRestoreDrill")) return "drills";
+  if (finding.alert.starts_with("EtcdArchive")) return "archive";
   return finding.alert.starts_with("EtcdBackupCopy") ? "copies" : "backups";
+}
+
+Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
+  if (kept.spans.empty()) {
+    return {.severity = Severity::kWarning,
+            .subject = "archive",
+            .found = "no time can be restored with the continuous archive",
+            .advice = "start the daemon, which fills the archive"};
+  }
+  Finding check{.subject = "archive",
+                .found = "every time from " + Relative(kept.spans.back().from, now) + " to " +
+                         Relative(kept.spans.back().to, now) + " can be restored"};
+  const std::size_t gaps = std::max(kept.gaps, kept.spans.size() - 1);
+  if (gaps > 0) check.found += "; before that, the archive has " + Count(gaps, "gap");
+  if (kept.unchecked > 0)
+    check.found += "; " + Count(kept.unchecked, "older segment") + " not read";
+  if (gaps + kept.unchecked == 0) return check;
+  check.severity = Severity::kNote;
+  check.advice = "`etcd-warden backup ranges` lists all times, and the reasons for the gaps";
+  return check;
 }
 
 Findings CheckNewest(const health::Sources& sources) {
@@ -96,6 +118,8 @@ Findings CheckNewest(const health::Sources& sources) {
                       .found = finding.found,
                       .advice = "see the runbook of " + finding.alert});
   }
+  if (facts.archive)
+    checks.push_back(DescribeArchive(*facts.archive->standing.kept, facts.catalogue.now));
   if (std::ranges::find(checks, "backups", &Finding::subject) != checks.end()) return checks;
   const health::Backups& backups = *assessed.backups;
   const std::string when =
@@ -198,10 +222,14 @@ Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, M
     } else if (!tried.ok()) {
       check.severity = Severity::kError;
       check.found = tried.message();
-      check.advice = "allow etcd-warden to write, read, list and delete files in " +
-                     destination.remote + ", or set `put_only` if it must not delete files";
+      check.advice = check.found.find("server_side_encryption") != std::string::npos
+                         ? "correct the configuration of rclone"
+                         : "allow etcd-warden to write, read, list and delete files in " +
+                               destination.remote +
+                               ", or set `put_only` if it must not delete files";
     } else {
-      check.found = "a test file was written to " + destination.remote + ", read back and removed";
+      check.found =
+          "a test file was written to " + destination.remote + ", read back, listed and removed";
     }
     checks.push_back(std::move(check));
   }

@@ -7,7 +7,7 @@
 //   space             room for all of it that leaves enough for the next backup
 //   fetch             a copy from its destination (only then)
 //   verify            levels 0 to 2, and the digest of the manifest
-//   archive           a random moment behind the backup (only with a schedule and an archive)
+//   archive           a later state of the continuous archive (not for a backup that is named)
 //   write             the data directory of a cluster of one, for the etcd that is found for it
 //   verify-directory  what was written, to the last byte
 //   start             the etcd, and its first linearizable read: the time to restore ends here

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <random>
 #include <string>
 #include <utility>
 
-#include "exporter/archive/moment.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/manifest_proof.h"
@@ -254,43 +252,6 @@ Result<snapshot::Verification> DrillSteps::VerifyAndOpen() {
   WARDEN_ASSIGN_OR_RETURN(mvcc::KeySpace keys, mvcc::KeySpace::Open(*file_, database_bytes_));
   keys_.emplace(std::move(keys));
   return verified;
-}
-
-// Scheduled drills of a cluster with a continuous archive restore a random moment behind the
-// backup.
-Result<DrillSteps::Found> DrillSteps::GoForward() {
-  const bool has_archive = request_.backup.archive && chosen_.destination.empty();
-  if (!has_archive || request_.trigger != backup::TriggerKind::kSchedule) return Found();
-  const Files::Path& catalogue = request_.backup.directory;
-  WARDEN_ASSIGN_OR_RETURN(
-      const std::int64_t newest,
-      archive::NewestBehind(tools_.files, catalogue, chosen_.backup, deadline_.stop));
-  if (newest <= *receipt_.revision) return Found();
-  std::random_device random;
-  const std::int64_t revision =
-      std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
-  WARDEN_ASSIGN_OR_RETURN(const archive::FoundMoment moment,
-                          archive::FindMoment(tools_.files, catalogue, {chosen_.backup},
-                                              {.revision = revision}, deadline_.stop));
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools_.files.FreeBytes(scratch_->path()));
-  const std::uint64_t backup_bytes = Bounded(chosen_.backup.size_bytes);
-  const std::uint64_t bytes = backup_bytes + moment.bytes;
-  if (free < bytes + EtcdDiskBytes(bytes) + backup_bytes) {
-    receipt_.notes.push_back(
-        "the disk has too little free space for a moment of the archive, so the drill restored "
-        "only "
-        "the backup");
-    return Found();
-  }
-  path_ = scratch_->backup();
-  WARDEN_RETURN_IF_ERROR(
-      archive::WriteMoment(tools_.files, catalogue, moment, path_, deadline_.stop, nullptr)
-          .status());
-  WARDEN_RETURN_IF_ERROR(VerifyAndOpen().status());
-  receipt_.notes.push_back("the drill restored revision " + std::to_string(revision) +
-                           " with the continuous archive");
-  return Found("revision " + std::to_string(revision) + ", " +
-               std::to_string(revision - moment.position.revision) + " behind the backup");
 }
 
 // That there is none is told by the step that needs it.

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/archive/moment.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/data_directory.h"
@@ -59,6 +60,7 @@ class DrillSteps {
   Result<Found> Stop();
   Result<Found> Remove();
 
+  Result<Found> UseMoment(const archive::ArchiveReader& reader, const archive::FoundMoment& moment);
   Status CheckManifest();
   void NoteNewer();
   Result<ChosenBackup> ChooseBackup();

@@ -37,10 +37,13 @@ constexpr int kLookupTimeoutMs = 5'000;
 // Limit of one answer, or of one piece of a snapshot. The longest normal answer is the list of a
 // million leases. A value is smaller than etcd's limit for requests, which is 1.5 MiB by default.
 constexpr int kAnswerBytesMax = 16 * 1024 * 1024;
+// Limit of one message of a watch: a million deleted keys of 110 bytes.
+constexpr int kWatchBytesMax = 128 * 1024 * 1024;
 // libgrpc compares a message with its limit only once it has all of it, but ends a call that would
 // take more memory than the connection may have. While the disk is slow, libgrpc receives up to
 // some 40 MB of a snapshot in advance, which must not end the call.
 constexpr std::size_t BytesMax(Traffic traffic) {
+  if (traffic == Traffic::kWatch) return 2UL * kWatchBytesMax;
   return (traffic == Traffic::kStreams ? 8UL : 2UL) * kAnswerBytesMax;
 }
 
@@ -124,7 +127,7 @@ std::shared_ptr<grpc::Channel> Dialer::DialWith(
     const config::Endpoint& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
     Traffic traffic) const {
   grpc::ChannelArguments arguments;
-  arguments.SetMaxReceiveMessageSize(kAnswerBytesMax);
+  arguments.SetMaxReceiveMessageSize(traffic == Traffic::kWatch ? kWatchBytesMax : kAnswerBytesMax);
   grpc::ResourceQuota quota;
   quota.Resize(BytesMax(traffic));
   arguments.SetResourceQuota(quota);

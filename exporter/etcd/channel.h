@@ -19,7 +19,8 @@ namespace warden::etcd {
 // The use of a connection decides how much memory it may take.
 enum class Traffic {
   kAnswers,  // single answers, on a connection that stays open
-  kStreams,  // also snapshots and watches, which can come faster than they are written to the disk
+  kStreams,  // also snapshots, which can come faster than they are written to the disk
+  kWatch,    // one message can have all keys that a request has deleted
 };
 
 // The two ways to dial one cluster. Rotated client certificates and CAs are picked up from their

@@ -37,21 +37,28 @@ KeyEvent ToKeyEvent(const etcdserverpb::Event& event) {
   return converted;
 }
 
-WatchMessage ToWatchMessage(const etcdserverpb::WatchResponse& response) {
+// Gives the events of a response to the visitor, some thousands at a time.
+Status HandOver(const etcdserverpb::WatchResponse& response, const WatchVisitor& visitor) {
+  constexpr std::size_t kEventsAtOnce = 4'096;
   WatchMessage message{.cluster_id = response.header().cluster_id(),
                        .revision = response.header().revision(),
                        .is_first = response.created(),
-                       .ends_a_revision = !response.fragment(),
                        .events = {}};
-  message.events.reserve(static_cast<std::size_t>(response.events_size()));
-  for (const etcdserverpb::Event& event : response.events()) {
+  etcdserverpb::Event event;
+  for (const std::string& bytes : response.events()) {
+    if (message.events.size() == kEventsAtOnce) {
+      WARDEN_RETURN_IF_ERROR(visitor.take(message));
+      message.events.clear();
+    }
+    if (!event.ParseFromString(bytes)) return {Code::kInternal, "the member sent a broken event"};
     message.events.push_back(ToKeyEvent(event));
   }
-  return message;
+  message.ends_a_revision = !response.fragment();
+  return visitor.take(message);
 }
 
 RpcError ToRpcError(const Status& status) {
-  return {.reason = Reason::kOther, .code = status.code(), .message = status.message()};
+  return {.reason = Reason::kCanceled, .code = status.code(), .message = status.message()};
 }
 
 class WatchCall {
@@ -72,22 +79,23 @@ class WatchCall {
     is_open_ = Await();
   }
 
-  RpcError Run(std::int64_t from) {
+  RpcError Run(const WatchOptions& options) {
     etcdserverpb::WatchRequest request;
     etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
     create.set_key(std::string(kAllKeys));
     create.set_range_end(std::string(kAllKeys));
-    create.set_start_revision(from);
-    create.set_fragment(true);
+    create.set_start_revision(options.from);
+    create.set_fragment(options.in_fragments);
     if (is_open_) {
       stream_->Write(request, nullptr);
       is_open_ = Await();
     }
-    etcdserverpb::WatchResponse response;
     while (is_open_ && !failure_) {
+      etcdserverpb::WatchResponse response;  // a reused response would keep its largest size
       stream_->Read(&response, nullptr);
       is_open_ = Await();
-      if (is_open_ && !failure_) Take(response, from);
+      if (is_open_ && !failure_) Take(std::move(response), options.from);
+      if (is_open_) Look();
     }
     return End();
   }
@@ -97,7 +105,7 @@ class WatchCall {
     return call_.Await([this] { Look(); });
   }
 
-  void Take(const etcdserverpb::WatchResponse& response, std::int64_t from) {
+  void Take(etcdserverpb::WatchResponse response, std::int64_t from) {
     has_begun_ = has_begun_ || response.created();
     if (response.canceled()) {
       if (response.compact_revision() > 0) {
@@ -108,10 +116,7 @@ class WatchCall {
       // A refusal for want of a user comes as a message, not as the status of the call.
       return GiveUp(Classify({grpc::StatusCode::UNKNOWN, response.cancel_reason()}, endpoint_));
     }
-    if (Status taken = visitor_.take(ToWatchMessage(response)); !taken.ok()) {
-      return GiveUp(ToRpcError(taken));
-    }
-    Look();
+    if (Status taken = HandOver(response, visitor_); !taken.ok()) GiveUp(ToRpcError(taken));
   }
 
   void Look() {
@@ -163,9 +168,9 @@ class GrpcWatcher final : public Watcher {
   GrpcWatcher(const ClusterOptions& options, const Clock& clock)
       : connections_(options, clock), members_(options, kAskTimeout, clock) {}
 
-  RpcError Watch(const config::Endpoint& member, std::int64_t from, const WatchVisitor& visitor,
-                 const std::stop_token& stop) override {
-    const std::shared_ptr<Connection> connection = connections_.Dial(member, Traffic::kStreams);
+  RpcError Watch(const config::Endpoint& member, const WatchOptions& options,
+                 const WatchVisitor& visitor, const std::stop_token& stop) override {
+    const std::shared_ptr<Connection> connection = connections_.Dial(member, Traffic::kWatch);
     TokenCache& tokens = connections_.backup_tokens();
     const Deadline deadline{.at = connections_.clock().Steady() + kFirstMessageTimeout,
                             .stop = stop};
@@ -180,7 +185,7 @@ class GrpcWatcher final : public Watcher {
     while (true) {
       const Token token = connections_.TokenFor(member, tokens);
       WatchCall call(connections_.clock(), *connection, token.text, noting, stop);
-      RpcError end = call.Run(from);
+      RpcError end = call.Run(options);
       // What the visitor has seen must not begin anew.
       if (has_begun || end.code == Code::kOutOfRange || stop.stop_requested()) return end;
       if (retries.Again(token, end)) continue;
@@ -189,18 +194,30 @@ class GrpcWatcher final : public Watcher {
     }
   }
 
-  Result<NewestRevision> Newest(const Deadline& deadline) override {
+  Result<std::int64_t> Newest(std::uint64_t cluster_id, const Deadline& deadline) override {
     etcdserverpb::RangeRequest request;
     request.set_key(std::string(kAllKeys));
     request.set_count_only(true);
     etcdserverpb::RangeResponse response;
     const auto failure =
         members_.Ask(deadline, [&](Connection& member, grpc::ClientContext& context) {
-          return member.kv->Range(&context, request, &response);
+          grpc::Status status = member.kv->Range(&context, request, &response);
+          const bool is_foreign = cluster_id != 0 && response.header().cluster_id() != cluster_id;
+          if (!status.ok() || !is_foreign) return status;
+          return grpc::Status(grpc::StatusCode::UNAVAILABLE, "the member is of another cluster");
         });
     if (failure) return ToStatus(failure->error).WithContext(failure->url);
-    return NewestRevision{.cluster_id = response.header().cluster_id(),
-                          .revision = response.header().revision()};
+    return response.header().revision();
+  }
+
+  Result<std::uint64_t> AuthRevision(const Deadline& deadline) override {
+    etcdserverpb::AuthStatusResponse response;
+    const auto failure =
+        members_.Ask(deadline, [&](Connection& member, grpc::ClientContext& context) {
+          return member.auth->AuthStatus(&context, {}, &response);
+        });
+    if (failure) return ToStatus(failure->error).WithContext(failure->url);
+    return response.authrevision();
   }
 
   Result<std::int64_t> LeaseLife(std::int64_t lease, const Deadline& deadline) override {

@@ -36,9 +36,11 @@ struct WatchVisitor {
   std::function<Status()> look;
 };
 
-struct NewestRevision {
-  std::uint64_t cluster_id = 0;
-  std::int64_t revision = 0;
+struct WatchOptions {
+  std::int64_t from = 0;  // the first revision that the visitor gets; 0: the next one
+  // Lets etcd split its messages. Its time for this grows with the square of the number of events,
+  // so use it only after a watch has ended with kResourceExhausted.
+  bool in_fragments = false;
 };
 
 // Thread-safe.
@@ -46,15 +48,18 @@ class Watcher {
  public:
   virtual ~Watcher() = default;
 
-  // Blocks until the watch ends, and returns why. `from` is the first revision that the visitor
-  // gets; 0: the next one. kOutOfRange: the cluster has compacted that revision. kCancelled: `stop`
-  // was requested. A failure of the visitor ends the watch, and has Reason::kOther.
-  virtual RpcError Watch(const config::Endpoint& member, std::int64_t from,
+  // Blocks until the watch ends, and returns why. kOutOfRange: the cluster has compacted the first
+  // revision. kResourceExhausted: a message is too large. kCancelled: `stop` was requested. A
+  // failure of the visitor ends the watch, and has Reason::kCanceled.
+  virtual RpcError Watch(const config::Endpoint& member, const WatchOptions& options,
                          const WatchVisitor& visitor, const std::stop_token& stop) = 0;
 
-  // As a quorum knows it.
-  virtual Result<NewestRevision> Newest(const Deadline& deadline) = 0;
-
+  // The newest revision, as a quorum knows it. Members of other clusters are passed over, unless
+  // `cluster_id` is 0.
+  virtual Result<std::int64_t> Newest(std::uint64_t cluster_id, const Deadline& deadline) = 0;
+  // A number that rises with each change of users, roles or passwords. The call costs a raft
+  // entry, and etcd 3.4 does not have it.
+  virtual Result<std::uint64_t> AuthRevision(const Deadline& deadline) = 0;
   // The life in seconds that a lease was granted; 0: there is no such lease.
   virtual Result<std::int64_t> LeaseLife(std::int64_t lease, const Deadline& deadline) = 0;
 };

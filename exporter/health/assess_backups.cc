@@ -121,6 +121,9 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
   if (!facts.archive) return;
   const archive::Standing& standing = facts.archive->standing;
   cluster.backups->archive = standing;
+  for (const auto& [name, copied] : facts.archive->copies) {
+    cluster.backups->archive_copied[name] = copied.covered;
+  }
   const WallTime now = facts.catalogue.now;
   if (standing.kept && standing.kept->quarantined > 0) {
     AddFinding(cluster, Severity::kError,
@@ -128,16 +131,23 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
                "EtcdArchiveQuarantined");
   }
   const std::optional<WallTime> until = archive::RestorableUntil(standing);
-  const bool is_late = !until || now - *until > kArchiveBehind;
-  if (is_late && !standing.trouble.empty()) {
-    AddFinding(cluster, Severity::kWarning, "the continuous archive is behind: " + standing.trouble,
+  // After a start, the archive needs a moment to follow and to get its first backup.
+  if (until ? now - *until > kArchiveBehind : !standing.trouble.empty()) {
+    AddFinding(cluster, Severity::kWarning,
+               "the continuous archive is behind" + (until ? " by " + Span(now - *until) : "") +
+                   (standing.trouble.empty() ? "" : ": " + standing.trouble),
                "EtcdArchiveBehind");
   }
-  if (standing.kept && !standing.kept->trouble.empty()) {
-    AddFinding(cluster, Severity::kWarning,
-               "a part of the continuous archive cannot be read: " + standing.kept->trouble, "");
-  }
+  const auto add_holes = [&](const std::string& place, const std::vector<std::string>& holes) {
+    if (holes.empty()) return;
+    AddFinding(cluster, Severity::kError,
+               "the continuous archive " + place + " has " + Count(holes.size(), "hole") + ": " +
+                   holes.front(),
+               "EtcdArchiveDamaged");
+  };
+  if (standing.kept) add_holes("on this machine", standing.kept->holes);
   for (const auto& [name, copied] : facts.archive->copies) {
+    if (copied.holes) add_holes("at " + name, *copied.holes);
     if (copied.error.empty()) continue;
     AddFinding(cluster, Severity::kWarning,
                "copies of the continuous archive to " + name + " fail: " + copied.error,

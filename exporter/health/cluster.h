@@ -80,6 +80,8 @@ struct Backups {
   // By the id of the backup: the names of the destinations that have it.
   std::map<std::string, std::vector<std::string>> copies;
   std::optional<archive::Standing> archive;  // nullopt: there is no continuous archive
+  // By the destination: the newest time that can be restored from there alone.
+  std::map<std::string, std::optional<WallTime>> archive_copied;
   std::vector<backup::Job> jobs;  // newest first: those that wait or run, and the last that ended
   std::string drills_unreadable;
   std::vector<drill::DrillReceipt> drills;  // newest first

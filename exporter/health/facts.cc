@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "exporter/archive/stored_subject.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/etcd/membership.h"
@@ -116,7 +117,11 @@ BackupFacts GatherBackups(const Sources& sources) {
     facts.catalogue.free_bytes = *free;
   }
   facts.destinations = GatherDestinations(sources, facts.catalogue.listing);
-  if (sources.archiver != nullptr) facts.archive = sources.archiver->Subject();
+  if (backup.archive) {
+    facts.archive = sources.archiver != nullptr
+                        ? sources.archiver->Subject()
+                        : archive::ReadStoredSubject(backup, sources.files, sources.clock);
+  }
   facts.drills = LoadDrills(sources);
   return facts;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "exporter/backup/queue.h"
@@ -47,6 +48,28 @@ std::string DescribeClusterMismatch(const RestoreSource& source, std::uint64_t l
   return "the cluster has none of the members that are in the backup" + advice;
 }
 
+// Says how to get the values that the archive has and the backup lacks; empty: there are none.
+std::string DescribeNewerValues(const RestoreSource& source, const RestoreOptions& options) {
+  if (source.newer_values == nullptr) return "";
+  std::size_t count = 0;
+  std::set<std::int64_t> deletions;
+  for (const auto& [key, deleted] : *source.newer_values) {
+    if (!options.selection.Contains(key) || (deleted == 0 && !options.with_changed)) continue;
+    ++count;
+    if (deleted != 0) deletions.insert(deleted);
+  }
+  if (count == 0) return "";
+  const std::string text = "the archive has a newer value than the backup for " +
+                           Count(count, "key") + " of this selection; ";
+  if (deletions.empty()) return text + "--from latest with --at-time TIME restores such values";
+  const std::string before =
+      "--from latest --at-revision " + std::to_string(*deletions.begin() - 1);
+  if (deletions.size() == 1) return text + before + " restores the values from before the deletion";
+  return text + "such keys were deleted between revision " + std::to_string(*deletions.begin()) +
+         " and revision " + std::to_string(*deletions.rbegin()) + ". Use " + before +
+         ", or --at-time with the time before the accident";
+}
+
 Result<ReceiptWriter> CreateReceipt(Files& files, const Files::Path& path,
                                     const ReceiptHead& head) {
   Result<ReceiptWriter> receipt = ReceiptWriter::Create(files, path, head);
@@ -89,10 +112,12 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
                            .call_timeout = context_.call_timeout};
   WARDEN_ASSIGN_OR_RETURN(report_.comparison,
                           Compare(past_, selection, options_.with_changed, tools));
+  const std::string newer = DescribeNewerValues(source, options_);
+  if (!newer.empty()) report_.remarks.push_back(newer);
   if (report_.comparison.total.all() == 0) {
     return {Code::kNotFound,
             source.name + " has none of these keys at this revision; `etcd-warden snapshot keys " +
-                source.file + "` lists the keys that it has"};
+                source.file + "` lists the keys that it has" + (newer.empty() ? "" : "; " + newer)};
   }
   report_.with_changed = options_.with_changed;
   report_.is_applied = !options_.is_preview;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -23,6 +24,8 @@ struct RestoreSource {
   std::string file;              // for messages
   std::uint64_t cluster_id = 0;  // 0: unknown
   backup::Lineage lineage = {};
+  // The keys that the archive has with a newer value, each with the revision of its deletion or 0.
+  const std::map<std::string, std::int64_t>* newer_values = nullptr;
   std::function<Status()> verify;  // fails if the file is damaged; may wait for its digest
 };
 

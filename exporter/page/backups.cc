@@ -149,13 +149,19 @@ Html WhenSaved(const Backups& backups, WallTime now) {
   return SavedTimes(backups, now);
 }
 
-Html ArchiveOf(const archive::Standing& archive, WallTime now) {
+Html ArchiveOf(const Backups& backups, WallTime now) {
+  const archive::Standing& archive = *backups.archive;
   const Html state = archive.is_following ? Mark("ok", "follows") : Mark("bad", "does not follow");
   const std::optional<WallTime> until = archive::RestorableUntil(archive);
   if (!until) return state + " no moment can be restored yet";
   Html text = state + " every moment from " + RelativeTime(archive.kept->spans.back().from, now) +
               " to " + RelativeTime(*until, now) + " can be restored";
   if (!archive.trouble.empty()) text += Tag("span", {{"class", "sub"}}, archive.trouble);
+  for (const auto& [name, covered] : backups.archive_copied) {
+    const Html there = covered ? "complete up to " + RelativeTime(*covered, now)
+                               : Html("no time is known to be complete");
+    text += Tag("span", {{"class", "sub"}}, name + ": " + there);
+  }
   return text;
 }
 
@@ -168,7 +174,7 @@ Html Facts(const Backups& backups, WallTime now) {
       Count(backups.backups.size(), "backup") + ", " + FormatBytes(backups.stored_bytes);
   if (backups.free_bytes) kept += "; " + FormatBytes(*backups.free_bytes) + " free";
   facts += Fact("On this machine", kept);
-  if (backups.archive) facts += Fact("Continuous archive", ArchiveOf(*backups.archive, now));
+  if (backups.archive) facts += Fact("Continuous archive", ArchiveOf(backups, now));
   facts += Fact("Copies", backups.destinations.empty() ? "no destination is configured"
                                                        : Destinations(backups, now));
   return Tag("dl", {{"class", "facts"}}, facts);

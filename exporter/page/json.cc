@@ -95,17 +95,23 @@ Json ListOf(const List& values) {
   return list;
 }
 
-Json ToJson(const archive::Standing& archive) {
+Json ArchiveToJson(const Backups& backups) {
+  const archive::Standing& archive = *backups.archive;
+  Json copies = Json::array();
+  for (const auto& [name, covered] : backups.archive_copied) {
+    copies.push_back({{"destination", name}, {"covered", TimeOrNull(covered)}});
+  }
   Json spans = Json::array();
   for (const auto& span : archive.kept ? archive.kept->spans : decltype(archive.kept->spans)()) {
-    spans.push_back(
-        {{"from", FormatTime(span.from)}, {"to", TimeOrNull(span.to ? span.to : archive.covered)}});
+    spans.push_back({{"from", FormatTime(span.from)}, {"to", FormatTime(span.to)}});
   }
   return {{"following", archive.is_following},
           {"trouble", archive.trouble},
           {"covered", TimeOrNull(archive::RestorableUntil(archive))},
           {"revision", archive.recorded.revision},
-          {"restorable", std::move(spans)}};
+          {"restorable", std::move(spans)},
+          {"holes", archive.kept ? Json(archive.kept->holes) : Json(nullptr)},
+          {"copies", std::move(copies)}};
 }
 
 Json ToJson(const Backups& backups) {
@@ -126,7 +132,7 @@ Json ToJson(const Backups& backups) {
       {"damaged", backups.damaged},
       {"backups", std::move(stored)},
       {"destinations", ListOf(backups.destinations)},
-      {"archive", backups.archive ? ToJson(*backups.archive) : Json(nullptr)},
+      {"archive", backups.archive ? ArchiveToJson(backups) : Json(nullptr)},
       {"jobs", std::move(jobs)},
       {"drills", std::move(drills)}};
 }

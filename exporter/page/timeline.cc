@@ -152,14 +152,12 @@ Html ArchiveLane(const archive::Standing& archive, const Scale& scale, int top) 
   const std::string y = std::to_string(top + 26);
   Html html = LaneName("any moment", top) + LaneLine(top + 26);
   for (const archive::Kept::Span& span : archive.kept->spans) {
-    const auto to = span.to ? span.to : archive.covered;
-    if (!to || *to < span.from) continue;
     html += Tag("g", Tag("title", "every moment from " + Absolute(span.from) + " to " +
-                                      Absolute(*to) + " UTC can be restored") +
+                                      Absolute(span.to) + " UTC can be restored") +
                          Tag("line",
                              {{"class", "span"},
                               {"x1", scale.At(span.from)},
-                              {"x2", scale.At(*to)},
+                              {"x2", scale.At(span.to)},
                               {"y1", y},
                               {"y2", y}},
                              {}));

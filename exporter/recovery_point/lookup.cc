@@ -151,6 +151,23 @@ offsite::CopySource CopySourceOf(const config::ClusterConfig& cluster) {
           .manifest_key_file = cluster.backup->manifest_key_file};
 }
 
+Status CompareWithCatalogue(Files& files, const Files::Path& directory,
+                            const std::string& destination, const backup::Manifest& copy) {
+  const offsite::DestinationStore records(files, directory, destination);
+  for (const Files::Path& each : {directory, records.directory()}) {
+    const Result<backup::Manifest> known = backup::ReadManifest(files, each, copy.id);
+    if (!known.ok()) continue;
+    const std::string name = "the copy of backup " + copy.id + " at " + destination;
+    if (known->sha256 != copy.sha256) {
+      return {Code::kDataLoss, name + " differs from the record of this machine"};
+    }
+    if (!known->quarantined.empty() && !known->failed_drill()) {
+      return {Code::kFailedPrecondition, name + " is in quarantine: " + known->quarantined};
+    }
+  }
+  return {};
+}
+
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now) {
   const offsite::DestinationStore store(files, directory, destination);

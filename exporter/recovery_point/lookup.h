@@ -60,6 +60,10 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
 // The cluster must have a backup section.
 offsite::CopySource CopySourceOf(const config::ClusterConfig& cluster);
 
+// For a copy that is not fetched into the catalogue. kDataLoss: the catalogue, or its record of the
+// copy, has another snapshot with this id. kFailedPrecondition: it has the backup in quarantine.
+Status CompareWithCatalogue(Files& files, const Files::Path& directory,
+                            const std::string& destination, const backup::Manifest& copy);
 // Returns the id of the copy that "latest" means, by the records of this machine.
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now);

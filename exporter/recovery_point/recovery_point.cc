@@ -2,13 +2,17 @@
 
 #include <algorithm>
 #include <limits>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "exporter/backup/manifest_proof.h"
+#include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/rebuild.h"
-#include "exporter/recovery_point/assemble.h"
+#include "exporter/recovery_point/archived.h"
+#include "exporter/recovery_point/locate_archived.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
@@ -84,13 +88,13 @@ Status CheckQuarantine(const Request& request, const Location& found) {
   return {Code::kFailedPrecondition, text + found.path.string()};
 }
 
-// Puts the copy into the catalogue, as `backup fetch` does, unless the backup is there.
-Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools,
-                                   std::string& passed_over) {
+// Puts the copy into the catalogue, as `backup fetch` does, unless the backup is there. A copy that
+// is only read goes into the scratch directory.
+Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(const config::DestinationConfig* destination,
                           ChooseDestination(*request.cluster, request.destination, "--from"));
-  const offsite::CopySource source = CopySourceOf(*request.cluster);
-  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
+  offsite::CopySource source = CopySourceOf(*request.cluster);
+  if (request.is_for_restore) WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
   const offsite::Unproven unproven = request.fetch.unproven;
   std::vector<std::string> refused;
   WARDEN_ASSIGN_OR_RETURN(
@@ -100,7 +104,14 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools,
                                   tools.After(kAskingTime), refused)
           : offsite::AskForCopy(*destination, request.source, tools.After(kAskingTime)));
   for (const std::string& reason : refused) tools.progress.Note("not restored: " + reason);
-  passed_over = DescribeRefused(refused);
+  found.refused = DescribeRefused(refused);
+  if (!request.is_for_restore) {
+    WARDEN_RETURN_IF_ERROR(
+        CompareWithCatalogue(tools.files, source.directory, destination->name, copy.manifest));
+    WARDEN_ASSIGN_OR_RETURN(found.scratch,
+                            TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+    source.directory = found.scratch->path();
+  }
   metrics::Instruments instruments;
   const offsite::CopyTools copy_tools{tools.files, tools.clock, tools.log, instruments};
   WARDEN_RETURN_IF_ERROR(offsite::RecordFound(source, copy, *destination, unproven, copy_tools));
@@ -111,24 +122,17 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools,
   }
   if (fetched.ok()) {
     tools.progress.Note("fetched backup " + copy.manifest.id + " from " + destination->name +
-                        " into " + source.directory.string());
+                        (request.is_for_restore ? " into " + source.directory.string() : ""));
   }
   return fetched;
 }
 
-// Returns the manifest of the backup, which is in the catalogue afterwards.
+// Returns the manifest of the backup, which is in the catalogue or the scratch directory
+// afterwards.
 Result<backup::Manifest> ProvideBackup(const Request& request, const Tools& tools,
                                        Location& found) {
   const config::ClusterConfig& cluster = *request.cluster;
-  if (request.uses_archive && request.target.given() && found.is_latest &&
-      cluster.backup->archive) {
-    auto assembled = Assemble(cluster, request.target, request.destination, request.fetch, tools);
-    found.is_assembled = assembled.ok();
-    // If the archive does not lead to the target, the newest backup may have that state itself.
-    if (assembled.status().code() != Code::kNotFound) return assembled;
-  }
-  found.has_destinations = !cluster.backup->destinations.empty();
-  if (!request.destination.empty()) return FetchCopy(request, tools, found.refused);
+  if (!request.destination.empty()) return FetchCopy(request, tools, found);
   if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, tools);
   auto manifest = FindBackup(tools.files, found.catalogue, request.source, tools.clock.Now());
   if (manifest.status().code() == Code::kNotFound) {
@@ -137,6 +141,28 @@ Result<backup::Manifest> ProvideBackup(const Request& request, const Tools& tool
   }
   if (manifest.status().code() == Code::kDataLoss) return found.WithRemedy(manifest.error());
   return manifest;
+}
+
+Status LocateState(const Request& request, const Tools& tools, Location& found) {
+  if (found.is_latest) {
+    const Result<bool> is_archived = LocateArchived(request, tools, found);
+    if (!is_archived.ok() && !request.target.given()) {
+      return {is_archived.error().code(),
+              is_archived.error().message() +
+                  "; to use a backup without the archive, give its id from `backup list`"};
+    }
+    if (!is_archived.ok() || *is_archived) return is_archived.status();
+    found.scratch.reset();
+  }
+  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, tools, found));
+  const Files::Path directory = found.scratch ? found.scratch->path() : found.catalogue;
+  found.path = directory / found.manifest->file;
+  WARDEN_RETURN_IF_ERROR(CheckQuarantine(request, found));
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(found.manifest_key_file));
+  if (backup::IsForged(tools.files, directory, found.manifest->id, keys)) {
+    return backup::ForgedManifest(found.manifest->id);
+  }
+  return found.is_latest ? Status() : RelateToArchive(request, tools, found);
 }
 
 Status LocateBackup(const Request& request, const Tools& tools, Location& found) {
@@ -153,11 +179,12 @@ Status LocateBackup(const Request& request, const Tools& tools, Location& found)
   found.is_latest = request.source == kLatest;
   WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(tools.files, found.catalogue));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
-  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, tools, found));
-  found.path = found.catalogue / found.manifest->file;
+  found.has_destinations = !request.cluster->backup->destinations.empty();
+  WARDEN_RETURN_IF_ERROR(LocateState(request, tools, found));
+  if (found.name.empty()) found.name = found.manifest->id;
   Result<backup::Lineage> lineage = backup::Lineage::Load(tools.files, found.catalogue);
   if (lineage.ok()) found.lineage = *std::move(lineage);
-  return CheckQuarantine(request, found);
+  return {};
 }
 
 Status LocateFile(const Request& request, const Tools& tools, Location& found) {
@@ -180,11 +207,20 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   // The directory of a copy has manifests, but is not a catalogue.
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
   if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
-  return {};
+  if (!is_in_catalogue || !request.is_for_restore) return {};
+  // The archive lies beside the file, also without a configuration.
+  config::ClusterConfig beside;
+  beside.backup.emplace().directory = found.path.parent_path();
+  beside.backup->manifest_key_file = found.manifest_key_file;
+  Request related = request;
+  related.cluster = &beside;
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(beside.backup->directory));
+  return RelateToArchive(related, tools, found);
 }
 
 Result<Location> Locate(const Request& request, const Tools& tools) {
   Location found{.path = request.source};
+  if (request.is_plain_file || !NamesBackup(request.source)) found.name = request.source;
   if (request.is_plain_file) return found;
   if (request.cluster != nullptr && request.cluster->backup) {
     found.catalogue = request.cluster->backup->directory;
@@ -206,7 +242,26 @@ Result<std::int64_t> NewestRevisionOf(const mvcc::KeySpace& keys) {
   return newest;
 }
 
+// The trailer proves the database, and the manifest proves the trailer.
+Status CompareTrailer(Files& files, const Location& found) {
+  if (!found.is_backup || found.assembled || found.manifest->database_sha256.empty()) return {};
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(found.path));
+  std::string trailer(kSha256Bytes, '\0');
+  WARDEN_RETURN_IF_ERROR(file->ReadAt(found.manifest->size_bytes - kSha256Bytes,
+                                      std::as_writable_bytes(std::span(trailer)))
+                             .status());
+  if (FormatHex(trailer) == found.manifest->database_sha256) return {};
+  return found.WithRemedy({Code::kDataLoss, "the file of backup " + found.manifest->id +
+                                                " has changed since the backup was taken"});
+}
+
 }  // namespace
+
+void NoteRisks(const Findings& remarks, ProgressSink& progress) {
+  for (const Finding& remark : remarks) {
+    if (remark.severity >= Severity::kWarning) progress.Note("warning: " + remark.found);
+  }
+}
 
 Status Location::WithRemedy(const Status& fault) const {
   if (!is_backup) return fault;
@@ -223,8 +278,9 @@ Result<std::int64_t> RecoveryPoint::FindRevision(const Tools& tools,
   const mvcc::KeySpace& keys = snapshot->keys();
   RecoveryWindow window{.oldest = std::max<std::int64_t>(keys.contents().compaction().revision, 1)};
   WARDEN_ASSIGN_OR_RETURN(window.newest, NewestRevisionOf(keys));
+  const Result<Files::Path> directory = location.is_backup ? location.catalogue : backups;
   Result<backup::Timeline> timeline =
-      backups.ok() ? FindTimeline(location.path, *backups, tools) : backups.error();
+      directory.ok() ? FindTimeline(location.path, *directory, tools) : directory.error();
   // For a revision, the times only help to find another backup.
   if (!timeline.ok() && target.by_time()) return timeline.error();
   if (timeline.ok()) window.timeline = *std::move(timeline);
@@ -244,9 +300,13 @@ Result<RecoveryPoint> Open(const Request& request, const Tools& tools) {
   }
   RecoveryPoint point{
       .location = std::move(found), .target = request.target, .file = *std::move(file)};
-  if (point.location.is_assembled) point.target = {};
+  if (point.location.target) point.target = *point.location.target;
+  if (!request.is_for_restore) NoteRisks(point.location.remarks, tools.progress);
   if (request.opens_keys) {
     WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(tools.files, point.file));
+    WARDEN_RETURN_IF_ERROR(CompareTrailer(tools.files, point.location));
+    // The file is open now. Without its directory, a killed command leaves nothing behind.
+    point.location.scratch.reset();
     point.location.acting.reset();
   }
   return point;

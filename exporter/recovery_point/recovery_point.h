@@ -3,15 +3,20 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/manifest.h"
+#include "exporter/backup/revision_marks.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/files.h"
+#include "exporter/base/finding.h"
 #include "exporter/base/result.h"
+#include "exporter/base/temporary_directory.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/unpacked.h"
@@ -32,13 +37,17 @@ struct Request {
 
   // The source is a path even if it looks like an id, and its manifest is not read.
   bool is_plain_file = false;
-  // "latest" with a target is assembled from the archive. Otherwise it is the newest backup.
-  bool uses_archive = false;
-  // The caller is a restore. Errors about a backup suggest its copies, and newer backups that
-  // "latest" passes over are left to the plan instead of being noted as warnings.
+  // "latest" without a target is the newest backup and not the end of the archive, which lacks
+  // deleted keys.
+  bool prefers_backup = false;
+  // The caller is a restore. Only then a fetched or assembled state becomes a backup. Errors about
+  // a backup suggest its copies, and newer backups that "latest" passes over are left to the plan
+  // instead of being noted as warnings.
   bool is_for_restore = false;
   // Also open the records of the snapshot, in RecoveryPoint::snapshot.
   bool opens_keys = false;
+  // Of the restored cluster; nullopt: as the cluster had it.
+  std::optional<std::uint64_t> quota_bytes = {};
 };
 
 // Where the snapshot of a request is, and what is known about it before it is read.
@@ -53,9 +62,20 @@ struct Location {
   std::shared_ptr<ActAsOwner> acting = {};
   bool is_backup = false;  // the source is an id or "latest"
   bool is_latest = false;
-  bool is_assembled = false;  // the newest revision of the snapshot is the target
   bool has_destinations = false;
   std::string refused = {};  // why newer copies at the destination were not used; may be empty
+
+  // The state that is only read. The manifest is then that of its base.
+  std::shared_ptr<ScratchFile> assembled = {};
+  std::shared_ptr<TemporaryDirectory> scratch = {};  // has the copies that are only read
+  std::string name = {};                             // of the state, for messages
+  // What is left of the request's target within the snapshot; nullopt: all of it.
+  std::optional<RecoveryTarget> target = {};
+  Status unwritten = {};  // why "latest" is a backup, although the archive has a newer state
+  Findings remarks = {};  // about the choice of the state
+  std::vector<backup::RevisionMark> seen = {};  // the newest revisions in the archive
+  // With Request::prefers_backup: see ArchivedStates::ListNewerValues.
+  std::map<std::string, std::int64_t> newer_values = {};
 
   // Adds to the error about a damaged backup how another backup can be restored.
   Status WithRemedy(const Status& fault) const;
@@ -74,6 +94,9 @@ struct RecoveryPoint {
   Result<std::int64_t> FindRevision(const Tools& tools,
                                     const Result<Files::Path>& backups = Files::Path()) const;
 };
+
+// Notes the remarks that are risks.
+void NoteRisks(const Findings& remarks, ProgressSink& progress);
 
 // Finds the snapshot, fetches or assembles it if needed, and unpacks it.
 // kInvalidArgument: the request cannot be used. kNotFound: the backup does not exist.

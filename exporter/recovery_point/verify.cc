@@ -138,9 +138,9 @@ Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Tools& tools,
   return content.left_out;
 }
 
-Result<SnapshotStatus> ReadStatus(const std::string& path, const Files::Path& identity_file,
-                                  const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const RecoveryPoint point, OpenPlainFile(path, identity_file, tools));
+Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Tools& tools) {
+  const Location& found = point.location;
+  const std::string path = found.path.string();
   WARDEN_ASSIGN_OR_RETURN(snapshot::Verification verification,
                           VerifyUnpacked(point.file, true, tools));
   if (!verification.ok()) {
@@ -150,7 +150,11 @@ Result<SnapshotStatus> ReadStatus(const std::string& path, const Files::Path& id
   mvcc::Inspection& inspection = *verification.inspection;
   WARDEN_ASSIGN_OR_RETURN(const SnapshotFile file, SnapshotFile::Open(tools.files, point.file));
   WARDEN_ASSIGN_OR_RETURN(StockStatus stock, ReadStockStatus(file, inspection).WithContext(path));
-  const auto origin = backup::FindOrigin(tools.files, path, verification.sha256);
+  if (found.is_backup && !found.assembled && verification.sha256 != found.manifest->sha256) {
+    return Status(Code::kDataLoss, path + ": the SHA-256 of the file differs from the manifest");
+  }
+  const auto origin = found.is_backup ? found.manifest->origin()
+                                      : backup::FindOrigin(tools.files, path, verification.sha256);
   const snapshot::MembersEvidence members =
       snapshot::SettleMembers(origin.ok() ? *origin : snapshot::Origin(), inspection.contents);
   const auto timeline = FindTimeline(path, {}, tools);

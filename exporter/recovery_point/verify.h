@@ -10,6 +10,7 @@
 #include "exporter/backup/manifest.h"
 #include "exporter/base/result.h"
 #include "exporter/mvcc/inspect.h"
+#include "exporter/recovery_point/recovery_point.h"
 #include "exporter/recovery_point/snapshot_directory.h"
 #include "exporter/recovery_point/target.h"
 #include "exporter/recovery_point/tools.h"
@@ -72,7 +73,6 @@ struct SnapshotStatus {
 };
 
 // Verifies a file and describes it. kDataLoss: the file is damaged.
-Result<SnapshotStatus> ReadStatus(const std::string& path, const Files::Path& identity_file,
-                                  const Tools& tools);
+Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Tools& tools);
 
 }  // namespace warden::recovery_point

@@ -30,7 +30,9 @@ void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Loc
                        Findings& remarks) {
   const backup::Manifest& chosen = *source.manifest;
   const backup::Manifest* newest = listing.NewestGood();
-  if (newest != nullptr && newest->created > chosen.created) {
+  const bool is_same_state = newest != nullptr && newest->cluster_id == chosen.cluster_id &&
+                             newest->revision == chosen.revision && !source.seen.empty();
+  if (newest != nullptr && newest->created > chosen.created && !is_same_state) {
     remarks.push_back(Risk("the catalogue has a newer backup, " + newest->id + " of " +
                            FormatTime(newest->created) +
                            "; to restore that backup, give its id instead of \"latest\""));
@@ -232,6 +234,7 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
   if (source.is_latest) {
     std::ranges::move(RemarkOnNewer(tools.files, source), std::back_inserter(remarks));
   }
+  remarks.insert(remarks.end(), source.remarks.begin(), source.remarks.end());
   std::ranges::move(remarks, std::back_inserter(facts->remarks));
   return facts;
 }
@@ -244,7 +247,6 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
   const auto installed = machine::FindInstalled(tools.files, {.host = HostName()});
-  options.source.uses_archive = true;
   options.source.is_for_restore = true;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, tools));
@@ -253,6 +255,10 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));
     AddSeen(tools.files, catalogue, wishes);
+    for (const backup::RevisionMark& mark : point.location.seen) {
+      wishes.seen.push_back(
+          {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
+    }
     const auto known =
         backup::Timeline::Load(tools.files, catalogue, facts.facts.cluster_id, tools.clock.Now());
     if (known.ok()) timeline = *known;

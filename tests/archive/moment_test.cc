@@ -2,12 +2,12 @@
 // have.
 #include "exporter/archive/moment.h"
 
-#include "exporter/archive/assemble.h"
-#include "exporter/archive/keeper.h"
 #include "exporter/archive/proof.h"
+#include "exporter/archive/write_moment.h"
 #include "exporter/mvcc/hashes.h"
 #include "tests/archive/recorded.h"
 #include "tests/support/memory_file.h"
+#include "tests/support/temp_dir.h"
 
 namespace warden::archive {
 namespace {
@@ -22,11 +22,8 @@ class MomentTest : public ArchiveTest {
     early.Play(transactions);
     return AddBackup(early, clock_.Now());
   }
-  Result<backup::Manifest> Assemble(const Moment& moment) {
-    return AssembleBackup(backup::kDirectory, moment, {.files = files_, .clock = clock_});
-  }
   std::uint32_t HashOf(const backup::Manifest& backup, std::int64_t revision) {
-    const auto opened = OpenBackup(files_, backup::kDirectory, backup);
+    const auto opened = OpenSnapshotFile(files_, backup::kDirectory / backup.file);
     EXPECT_TRUE(opened.ok()) << opened.status().message();
     return mvcc::HashKv(*opened->keys, revision, -1, {}).status().ok()
                ? *mvcc::HashKv(*opened->keys, revision, -1, {})
@@ -78,7 +75,7 @@ TEST_F(MomentTest, IsThatOfTheHistoryWhichTheClusterHadThen) {
   // Without a backup of now, nothing leads to a time after the restore.
   EXPECT_EQ(Assemble({.time = after_restore}).status().code(), Code::kNotFound);
   EXPECT_EQ(Assemble({.time = before_restore - Seconds(1)})->cluster_id, common.cluster_id);
-  const auto eras = Eras::Find(store_, *store_.List());
+  const auto eras = OpenReader().eras();
   const auto chains = store_.List()->chains;
   ASSERT_EQ(chains.size(), 2U);
   EXPECT_NE(eras.Of(chains.front()), eras.Of(chains.back()));
@@ -93,56 +90,72 @@ TEST_F(MomentTest, IsThatOfTheHistoryWhichTheClusterHadThen) {
   EXPECT_EQ(HashOf(*lost, old.last()), *mvcc::HashKv(*truth, old.last(), -1, {}));
 }
 
-TEST_F(MomentTest, IsUnknownWhileTheArchiveWasAway) {
-  History history(5);
-  history.Play(10);
-  AddBackup(history, clock_.Now());
-  const std::int64_t after = history.last();
-  history.Play(10);
-  Recorder recorder(store_, clock_, {});
-  ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
-  clock_.Advance(Seconds(1));
-  ASSERT_TRUE(recorder.Accept(MessageWith(history, after + 1, after + 2)).ok());
-  clock_.Advance(Seconds(100));
-  ASSERT_TRUE(recorder.Accept(FirstMessage(after + 5)).ok());
-  ASSERT_TRUE(recorder.Accept(MessageWith(history, after + 2, after + 7)).ok());
-  ASSERT_TRUE(recorder.Sync().ok());
-  const auto vague = Assemble({.time = clock_.Now() - Seconds(50)});
-  EXPECT_EQ(vague.status().code(), Code::kFailedPrecondition);
-  EXPECT_NE(vague.status().message().find("revisions " + std::to_string(after + 2) + " to " +
-                                          std::to_string(after + 5)),
-            std::string::npos)
-      << vague.status().message();
-  EXPECT_EQ(Assemble({.revision = after + 4})->revision, after + 4);
-}
-
-TEST_F(MomentTest, IsFoundByItsTime) {
-  History history(7);
+TEST_F(MomentTest, LatestIsTheEndOfTheArchiveUnlessItsHistoryIsAbandoned) {
+  History history(4);
   history.Play(10);
   const backup::Manifest base = AddBackup(history, clock_.Now());
-  const std::int64_t after = history.last();
-  history.Play(10);
+  history.Play(20);
+  Record(history, *base.revision - 1, 1);
+  EXPECT_EQ(Find({})->revision, history.last());
   Recorder recorder(store_, clock_, {});
-  ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
-  const WallTime begin = clock_.Now();
-  for (std::int64_t revision = after + 1; revision <= history.last(); ++revision) {
-    clock_.Advance(Seconds(10));
-    ASSERT_TRUE(recorder.Accept(MessageWith(history, revision, revision)).ok());
-  }
-  ASSERT_TRUE(recorder.Sync().ok());
-  EXPECT_EQ(Assemble({.time = begin + Seconds(5)})->id, base.id);
-  EXPECT_EQ(Assemble({.time = begin + Seconds(35)})->revision, after + 3);
-  EXPECT_EQ(Assemble({.time = begin - Seconds(5)}).status().code(), Code::kNotFound);
-  // Whether something was written since is known only if the cluster was asked.
-  const WallTime later = clock_.Now() + Seconds(60);
-  EXPECT_EQ(Assemble({.time = later}).status().code(), Code::kNotFound);
-  ASSERT_TRUE(recorder
-                  .Change([&](Chain& chain) {
-                    chain.covered = later;
-                    chain.covered_revision = history.last();
-                  })
-                  .ok());
-  EXPECT_EQ(Assemble({.time = later})->revision, history.last());
+  ASSERT_TRUE(recorder.Resume().ok());
+  ASSERT_TRUE(recorder.End("the cluster went back", Ending::kAbandoned).ok());
+  EXPECT_EQ(Find({})->revision, base.revision);
+  EXPECT_TRUE(HasRisk(Find({})->remarks, "history"));
+  EXPECT_EQ(Find({.revision = history.last()})->revision, history.last());
+}
+
+TEST_F(MomentTest, BeginsWithAnEarlierBackupIfItsBaseIsDamaged) {
+  History history(6);
+  history.Play(60);
+  const backup::Manifest first = AddBackupAt(6, 10);
+  clock_.Advance(Seconds(1));
+  const backup::Manifest second = AddBackupAt(6, 30);
+  Record(history, *first.revision - 1, 1);
+  Damage(catalogue_ / second.file);
+  const Result<FoundMoment> found = Find({});
+  ASSERT_TRUE(found.ok()) << found.status().message();
+  EXPECT_EQ(found->base.manifest.id, first.id);
+  EXPECT_EQ(found->revision, history.last());
+  EXPECT_TRUE(HasRisk(found->remarks, "backup"));
+  Damage(catalogue_ / first.file);
+  EXPECT_EQ(Find({}).status().code(), Code::kDataLoss);
+}
+
+TEST_F(MomentTest, IsSignedOnlyIfAllItsInputsAre) {
+  const testing::TempDir directory;
+  const DigestKeys ours = *DigestKeys::Read(directory.Write("ours", "a key that is long enough\n"));
+  const DigestKeys other =
+      *DigestKeys::Read(directory.Write("other", "another key that is long\n"));
+  const auto assemble = [&](const DigestKeys& of_base, const DigestKeys& of_segments) {
+    EXPECT_TRUE(files_.RemoveTree(catalogue_).ok() && files_.MakeDirectories(catalogue_).ok());
+    History history(8);
+    history.Play(10);
+    keys_ = of_base;
+    const backup::Manifest base = AddBackup(history, clock_.Now());
+    history.Play(10);
+    keys_ = of_segments;
+    Record(history, *base.revision - 1, 1);
+    keys_ = ours;
+    return Assemble({.revision = history.last()});
+  };
+  EXPECT_NE(assemble(ours, ours)->keyed_digest, "");
+  EXPECT_EQ(assemble({}, ours)->keyed_digest, "");
+  EXPECT_EQ(assemble(ours, {})->keyed_digest, "");
+  EXPECT_EQ(assemble(other, ours).status().code(), Code::kUnauthenticated);
+  EXPECT_EQ(assemble(ours, other).status().code(), Code::kUnauthenticated);
+}
+
+TEST_F(MomentTest, DropsTheHistoryOfKeysUnlessItFitsIntoTheQuota) {
+  History history(9);
+  history.Play(10);
+  const backup::Manifest base = AddBackup(history, clock_.Now());
+  history.Play(50);
+  Record(history, *base.revision - 1, 1);
+  const FoundMoment found = *Find({});
+  EXPECT_EQ(ChoosePast(OpenReader(), found, 10 * (base.size_bytes + found.bytes)),
+            PastOfKeys::kAll);
+  EXPECT_EQ(ChoosePast(OpenReader(), found, base.size_bytes + found.bytes), PastOfKeys::kDropped);
 }
 
 TEST_F(MomentTest, IsProvenByTheNextBackup) {
@@ -157,14 +170,14 @@ TEST_F(MomentTest, IsProvenByTheNextBackup) {
     if (seed % 3 != 0) history.Compact(after + static_cast<std::int64_t>(seed), seed % 3 == 1);
     clock_.Advance(Seconds(1));
     const backup::Manifest next = AddBackup(history, clock_.Now());
-    const auto equal = CompareBackups(store_, backup::kDirectory, {}, before, next, {});
+    const auto equal = CompareBackups(OpenReader(), files_, catalogue_, before, next, {});
     ASSERT_TRUE(equal.ok()) << equal.status().message();
     EXPECT_EQ(*equal, "");
     History other = history;
     other.Put("plain/", "unexpected", 1);
     clock_.Advance(Seconds(1));
     const backup::Manifest wrong = AddBackup(other, clock_.Now());
-    const auto differs = CompareBackups(store_, backup::kDirectory, {}, before, wrong, {});
+    const auto differs = CompareBackups(OpenReader(), files_, catalogue_, before, wrong, {});
     ASSERT_TRUE(differs.ok()) << differs.status().message();
     EXPECT_NE(*differs, "");
     files_.RemoveTree(backup::kDirectory).ok();

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/archive/assemble.h"
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/store.h"
 #include "exporter/backup/manifest.h"
@@ -42,22 +43,62 @@ inline etcd::WatchMessage MessageWith(const testing::History& history, std::int6
   return message;
 }
 
-class ArchiveTest : public ::testing::Test {
- protected:
-  ArchiveTest() { EXPECT_TRUE(files_.MakeDirectories(backup::kDirectory).ok()); }
+// An archive and its backups in `catalogue`.
+class ArchiveWriter {
+ public:
+  ArchiveWriter(Files& files, const Files::Path& catalogue)
+      : store_(files, catalogue), catalogue_(catalogue) {
+    EXPECT_TRUE(files.MakeDirectories(catalogue).ok());
+  }
+
+  // A linearizable read answers with the revision.
+  void Confirm(Recorder& recorder, std::int64_t revision) const {
+    recorder.NotePulse({.revision = revision, .at = clock_.Now(), .steady = clock_.Steady()});
+  }
 
   // Follows the history from the revision behind `after` on, in segments of random size.
   void Record(const testing::History& history, std::int64_t after, std::uint32_t seed) {
     std::mt19937 random(seed);
-    Recorder recorder(store_, clock_, {.segment_time = Seconds(5)});
+    Recorder recorder(store_, clock_, {.segment_time = Seconds(5), .keys = [&] { return keys_; }});
     ASSERT_TRUE(recorder.Accept(FirstMessage(after)).ok());
     for (std::int64_t revision = after + 1; revision <= history.last(); ++revision) {
+      Confirm(recorder, revision - 1);
+      clock_.Advance(Milliseconds(500));
       const Status taken = recorder.Accept(MessageWith(history, revision, revision));
       ASSERT_TRUE(taken.ok()) << taken.message();
       clock_.Advance(Seconds(random() % 3));
       ASSERT_TRUE(recorder.Look().ok());
     }
-    ASSERT_TRUE(recorder.Sync().ok());
+    Confirm(recorder, history.last());
+    ASSERT_TRUE(recorder.Finish().ok());
+  }
+
+  ArchiveReader OpenReader() const { return *ArchiveReader::Open(&store_, nullptr, keys_); }
+  std::vector<backup::Manifest> Backups() const {
+    return backup::ListBackups(store_.files(), catalogue_)->backups;
+  }
+
+  Result<FoundMoment> Find(const ArchiveReader& reader, const Moment& moment) const {
+    const auto open = [&](const backup::Manifest& backup) {
+      return OpenBase(store_.files(), catalogue_, backup, keys_, {});
+    };
+    return FindMoment({reader, Backups(), open, clock_.Now()}, moment);
+  }
+  Result<FoundMoment> Find(const Moment& moment) const { return Find(OpenReader(), moment); }
+
+  Result<backup::Manifest> Assemble(const Moment& moment) const {
+    const ArchiveReader reader = OpenReader();
+    WARDEN_ASSIGN_OR_RETURN(const FoundMoment found, Find(reader, moment));
+    if (!found.is_replayed()) return found.base.manifest;
+    return AssembleBackup(catalogue_, reader, found,
+                          {.files = store_.files(), .clock = clock_, .keys = keys_});
+  }
+
+  // Changes a byte in the middle of the file.
+  void Damage(const Files::Path& path) const {
+    std::string bytes = *store_.files().ReadAll(path, std::size_t{1} << 24);
+    bytes[bytes.size() / 2] ^= 1;
+    ASSERT_TRUE(WriteAtomically(store_.files(), path, bytes).ok());
   }
 
   // A backup with that database.
@@ -71,16 +112,38 @@ class ArchiveTest : public ::testing::Test {
     manifest.verification_level = 2;
     manifest.created = created;
     manifest.started = created;
-    EXPECT_TRUE(
-        backup::WriteSynced(files_, backup::kDirectory / (manifest.file + ".partial"), file).ok());
-    EXPECT_TRUE(backup::PublishBackup(files_, backup::kDirectory, manifest).ok());
+    backup::Sign(manifest, keys_);
+    Files& files = store_.files();
+    EXPECT_TRUE(backup::WriteSynced(files, catalogue_ / (manifest.file + ".partial"), file).ok());
+    EXPECT_TRUE(backup::PublishBackup(files, catalogue_, manifest).ok());
     return manifest;
   }
 
-  testing::MemoryFiles files_;
+ protected:
   testing::FakeClock clock_;
-  ArchiveStore store_{files_, backup::kDirectory};
+  ArchiveStore store_;
+  Files::Path catalogue_;
+  DigestKeys keys_;
   int backups_ = 0;
 };
+
+struct FilesInMemory {
+  testing::MemoryFiles files_;
+};
+
+class ArchiveTest : public ::testing::Test, protected FilesInMemory, protected ArchiveWriter {
+ protected:
+  ArchiveTest() : ArchiveWriter(files_, backup::kDirectory) {}
+};
+
+inline bool Mentions(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
+inline bool HasRisk(const Findings& findings, const std::string& subject) {
+  return std::ranges::any_of(findings, [&](const Finding& each) {
+    return each.severity == Severity::kWarning && each.subject == subject;
+  });
+}
 
 }  // namespace warden::archive

@@ -24,7 +24,7 @@ std::vector<std::int64_t> RevisionsIn(const ArchiveStore& store) {
   return revisions;
 }
 
-std::vector<std::int64_t> Range(std::int64_t first, std::int64_t last) {
+std::vector<std::int64_t> Numbers(std::int64_t first, std::int64_t last) {
   std::vector<std::int64_t> range;
   for (; first <= last; ++first) range.push_back(first);
   return range;
@@ -66,7 +66,7 @@ TEST_F(RecorderTest, LosesNothingThatWasSyncedWhenThePowerFails) {
       EXPECT_TRUE(!after.has_chain() || after.recorded().revision >= synced);
     }
     const std::vector<std::int64_t> found = RevisionsIn(store);
-    EXPECT_TRUE(found.empty() || found == Range(found.front(), found.back()));
+    EXPECT_TRUE(found.empty() || found == Numbers(found.front(), found.back()));
   }
 }
 
@@ -80,7 +80,7 @@ TEST_F(RecorderTest, JoinsTheFragmentsOfARevision) {
     ASSERT_TRUE(recorder_.Accept(part).ok());
   }
   ASSERT_TRUE(recorder_.Sync().ok());
-  EXPECT_EQ(RevisionsIn(store_), Range(2, history_.last()));
+  EXPECT_EQ(RevisionsIn(store_), Numbers(2, history_.last()));
 }
 
 TEST_F(RecorderTest, TellsAnotherHistoryFromTheSame) {
@@ -115,7 +115,7 @@ TEST_F(RecorderTest, AcceptsThatOldVersionsLeaveOutDeletions) {
   // Revision 11 had only deletions, so it does not come again at all.
   ASSERT_TRUE(recorder_.Accept(message({event(12, false, "d")})).ok());
   ASSERT_TRUE(recorder_.Sync().ok());
-  EXPECT_EQ(RevisionsIn(store_), Range(10, 12));
+  EXPECT_EQ(RevisionsIn(store_), Numbers(10, 12));
 }
 
 TEST_F(RecorderTest, BeginsAnotherChainAfterTheEndOfOne) {

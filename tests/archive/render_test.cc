@@ -13,14 +13,15 @@ TEST(ArchivePage, TwoDestinationsAndOneOfThemDown) {
   const ArchiveSubject subject{
       .standing = {.recorded = {.chain = backup::IdOfBackup(1), .revision = 1'500},
                    .is_following = true,
-                   .covered = backup::kNow,
                    .newest = 1'503,
                    .kept = Kept{.size_bytes = 4'096,
                                 .gaps = 2,
                                 .quarantined = 1,
                                 .proven = 1'200,
-                                .based = backup::IdOfBackup(1)}},
-      .copies = {{"s3-eu", {}}, {"tape", {.pending = 3, .error = "no route"}}}};
+                                .holes = {"a segment is damaged"},
+                                .spans = {{.to = backup::kNow}}}},
+      .copies = {{"s3-eu", {.covered = backup::kNow, .holes = std::vector<std::string>()}},
+                 {"tape", {.pending = 3, .error = "no route"}}}};
   metrics::Page page;
   Render(page, "prod", subject);
   testing::ExpectGoldenPage("archive", page.Text());

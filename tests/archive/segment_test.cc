@@ -95,10 +95,10 @@ TEST(Segment, IsProvenByTheKeyThatItWasWrittenWith) {
   ASSERT_TRUE(ours.ok() && others.ok());
   const auto segment = Segment::Parse(Segment::ParseUnfinished(OpenSegment())->Finish(*ours));
   ASSERT_TRUE(segment.ok());
-  EXPECT_TRUE(segment->IsProven(*ours));
-  EXPECT_FALSE(segment->IsProven(*others));
-  EXPECT_FALSE(
-      Segment::Parse(Segment::ParseUnfinished(OpenSegment())->Finish({}))->IsProven(*ours));
+  EXPECT_EQ(segment->Prove(*ours), backup::ManifestProof::kProven);
+  EXPECT_EQ(segment->Prove(*others), backup::ManifestProof::kForged);
+  EXPECT_EQ(Segment::Parse(Segment::ParseUnfinished(OpenSegment())->Finish({}))->Prove(*ours),
+            backup::ManifestProof::kUnsigned);
 }
 
 }  // namespace

@@ -16,26 +16,28 @@ Recorded RecordedOn(const std::string& chain, std::int64_t revision) {
   return recorded;
 }
 
-TEST(Standing, AChainAfterARestoreIsCoveredAgain) {
+TEST(Standing, OnlyTheCheckedPeriodGrowsWithTheRecorder) {
   StandingBoard board;
-  board.SetRecorded(RecordedOn("before", 100));
-  board.SawNewest(1, 100, kFirst, {});
-  EXPECT_EQ(board.Get().covered, kFirst);
-  // A restore in place makes the revisions lower, and another chain begins.
-  board.SetRecorded(RecordedOn("after", 50));
-  EXPECT_EQ(board.Get().covered, std::nullopt);
-  board.SawNewest(1, 50, kSecond, {});
-  EXPECT_EQ(board.Get().covered, kSecond);
+  Recorded recorded = RecordedOn("chain", 100);
+  recorded.period_from = kFirst;
+  recorded.covered = kSecond;
+  board.SetRecorded(recorded);
+  EXPECT_EQ(RestorableUntil(board.Get()), std::nullopt);
+  board.SetKept({.spans = {{kFirst, kFirst}}, .growth = Kept::Growth{"chain", kFirst}});
+  EXPECT_EQ(RestorableUntil(board.Get()), kSecond);
+  recorded.period_from = kSecond + Seconds(10);
+  recorded.covered = kSecond + Seconds(20);
+  board.SetRecorded(recorded);
+  EXPECT_EQ(RestorableUntil(board.Get()), kSecond);
 }
 
 TEST(Standing, AnotherClusterSaysNothingAboutTheChain) {
   StandingBoard board;
   board.SetRecorded(RecordedOn("chain", 100));
-  board.SawNewest(1, 100, kFirst, {});
-  board.SawNewest(2, 7, kFirst, {});
+  board.AddPulse(1, {.revision = 100});
+  board.AddPulse(2, {.revision = 7});
   EXPECT_EQ(board.Get().newest, 100);
-  board.SawNewest(1, 100, kSecond, {});
-  EXPECT_EQ(board.Get().covered, kSecond);
+  EXPECT_EQ(board.TakePulses().size(), 1U);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/verify.h"
 #include "tests/archive/recorded.h"
 #include "tests/recovery_point/catalogue.h"
 
@@ -97,36 +98,56 @@ TEST_F(OpenTest, ReadsKeysAtTheTargetRevision) {
 }
 
 TEST_F(OpenTest, NeedsTheBackupDirectoryOnlyForATime) {
-  Store(1);
-  auto point = OpenInCluster({.source = "latest", .target = {.revision = 3}, .opens_keys = true});
+  auto point =
+      OpenInCluster({.source = PathOf(Store(1)), .target = {.revision = 3}, .opens_keys = true});
   const Status unknown(Code::kInvalidArgument, "bad configuration");
   EXPECT_EQ(*point->FindRevision(Recovery(), unknown), 3);
   point->target = {.time = "2026-11-23T10:00:00Z"};
   EXPECT_EQ(point->FindRevision(Recovery(), unknown).status().message(), unknown.message());
 }
 
-class OpenArchiveTest : public archive::ArchiveTest {};
+class OpenArchiveTest : public OpenTest {
+ protected:
+  OpenArchiveTest() {
+    history_.Play(20);
+    base_ = writer_.AddBackup(history_, backup::kNow);
+    history_.Play(20);
+    writer_.Record(history_, *base_.revision - 1, 1);
+    cluster_.backup->archive.emplace();
+    clock_.Advance(Seconds(3'600));
+  }
 
-TEST_F(OpenArchiveTest, AssemblesTheTargetOnlyIfTheRequestUsesTheArchive) {
-  testing::History history(1);
-  history.Play(20);
-  const backup::Manifest base = AddBackup(history, clock_.Now());
-  history.Play(20);
-  Record(history, *base.revision - 1, 1);
-  config::ClusterConfig cluster;
-  cluster.backup.emplace().directory = backup::kDirectory;
-  cluster.backup->archive.emplace();
-  testing::RecordingLogger log;
-  testing::RecordedProgress progress;
-  const Tools tools{files_, clock_, log, progress};
-  Request request{
-      .source = "latest", .target = {.revision = history.last() - 1}, .cluster = &cluster};
-  EXPECT_EQ(Open(request, tools)->location.manifest->id, base.id);
-  request.uses_archive = true;
-  const auto point = Open(request, tools);
+  archive::ArchiveWriter writer_{posix_, source_.directory};
+  testing::History history_{1};
+  backup::Manifest base_;
+};
+
+TEST_F(OpenArchiveTest, ReadingLatestLeavesNothingBehind) {
+  const auto before = NamesIn(source_.directory);
+  const auto point = OpenInCluster({.source = "latest"});
   ASSERT_TRUE(point.ok()) << point.status().message();
-  EXPECT_EQ(point->location.manifest->revision, history.last() - 1);
+  EXPECT_EQ(ReadStatus(*point, Recovery())->stock.revision, history_.last());
+  EXPECT_EQ(NamesIn(source_.directory), before);
+}
+
+TEST_F(OpenArchiveTest, ARestoreMakesOneBackupOfItsTarget) {
+  const Request request{
+      .source = "latest", .target = {.revision = history_.last() - 1}, .is_for_restore = true};
+  const auto point = OpenInCluster(request);
+  ASSERT_TRUE(point.ok()) << point.status().message();
+  EXPECT_EQ(point->location.manifest->revision, history_.last() - 1);
   EXPECT_FALSE(point->target.given());
+  EXPECT_EQ(OpenInCluster(request)->location.manifest->id, point->location.manifest->id);
+}
+
+TEST_F(OpenArchiveTest, ABackupIsExactlyThisBackupAndTellsOfNewerData) {
+  const auto named = OpenInCluster({.source = base_.id, .is_for_restore = true});
+  ASSERT_TRUE(named.ok()) << named.status().message();
+  EXPECT_EQ(named->file.path(), PathOf(base_));
+  EXPECT_TRUE(archive::HasRisk(named->location.remarks, "archive"));
+  const auto for_keys = OpenInCluster({.source = "latest", .prefers_backup = true});
+  EXPECT_EQ(for_keys->file.path(), PathOf(base_));
+  EXPECT_FALSE(for_keys->location.newer_values.empty());
 }
 
 }  // namespace

@@ -68,12 +68,14 @@ TEST_F(VerifyTest, ComparesTheFilesOfADirectoryWithTheirManifests) {
 
 TEST_F(VerifyTest, DescribesOnlyAWholeFile) {
   const backup::Manifest backup = Store(1);
-  const auto status = ReadStatus(PathOf(backup), {}, Recovery());
+  const auto point = Open({.source = PathOf(backup), .is_plain_file = true}, Recovery());
+  ASSERT_TRUE(point.ok()) << point.status().message();
+  const auto status = ReadStatus(*point, Recovery());
   ASSERT_TRUE(status.ok()) << status.status().message();
   EXPECT_EQ(status->stock.revision, testing::kDatabaseRevision);
   EXPECT_EQ(status->window.DescribeRevisions(), "revisions 2 to 4242");
   Truncate(backup);
-  EXPECT_EQ(ReadStatus(PathOf(backup), {}, Recovery()).status().code(), Code::kDataLoss);
+  EXPECT_EQ(ReadStatus(*point, Recovery()).status().code(), Code::kDataLoss);
 }
 
 TEST_F(VerifyTest, ReleasesOnlyAWholeBackupFromQuarantine) {

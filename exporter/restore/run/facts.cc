@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/backup/origins.h"
+#include "exporter/backup/risk_note.h"
 #include "exporter/base/text.h"
 #include "exporter/mvcc/hashes.h"
 #include "exporter/mvcc/key_space.h"
@@ -128,7 +129,7 @@ Result<ReadFacts> GatherFacts(Files& files, const Files::Path& path,
                               .found = "the backup is in quarantine: " + manifest->quarantined});
     }
     for (const std::string& note : manifest->notes) {
-      read.remarks.push_back({.severity = Severity::kNote, .subject = "backup", .found = note});
+      read.remarks.push_back(backup::FromNote(note));
     }
   }
   if (!verification.has_trailer) {

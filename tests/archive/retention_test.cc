@@ -1,7 +1,8 @@
-#include "exporter/archive/keeper.h"
+#include "exporter/archive/retention.h"
 
 #include <gtest/gtest.h>
 
+#include "exporter/archive/bases.h"
 #include "tests/backup/backups.h"
 
 namespace warden::archive {
@@ -22,6 +23,13 @@ Manifest BackupAt(int hour) {
   return manifest;
 }
 
+Period PeriodOf(int first_hour, int last_hour) {
+  return {.from = backup::kNow + first_hour * kHour,
+          .to = backup::kNow + last_hour * kHour,
+          .first_revision = 1'000 + 10 * first_hour,
+          .last_revision = 1'000 + 10 * last_hour};
+}
+
 SegmentFile SegmentOf(const std::string& chain, std::int64_t first) {
   return {.name = SegmentName(chain, first, first + 9),
           .chain = chain,
@@ -39,6 +47,7 @@ TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
   for (int hour = 0; hour < 24 * 7; ++hour) {
     const WallTime now = backup::kNow + hour * kHour;
     backups.insert(backups.begin(), BackupAt(hour));
+    archive.chains.front().periods = {PeriodOf(0, hour)};
     const KeepPlan plan = PlanKeeping(backups, archive, {}, kDay, now);
     for (Manifest& backup : backups) {
       if (std::ranges::find(plan.hold, backup.id) != plan.hold.end()) {
@@ -65,19 +74,25 @@ TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
   }
 }
 
-TEST(Keeping, AnEndedChainGoesAfterItsTime) {
+TEST(Keeping, AnEndedChainGoesWhenTheNextChainHasTheWholeTime) {
   const std::string chain = backup::IdOfBackup(0);
   ArchiveListing archive{.chains = {{.id = chain,
                                      .cluster_id = 1,
                                      .after = 1'000,
-                                     .ended = "restored",
-                                     .ended_at = backup::kNow + kHour}},
+                                     .ended = "a gap",
+                                     .periods = {PeriodOf(0, 1)}},
+                                    {.id = backup::IdOfBackup(2 * 3'600),
+                                     .cluster_id = 1,
+                                     .after = 1'020,
+                                     .periods = {PeriodOf(2, 25)}}},
                          .segments = {SegmentOf(chain, 1'001)}};
   Manifest held = BackupAt(0);
   held.holds = {{.by = "archive"}};
-  KeepPlan plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + kDay);
+  // Neither a clock that jumps nor a long outage makes the chain old.
+  KeepPlan plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 100 * kDay);
   EXPECT_TRUE(plan.old_segments.empty() && plan.old_chains.empty() && plan.release.empty());
-  plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + kDay + 2 * kHour);
+  archive.chains.back().periods = {PeriodOf(2, 27)};
+  plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 27 * kHour);
   EXPECT_EQ(plan.old_segments.size(), 1U);
   EXPECT_EQ(plan.old_chains.size(), 1U);
   EXPECT_EQ(plan.release, std::vector<std::string>{held.id});

@@ -1,0 +1,95 @@
+#include "exporter/archive/bases.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "exporter/base/sha256.h"
+#include "exporter/base/text.h"
+#include "exporter/snapshot/verify.h"
+
+namespace warden::archive {
+
+bool IsAssembled(const backup::Manifest& backup) {
+  return backup.attestation.reason == kAssembledReason;
+}
+
+bool CanBeBase(const backup::Manifest& backup) {
+  return backup.verified() && backup.revision && !IsAssembled(backup);
+}
+
+std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
+                                               const std::vector<backup::Manifest>& backups,
+                                               const Eras& eras) {
+  std::vector<const backup::Manifest*> found;
+  const Era era = eras.Of(chain);
+  const WallTime begun = chain.begun();
+  for (const backup::Manifest& backup : backups) {
+    if (!CanBeBase(backup) || eras.At(backup.cluster_id, backup.created) != era) continue;
+    const std::int64_t revision = *backup.revision;
+    // An earlier backup with a later revision is of the history before a restore.
+    const bool is_ahead = revision > chain.after + 1 && backup.created + kTimeDoubtMax < begun;
+    if (revision >= chain.after && revision <= newest && !is_ahead) found.push_back(&backup);
+  }
+  std::ranges::sort(found, {}, [](const backup::Manifest* backup) {
+    return std::pair(*backup->revision, backup->created);
+  });
+  return found;
+}
+
+std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Period& period) {
+  if (*backup.revision <= period.first_revision) return period.from;
+  // Outside of these times, the date of the backup is that of another clock.
+  const bool is_within = *backup.revision <= period.last_revision &&
+                         backup.created + kTimeDoubtMax >= period.from &&
+                         backup.created <= period.to;
+  return is_within ? std::optional(std::max(backup.created, period.from)) : std::nullopt;
+}
+
+Result<OpenSnapshot> OpenSnapshotFile(Files& files, const Files::Path& path) {
+  OpenSnapshot snapshot;
+  WARDEN_ASSIGN_OR_RETURN(snapshot.file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, snapshot.file->State());
+  WARDEN_ASSIGN_OR_RETURN(const snapshot::Extent extent, snapshot::ExtentOf(state.size_bytes));
+  snapshot.database_bytes = extent.database_bytes;
+  WARDEN_ASSIGN_OR_RETURN(mvcc::KeySpace keys,
+                          mvcc::KeySpace::Open(*snapshot.file, snapshot.database_bytes));
+  snapshot.keys = std::make_unique<mvcc::KeySpace>(std::move(keys));
+  return snapshot;
+}
+
+Result<std::string> HashFile(const ReadableFile& file, const std::stop_token& stop) {
+  Sha256 digest;
+  std::vector<std::byte> buffer(kSha256ReadBytes);
+  for (std::uint64_t at = 0; !stop.stop_requested();) {
+    WARDEN_ASSIGN_OR_RETURN(const std::size_t count, file.ReadAt(at, buffer));
+    if (count == 0) return digest.Digest();
+    digest.Add(AsText(std::span(buffer).first(count)));
+    at += count;
+  }
+  return Status(Code::kCancelled, "cancelled");
+}
+
+Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& backup,
+                      const DigestKeys& keys, const std::stop_token& stop) {
+  const auto damaged = [&](const Status& fault) {
+    if (fault.code() != Code::kNotFound && fault.code() != Code::kDataLoss) return fault;
+    return Status(Code::kDataLoss, "backup " + backup.id + " is damaged: " + fault.message());
+  };
+  const auto proof = backup::ProveStored(files, catalogue, backup.id, keys);
+  if (!proof.ok()) return damaged(proof.error());
+  if (*proof == backup::ManifestProof::kForged) {
+    return Status(Code::kUnauthenticated, backup::ForgedManifest(backup.id).message());
+  }
+  Result<OpenSnapshot> snapshot = OpenSnapshotFile(files, catalogue / backup.file);
+  if (!snapshot.ok()) return damaged(snapshot.error());
+  WARDEN_ASSIGN_OR_RETURN(const std::string sha256, HashFile(*snapshot->file, stop));
+  if (FormatHex(sha256) != backup.sha256) {
+    return damaged({Code::kDataLoss, "the SHA-256 of the snapshot differs from the manifest"});
+  }
+  return Base{.manifest = backup,
+              .proof = *proof,
+              .snapshot = std::make_shared<const OpenSnapshot>(*std::move(snapshot))};
+}
+
+}  // namespace warden::archive

@@ -1,0 +1,53 @@
+// The backups from which the archive continues.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "exporter/archive/eras.h"
+#include "exporter/backup/manifest_proof.h"
+#include "exporter/mvcc/key_space.h"
+
+namespace warden::archive {
+
+// Manifests of assembled backups have this text as the reason for their missing attestation.
+inline constexpr const char* kAssembledReason = "it was assembled from a backup and the archive";
+
+// An assembled backup has the same changes as the archive, so it can neither prove nor replace it.
+bool IsAssembled(const backup::Manifest& backup);
+// Whether etcd sent the backup, and it is verified.
+bool CanBeBase(const backup::Manifest& backup);
+// The bases that belong to the chain, by their revisions. Pure.
+std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
+                                               const std::vector<backup::Manifest>& backups,
+                                               const Eras& eras);
+// From when on the period has no state that is older than the backup; nullopt: never. Pure.
+std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Period& period);
+
+// A snapshot, to be read.
+struct OpenSnapshot {
+  std::unique_ptr<ReadableFile> file;
+  std::uint64_t database_bytes = 0;
+  std::unique_ptr<mvcc::KeySpace> keys;
+};
+Result<OpenSnapshot> OpenSnapshotFile(Files& files, const Files::Path& path);
+
+// A backup whose file and manifest were checked.
+struct Base {
+  backup::Manifest manifest;
+  backup::ManifestProof proof = backup::ManifestProof::kNoKey;
+  std::shared_ptr<const OpenSnapshot> snapshot;
+};
+// Checks the signature of the manifest, and compares every byte of the file with its SHA-256.
+// kDataLoss: the file is damaged or missing. kUnauthenticated: the signature is wrong.
+Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& backup,
+                      const DigestKeys& keys, const std::stop_token& stop);
+
+// The raw SHA-256 of all bytes.
+Result<std::string> HashFile(const ReadableFile& file, const std::stop_token& stop);
+
+}  // namespace warden::archive

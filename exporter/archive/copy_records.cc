@@ -1,0 +1,67 @@
+#include "exporter/archive/copy_records.h"
+
+#include <algorithm>
+
+#include "exporter/backup/catalogue.h"
+#include "exporter/base/record_store.h"
+#include "exporter/base/sha256.h"
+#include "exporter/base/text.h"
+
+namespace warden::archive {
+namespace {
+
+Files::Path RecordsDirectory(const Files::Path& catalogue, const std::string& destination) {
+  return catalogue / backup::kCopiesName / destination / backup::kArchiveName;
+}
+
+std::string HexSha256(std::string_view bytes) {
+  Sha256 digest;
+  digest.Add(bytes);
+  return FormatHex(digest.Digest());
+}
+
+std::string RecordName(const std::string& segment, const std::string& digest) {
+  return segment + "." + digest;
+}
+
+}  // namespace
+
+CopyRecords CopyRecords::Read(Files& files, const Files::Path& catalogue,
+                              const std::string& destination) {
+  CopyRecords records;
+  records.directory_ = RecordsDirectory(catalogue, destination);
+  const auto entries = files.List(records.directory_);
+  if (!entries.ok()) return records;
+  for (const DirectoryEntry& entry : *entries) {
+    const std::size_t dot = entry.name.rfind('.');
+    if (dot == std::string::npos) continue;
+    records.digests_.emplace(entry.name.substr(0, dot), entry.name.substr(dot + 1));
+  }
+  return records;
+}
+
+Status CopyRecords::Add(Files& files, const Files::Path& catalogue, const std::string& destination,
+                        const std::string& segment, std::string_view stored_bytes) {
+  const Files::Path directory = RecordsDirectory(catalogue, destination);
+  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(directory));
+  const Status created =
+      files.Create(directory / RecordName(segment, HexSha256(stored_bytes))).status();
+  return created.code() == Code::kAlreadyExists ? Status() : created;
+}
+
+bool CopyRecords::Matches(const std::string& segment, std::string_view stored_bytes) const {
+  const auto [begin, end] = digests_.equal_range(segment);
+  const std::string digest = HexSha256(stored_bytes);
+  return std::any_of(begin, end, [&](const auto& record) { return record.second == digest; });
+}
+
+Status CopyRecords::Remove(Files& files,
+                           const std::function<bool(const std::string&)>& is_old) const {
+  for (const auto& [segment, digest] : digests_) {
+    if (!is_old(segment)) continue;
+    WARDEN_RETURN_IF_ERROR(RemoveIfThere(files, directory_ / RecordName(segment, digest)));
+  }
+  return {};
+}
+
+}  // namespace warden::archive

@@ -1,0 +1,194 @@
+#include "exporter/archive/coverage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/archive/bases.h"
+#include "exporter/base/wording.h"
+
+namespace warden::archive {
+namespace {
+
+// Backups, and the consecutive revisions that follow the first of them.
+struct Run {
+  std::vector<const backup::Manifest*> bases;
+  std::int64_t last = 0;
+  const SegmentFile* last_file = nullptr;
+};
+
+Condition ConditionOf(const SegmentFile& file, const Conditions& conditions) {
+  return conditions ? conditions(file) : Condition::kGood;
+}
+
+std::vector<Run> FindRuns(const ArchiveReader& archive, const Chain& chain,
+                          const std::vector<backup::Manifest>& backups,
+                          const Conditions& conditions) {
+  std::vector<Run> runs;
+  const std::span<const SegmentFile> files = archive.listing().SegmentsOf(chain);
+  const std::int64_t newest = std::min(archive.listing().NewestOf(chain), chain.usable_until());
+  auto file = files.begin();
+  for (const backup::Manifest* base : BackupsOn(chain, newest, backups, archive.eras())) {
+    if (*base->revision < archive.DeletedUntil(chain)) continue;
+    if (runs.empty() || runs.back().last < *base->revision) {
+      runs.push_back({.bases = {}, .last = *base->revision});
+    }
+    Run& run = runs.back();
+    run.bases.push_back(base);
+    for (; file != files.end() && file->first <= run.last + 1; ++file) {
+      if (file->last <= run.last || ConditionOf(*file, conditions) != Condition::kGood) continue;
+      run.last = std::min(file->last, newest);
+      run.last_file = &*file;
+    }
+  }
+  return runs;
+}
+
+// The last time before the newest revision of the run had arrived.
+std::optional<WallTime> EndOf(const ArchiveReader& archive, const Run& run) {
+  std::optional<WallTime> end;
+  if (run.last_file == nullptr) return end;
+  // A copy is not downloaded for this. The backups then give an earlier time.
+  if (run.last_file->is_here) {
+    if (const Result<Segment> segment = archive.Read(*run.last_file); segment.ok()) {
+      segment->ForEach([&](const ArchivedRevision& revision) {
+        if (revision.revision == run.last) end = revision.time - Milliseconds(1);
+        return !end;
+      });
+    }
+  }
+  for (auto base = run.bases.rbegin(); !end && base != run.bases.rend(); ++base) {
+    if (*(*base)->revision < run.last) end = (*base)->started;
+  }
+  return end;
+}
+
+// Leaves out the times that the clock has also shown in another period.
+void AddUnambiguous(const ArchiveListing& listing, const Chain& chain, const Period& period,
+                    Range range, std::vector<Range>& ranges) {
+  std::vector<std::pair<WallTime, WallTime>> twice;
+  for (const Chain& other_chain : listing.chains) {
+    for (const Period& other : other_chain.periods) {
+      if (HaveSameTimes(chain, period, other_chain, other))
+        twice.emplace_back(other.from, other.to);
+      if (other.from > period.to) range.limit = std::min(range.limit, other.from - Milliseconds(1));
+    }
+  }
+  std::ranges::sort(twice);
+  for (const auto& [from, to] : twice) {
+    if (from > range.from) {
+      ranges.push_back(range);
+      ranges.back().to = std::min(range.to, from - Milliseconds(1));
+      ranges.back().period_from.reset();
+    }
+    range.from = std::max(range.from, to + Milliseconds(1));
+    range.gap = "the clock has shown these times twice; --at-revision restores the revisions";
+    if (range.from > range.to) return;
+  }
+  ranges.push_back(std::move(range));
+}
+
+std::string DescribeBreak(const Period& period) {
+  const std::string cause =
+      period.clock_step == 0
+          ? "the archive did not follow the cluster, so the times of the changes are unknown"
+          : "the clock was set " + std::string(period.clock_step > 0 ? "forward" : "back") +
+                " by " + Span(std::chrono::abs(Seconds(period.clock_step)));
+  return cause + "; --at-revision restores the revisions";
+}
+
+std::vector<Range> RangesOf(const ArchiveReader& archive, const Chain& chain, const Run& run) {
+  const backup::Manifest& base = *run.bases.front();
+  const Range whole{.chain = chain.id,
+                    .era = archive.eras().Of(chain),
+                    .base = base.id,
+                    .first_revision = *base.revision,
+                    .last_revision = run.last,
+                    .from = base.created,
+                    .to = base.created,
+                    .has_times = false};
+  std::vector<Range> ranges;
+  for (const Period& period : chain.periods) {
+    if (period.first_revision > run.last) break;
+    std::optional<WallTime> from;
+    for (auto each = run.bases.begin(); !from && each != run.bases.end(); ++each) {
+      from = FirstTimeAfter(**each, period);
+    }
+    const bool is_whole = period.last_revision <= run.last;
+    const std::optional<WallTime> to = is_whole ? period.to : EndOf(archive, run);
+    if (!from || !to || *to < *from) continue;
+    Range range = whole;
+    range.has_times = true;
+    range.from = *from;
+    range.to = std::min(*to, period.to);
+    range.first_revision = std::max(whole.first_revision, period.first_revision);
+    range.last_revision = std::min(run.last, period.last_revision);
+    range.gap = DescribeBreak(period);
+    if (is_whole && &period == &chain.periods.back()) range.period_from = period.from;
+    AddUnambiguous(archive.listing(), chain, period, std::move(range), ranges);
+  }
+  if (ranges.empty()) return {whole};
+  ranges.front().first_revision = whole.first_revision;
+  ranges.back().last_revision = run.last;
+  return ranges;
+}
+
+// Says why the chain has no range after the revision.
+std::string DescribeEnd(const Chain& chain, const std::vector<Hole>& holes, std::int64_t revision) {
+  const auto hole = std::ranges::find_if(
+      holes, [&](const Hole& each) { return each.chain == chain.id && each.last > revision; });
+  if (hole != holes.end()) return hole->Describe();
+  return chain.quarantined.empty() ? chain.ended : "in quarantine: " + chain.quarantined;
+}
+
+}  // namespace
+
+bool HaveSameTimes(const Chain& chain, const Period& period, const Chain& other_chain,
+                   const Period& other) {
+  // Chains at a destination can be from several machines, which follow at the same time.
+  const bool is_same_clock =
+      chain.id == other_chain.id || (!chain.is_fetched() && !other_chain.is_fetched());
+  const bool is_same_state = chain.id == other_chain.id &&
+                             period.first_revision == other.last_revision &&
+                             period.last_revision == other.first_revision;
+  return &period != &other && is_same_clock && !is_same_state && period.from < other.to &&
+         other.from < period.to;
+}
+
+std::vector<Hole> FindHoles(const std::string& chain, std::span<const SegmentFile> files,
+                            std::int64_t after, std::int64_t last, const Conditions& conditions) {
+  std::vector<Hole> holes;
+  for (const SegmentFile& file : files) {
+    if (file.first > last || ConditionOf(file, conditions) == Condition::kDamaged) continue;
+    if (file.first > after + 1) holes.push_back({chain, after + 1, file.first - 1});
+    after = std::max(after, file.last);
+  }
+  if (after < last) holes.push_back({chain, after + 1, last});
+  return holes;
+}
+
+Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+                      const Conditions& conditions) {
+  Coverage coverage;
+  const ArchiveListing& listing = archive.listing();
+  for (const Chain& chain : listing.chains) {
+    // The first revision existed before the chain, and a compaction may have removed it.
+    const std::int64_t after = std::max(chain.after + 1, archive.DeletedUntil(chain));
+    const std::int64_t last = std::min(listing.NewestOf(chain), chain.usable_until());
+    std::ranges::move(FindHoles(chain.id, listing.SegmentsOf(chain), after, last, conditions),
+                      std::back_inserter(coverage.holes));
+    const std::vector<Run> runs = FindRuns(archive, chain, backups, conditions);
+    for (const Run& run : runs) {
+      std::vector<Range> ranges = RangesOf(archive, chain, run);
+      ranges.front().gap =
+          std::exchange(coverage.end, DescribeEnd(chain, coverage.holes, run.last));
+      std::ranges::move(ranges, std::back_inserter(coverage.ranges));
+    }
+    if (!runs.empty()) continue;
+    coverage.end += coverage.end.empty() ? "" : "; ";
+    coverage.end += chain.quarantined.empty() ? "no backup leads to chain " + chain.id
+                                              : "in quarantine: " + chain.quarantined;
+  }
+  return coverage;
+}
+
+}  // namespace warden::archive

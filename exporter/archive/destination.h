@@ -1,0 +1,98 @@
+// Puts the files of the archive at one destination, and checks the files that are there.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "exporter/archive/coverage.h"
+#include "exporter/archive/remote.h"
+#include "exporter/base/record.h"
+
+namespace warden::archive {
+
+// What is known to be at a destination, in copies/<destination>/archive.json.
+struct CopiedArchive {
+  std::map<std::string, std::int64_t> until;  // the newest revision of each chain
+  std::size_t pending = 0;                    // complete segments that are not there yet
+  std::optional<WallTime> last_success = {};
+  std::string error = {};   // of the last attempt; empty: it succeeded
+  std::string remote = {};  // where the copies are; empty in files of earlier versions
+  // The newest time that can be restored from the destination alone; nullopt: none is known.
+  std::optional<WallTime> covered = {};
+  // What the last check could not repair, one line each; nullopt: there was no check.
+  std::optional<std::vector<std::string>> holes = {};
+
+  void ListFields(RecordFields& fields) {
+    fields("chains", until);
+    fields("last_success", last_success);
+    fields("remote", remote, Presence::kAdded);
+    fields("covered_until", covered);
+    fields("holes", holes);
+  }
+  friend bool operator==(const CopiedArchive&, const CopiedArchive&) = default;
+};
+
+struct CheckOptions {
+  // Of the segments here that the check must not trust unread; nullopt: of all.
+  std::optional<std::vector<Hole>> suspects = {};
+  // At most so many copies are read, beginning after this name. The others are only listed.
+  std::size_t reads_max = std::numeric_limits<std::size_t>::max();
+  std::string after = {};
+  bool reads_bases = true;  // otherwise only the sizes of their copies are compared
+  Files::Path identity_file = {};
+};
+
+struct CheckReport {
+  std::size_t checked = 0;
+  std::size_t unchecked = 0;  // they were read, but nothing could tell whether they are right
+  std::string last_read;
+  std::vector<std::string> repairs;  // one line each
+  std::vector<Hole> holes;           // that are left at the destination
+  std::vector<std::string> faults;   // the holes, and damaged copies of bases
+};
+
+// All references outlive it.
+class ArchiveDestination {
+ public:
+  ArchiveDestination(const ArchiveStore& store, Files::Path catalogue,
+                     config::DestinationConfig destination, DigestKeys keys)
+      : store_(store),
+        catalogue_(std::move(catalogue)),
+        destination_(std::move(destination)),
+        keys_(std::move(keys)) {}
+
+  // Without a file, or after `remote` has changed, nothing is known to be there.
+  CopiedArchive LoadState() const;
+  Status SaveState(const CopiedArchive& state) const;
+
+  // Verifies the segment first. kAborted: the segment here is damaged, missing or forged.
+  Status Upload(const SegmentFile& segment, const Deadline& deadline) const;
+  Status Upload(const Chain& chain, const Deadline& deadline) const;
+  // Deletes there what retention has deleted here.
+  Status RemoveOld(CopiedArchive& state, const Deadline& deadline) const;
+  // Compares the copies of this machine's chains with the segments here, and repairs each side from
+  // the other. Fails if the destination cannot be read.
+  Result<CheckReport> Check(const CopiedArchive& state, const CheckOptions& options,
+                            const Deadline& deadline) const;
+
+ private:
+  Status CheckIsMounted() const;
+  Status CheckSegment(const SegmentFile& file, bool is_good_here, RemoteArchive& there,
+                      const Deadline& deadline, CheckReport& report) const;
+  Status CheckBases(const ArchiveReader& archive, const CheckOptions& options,
+                    const Deadline& deadline, CheckReport& report) const;
+
+  const ArchiveStore& store_;
+  const Files::Path catalogue_;
+  const config::DestinationConfig destination_;
+  const DigestKeys keys_;
+};
+
+}  // namespace warden::archive

@@ -1,0 +1,184 @@
+#include "exporter/archive/moment_text.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "exporter/archive/coverage.h"
+#include "exporter/archive/settings.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+
+namespace warden::archive {
+namespace {
+
+struct KnownState {
+  std::int64_t revision = 0;
+  WallTime time{};
+  std::string gap = {};  // why nothing can be restored before it
+
+  std::string Describe() const {
+    return "revision " + std::to_string(revision) + " at " + FormatTime(time);
+  }
+};
+
+Finding RiskOf(std::string subject, std::string text) {
+  return {.severity = Severity::kWarning, .subject = std::move(subject), .found = std::move(text)};
+}
+
+std::vector<KnownState> ListStates(const Coverage& coverage,
+                                   const std::vector<backup::Manifest>& backups) {
+  std::vector<KnownState> states;
+  for (const Range& range : coverage.ranges) {
+    states.push_back({range.first_revision, range.from, range.gap});
+    states.push_back({range.last_revision, range.to});
+  }
+  for (const backup::Manifest& backup : backups) {
+    if (CanBeBase(backup)) states.push_back({*backup.revision, backup.created});
+  }
+  return states;
+}
+
+// The chain with which the newest abandoned history has ended; nullptr: there is none.
+const Chain* FindAbandonedChain(const ArchiveReader& archive) {
+  const std::vector<Chain>& chains = archive.listing().chains;
+  const auto found = std::find_if(chains.rbegin(), chains.rend(), [&](const Chain& chain) {
+    return archive.eras().IsAbandoned(archive.eras().Of(chain));
+  });
+  return found == chains.rend() ? nullptr : &*found;
+}
+
+}  // namespace
+
+EraEnd FindEraEnd(const ArchiveReader& archive, const Era& era) {
+  EraEnd end;
+  for (const Chain& chain : archive.listing().chains) {
+    const std::int64_t newest = archive.listing().NewestOf(chain);
+    if (archive.eras().Of(chain) != era || newest < end.revision) continue;
+    end = {.revision = newest,
+           .time = std::max(chain.covered, chain.begun()),
+           .covered = chain.covered};
+  }
+  return end;
+}
+
+Status ExplainMissingState(const MomentSources& sources, const Moment& moment,
+                           const Status& cause) {
+  const Code code = cause.code();
+  const bool is_about_state = IsFaultOfFile(cause) || code == Code::kFailedPrecondition;
+  if (!is_about_state || (!moment.time && !moment.revision)) return cause;
+  const Coverage coverage = FindCoverage(sources.archive, sources.backups);
+  std::vector<KnownState> states = ListStates(coverage, sources.backups);
+  std::ranges::stable_sort(states, [&](const KnownState& one, const KnownState& other) {
+    return moment.time ? one.time < other.time : one.revision < other.revision;
+  });
+  const auto after = std::ranges::find_if(states, [&](const KnownState& state) {
+    return moment.time ? state.time > *moment.time : state.revision > *moment.revision;
+  });
+  std::string text =
+      "the backups and the archive do not lead to " +
+      (moment.time ? FormatTime(*moment.time) : "revision " + std::to_string(*moment.revision)) +
+      ": ";
+  const auto next_gap = std::find_if(after, states.end(), [](auto& s) { return !s.gap.empty(); });
+  const std::string& gap = after == states.end() || next_gap != after ? coverage.end : after->gap;
+  const bool tells_gap = code == Code::kNotFound && !gap.empty() &&
+                         (next_gap == after || next_gap == states.end()) && after != states.begin();
+  text += tells_gap ? gap : cause.message();
+  if (after != states.begin()) text += "; the nearest earlier state is " + (after - 1)->Describe();
+  if (after != states.end()) text += "; the nearest later state is " + after->Describe();
+  if (!states.empty()) text += "; `backup ranges` lists all states";
+  return {code == Code::kNotFound && !coverage.holes.empty() ? Code::kDataLoss : code, text};
+}
+
+void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks) {
+  remarks.push_back({.severity = Severity::kNote,
+                     .subject = "time",
+                     .found = "at " + FormatTime(time) + ", the cluster was at revision " +
+                              std::to_string(at.revision)});
+  const Seconds steps(std::abs(at.later_clock_steps));
+  if (steps <= kTimeDoubtMax) return;
+  remarks.push_back(
+      RiskOf("time", "the clock of etcd-warden was set " +
+                         std::string(at.later_clock_steps > 0 ? "forward" : "back") + " by " +
+                         Span(steps) + " after this time. If it was wrong before, this state is " +
+                         Span(steps) + (at.later_clock_steps > 0 ? " newer" : " older") +
+                         " than the time; check it with `snapshot diff`, or use --at-revision"));
+}
+
+void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found) {
+  const Era own = sources.archive.EraOf(found.base.manifest);
+  for (const Range& range : FindCoverage(sources.archive, sources.backups).ranges) {
+    if (range.era == own || found.revision < range.first_revision) continue;
+    if (found.revision > range.last_revision) continue;
+    found.remarks.push_back(RiskOf(
+        "history",
+        "the cluster was restored, so it has had revision " + std::to_string(found.revision) +
+            " twice. This is the newer state; --at-time between " + FormatTime(range.from) +
+            " and " + FormatTime(range.to) + " chooses a state of the other history"));
+    return;
+  }
+}
+
+void RemarkOnNewest(const MomentSources& sources, FoundMoment& found) {
+  const ArchiveReader& archive = sources.archive;
+  const Era era = archive.EraOf(found.base.manifest);
+  const EraEnd end = FindEraEnd(archive, era);
+  const WallTime time =
+      end.revision == found.revision ? std::max(found.time, end.covered) : found.time;
+  found.remarks.push_back({.severity = Severity::kNote,
+                           .subject = "state",
+                           .found = "\"latest\" is revision " + std::to_string(found.revision) +
+                                    ", the state of " + FormatTime(time) + " (" +
+                                    Relative(time, sources.now) + ")"});
+  if (const Chain* chain = FindAbandonedChain(archive)) {
+    const EraEnd lost = FindEraEnd(archive, archive.eras().Of(*chain));
+    found.remarks.push_back(RiskOf(
+        "history", "the cluster was restored or has lost its data after " + FormatTime(lost.time) +
+                       ". The archive has the history before that, up to revision " +
+                       std::to_string(lost.revision) + "; to restore its end, add --at-time " +
+                       FormatTime(lost.time)));
+  }
+  if (end.revision <= found.revision || archive.eras().IsAbandoned(era)) return;
+  const Coverage coverage = FindCoverage(archive, sources.backups);
+  found.ends_at_hole = found.obstacle.code() == Code::kDataLoss ||
+                       std::ranges::any_of(coverage.holes, [&](const Hole& hole) {
+                         return hole.last > found.revision;
+                       });
+  const std::string reason = found.obstacle.ok() ? coverage.end : found.obstacle.message();
+  found.remarks.push_back(
+      RiskOf("archive", "the archive has reached revision " + std::to_string(end.revision) +
+                            ", but the changes after revision " + std::to_string(found.revision) +
+                            " cannot be restored: " + reason));
+}
+
+void AddRisks(const MomentSources& sources, FoundMoment& found) {
+  const backup::Manifest& base = found.base.manifest;
+  const Era era = sources.archive.EraOf(base);
+  if (found.leases.unknown > 0) {
+    found.risks.push_back(
+        RiskOf("leases", "the life of " + Count(found.leases.unknown, "lease") +
+                             " is unknown, so each gets one year and its keys stay. `etcdctl lease "
+                             "timetolive ID --keys` shows these leases with " +
+                             std::to_string(kUnknownLeaseSeconds) +
+                             " s; revoke those of locks and elections"));
+  }
+  if (sources.archive.provenance().lacks_record) {
+    found.risks.push_back(
+        RiskOf("origin",
+               "the destination has no record of this part of the archive, so it is unknown "
+               "whether a later backup has contradicted it"));
+  }
+  const auto next = std::find_if(sources.backups.rbegin(), sources.backups.rend(), [&](auto& each) {
+    return CanBeBase(each) && each.created > base.created && *each.revision >= found.revision &&
+           sources.archive.EraOf(each) == era;
+  });
+  if (next == sources.backups.rend() || found.revision < found.position.revision) return;
+  const std::string changes = DescribeChanges(SettingsOf(base), SettingsOf(*next));
+  if (changes.empty()) return;
+  found.risks.push_back(
+      RiskOf("settings", "the members, the version and the users are those of backup " + base.id +
+                             ", but in the next backup, of " + FormatTime(next->created) + ", " +
+                             changes));
+}
+
+}  // namespace warden::archive

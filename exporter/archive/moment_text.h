@@ -1,0 +1,31 @@
+// What a user is told about a state of the archive, or about its absence.
+#pragma once
+
+#include "exporter/archive/moment.h"
+#include "exporter/archive/time_search.h"
+
+namespace warden::archive {
+
+// Adds the nearest states on both sides to the cause. The code becomes kDataLoss if the archive has
+// a hole.
+Status ExplainMissingState(const MomentSources& sources, const Moment& moment, const Status& cause);
+
+// Says which revision the time means, and whether the clock was set later.
+void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks);
+// Warns if another history has the same revision.
+void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found);
+// Says how old the newest state is, and which later changes it lacks.
+void RemarkOnNewest(const MomentSources& sources, FoundMoment& found);
+// Adds the risks that the state has however it was chosen.
+void AddRisks(const MomentSources& sources, FoundMoment& found);
+
+// The newest revision of the era in the archive, with a time at which it existed.
+struct EraEnd {
+  std::int64_t revision = 0;
+  WallTime time{};
+  // Every write before this time has this revision or an earlier one.
+  WallTime covered{};
+};
+EraEnd FindEraEnd(const ArchiveReader& archive, const Era& era);
+
+}  // namespace warden::archive

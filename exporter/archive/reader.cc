@@ -1,0 +1,141 @@
+#include "exporter/archive/reader.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "exporter/offsite/trust.h"
+
+namespace warden::archive {
+
+Result<Segment> ReadSigned(const ArchiveStore& store, const SegmentFile& file,
+                           const DigestKeys& keys) {
+  WARDEN_ASSIGN_OR_RETURN(Segment segment, store.Read(file));
+  if (segment.Prove(keys) != backup::ManifestProof::kForged) return segment;
+  return offsite::ForgedFile((store.directory() / file.name).string());
+}
+
+bool IsFaultOfFile(const Status& error) {
+  return error.code() == Code::kDataLoss || error.code() == Code::kNotFound;
+}
+
+Result<ArchiveReader> ArchiveReader::Open(const ArchiveStore* here, RemoteArchive* there,
+                                          DigestKeys keys) {
+  ArchiveReader reader;
+  reader.here_ = here;
+  reader.there_ = there;
+  reader.keys_ = std::move(keys);
+  if (here != nullptr) WARDEN_RETURN_IF_ERROR(reader.ListHere());
+  if (there != nullptr) WARDEN_RETURN_IF_ERROR(reader.AddThere());
+  reader.eras_ =
+      Eras::Find(reader.listing_, [&reader](const SegmentFile& file) { return reader.Read(file); });
+  reader.provenance_ = {};
+  return reader;
+}
+
+Status ArchiveReader::ListHere() {
+  // One listing can miss a segment that is being completed. The records come from the first
+  // listing, so they name no revision that the segments lack.
+  WARDEN_ASSIGN_OR_RETURN(listing_, here_->List());
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveListing again, here_->List());
+  deleted_ = ReadDeleted(*here_);
+  std::vector<SegmentFile>& segments = listing_.segments;
+  segments.insert(segments.end(), again.segments.begin(), again.segments.end());
+  listing_.Sort();
+  const auto repeated = std::ranges::unique(segments, [](const auto& one, const auto& other) {
+    return one.chain == other.chain && one.first == other.first;
+  });
+  segments.erase(repeated.begin(), repeated.end());
+  for (SegmentFile& file : segments) {
+    if (!file.is_open) continue;
+    // An open segment is empty until its first sync.
+    const Result<Segment> open = here_->Read(file);
+    if (!open.ok() && !IsFaultOfFile(open.error())) return open.error();
+    file.last = open.ok() ? open->last() : 0;
+  }
+  std::erase_if(segments, [](const SegmentFile& file) { return file.last < file.first; });
+  for (const Chain& chain : listing_.chains) chains_here_.insert(chain.id);
+  return {};
+}
+
+Status ArchiveReader::AddThere() {
+  const ArchiveListing& there = there_->listing();
+  for (const Chain& chain : there.chains) {
+    const auto own = std::ranges::find(listing_.chains, chain.id, &Chain::id);
+    if (own == listing_.chains.end()) {
+      listing_.chains.push_back(chain);
+    } else if (own->is_fetched() || own->periods.empty()) {
+      *own = chain;  // the record here is a stand-in of an earlier version, or it is damaged
+      chains_here_.erase(chain.id);
+    }
+  }
+  std::map<std::string, std::size_t> places;
+  for (const SegmentFile& file : listing_.segments) places.emplace(file.name, places.size());
+  for (const SegmentFile& file : there.segments) {
+    if (const auto own = places.find(file.name); own != places.end()) {
+      listing_.segments[own->second].is_there = true;
+      continue;
+    }
+    listing_.segments.push_back(file);
+    if (listing_.Find(file.chain) != nullptr) continue;
+    // Earlier versions copied no records, so only a segment names the cluster.
+    const Result<Segment> first = there_->Read(file);
+    if (!first.ok() && IsFaultOfFile(first.error())) continue;
+    Chain chain{.id = file.chain,
+                .cluster_id = first.ok() ? first->header().cluster_id : 0,
+                .after = file.first - 1,
+                .fetched_from = there_->destination().name};
+    chain.periods = {AssumePeriod(chain)};
+    if (!first.ok()) refusal_ = first.error();
+    listing_.chains.push_back(std::move(chain));
+  }
+  listing_.Sort();
+  return {};
+}
+
+std::int64_t ArchiveReader::DeletedUntil(const Chain& chain) const {
+  if (chain.is_fetched()) {
+    // Another machine has applied the retention, so its chain begins with the first file.
+    const auto own = listing_.SegmentsOf(chain);
+    return own.empty() ? listing_.NewestOf(chain) : own.front().first - 1;
+  }
+  const auto until = deleted_.until.find(chain.id);
+  return until == deleted_.until.end() ? 0 : until->second;
+}
+
+Status ArchiveReader::Admit(const Chain& chain) const {
+  if (chain.is_fetched()) provenance_.fetched_from = chain.fetched_from;
+  if (chains_here_.contains(chain.id)) return {};
+  const Result<backup::ManifestProof> proof = there_->ProveChain(chain.id);
+  if (proof.status().code() == Code::kNotFound) {
+    provenance_.lacks_record = true;
+    return {};
+  }
+  if (proof.ok() && *proof == backup::ManifestProof::kUnsigned) provenance_.is_unsigned = true;
+  return proof.status();
+}
+
+Result<Segment> ArchiveReader::Read(const SegmentFile& file) const {
+  if (const Chain* chain = listing_.Find(file.chain)) WARDEN_RETURN_IF_ERROR(Admit(*chain));
+  Result<Segment> segment = Status(Code::kNotFound, file.name + " is missing");
+  if (file.is_here) segment = ReadSigned(*here_, file, keys_);
+  if (!segment.ok() && file.is_there) {
+    segment = there_->Read(file);
+    provenance_.fetched_from = there_->destination().name;
+  }
+  // An open segment has no signature yet. Only this machine has one, and signs it later.
+  if (segment.ok() && !file.is_open && segment->Prove(keys_) == backup::ManifestProof::kUnsigned) {
+    provenance_.is_unsigned = true;
+  }
+  return segment;
+}
+
+Status ArchiveReader::Prefetch(const std::vector<SegmentFile>& files) const {
+  std::vector<std::string> names;
+  for (const SegmentFile& file : files) {
+    if (!file.is_here) names.push_back(file.name);
+  }
+  return names.empty() ? Status() : there_->Prefetch(names);
+}
+
+}  // namespace warden::archive

@@ -1,0 +1,71 @@
+// The one way to read an archive: in the backup directory, at a destination, or both together.
+// Every segment is verified when it is read, and the reader remembers the weakest proof.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exporter/archive/deleted.h"
+#include "exporter/archive/eras.h"
+#include "exporter/archive/remote.h"
+#include "exporter/archive/store.h"
+
+namespace warden::archive {
+
+// What is known about the origin of everything that was read.
+struct Provenance {
+  bool is_unsigned = false;   // there is a key, and an input has no keyed digest
+  std::string fetched_from;   // the destination that an input came from; empty: none
+  bool lacks_record = false;  // a chain has no record, so a quarantine would be unknown
+};
+
+// Reads a segment of the backup directory. kUnauthenticated: its signature is wrong.
+Result<Segment> ReadSigned(const ArchiveStore& store, const SegmentFile& file,
+                           const DigestKeys& keys);
+// Whether the error is about one file, so that another file may serve instead.
+bool IsFaultOfFile(const Status& error);
+
+// For one thread.
+class ArchiveReader {
+ public:
+  // `here` or `there` may be null. Both outlive the reader.
+  static Result<ArchiveReader> Open(const ArchiveStore* here, RemoteArchive* there,
+                                    DigestKeys keys);
+
+  // Open segments have the last revision that they had when the reader was opened.
+  const ArchiveListing& listing() const { return listing_; }
+  const Eras& eras() const { return eras_; }
+  Era EraOf(const backup::Manifest& backup) const {
+    return eras_.At(backup.cluster_id, backup.created);
+  }
+  const Provenance& provenance() const { return provenance_; }
+  // Why the cluster of a chain at the destination is unknown, so that the chain cannot be used.
+  const Status& refusal() const { return refusal_; }
+  // The revision up to which retention has deleted the chain; 0: none, or unknown.
+  std::int64_t DeletedUntil(const Chain& chain) const;
+
+  // Prefers the backup directory. Fails as ReadSigned and RemoteArchive::Read.
+  Result<Segment> Read(const SegmentFile& file) const;
+  // Applies the rule of trust to the record of the chain.
+  Status Admit(const Chain& chain) const;
+  // Downloads the segments that only the destination has.
+  Status Prefetch(const std::vector<SegmentFile>& files) const;
+
+ private:
+  Status ListHere();
+  Status AddThere();
+
+  const ArchiveStore* here_ = nullptr;
+  RemoteArchive* there_ = nullptr;
+  DigestKeys keys_;
+  ArchiveListing listing_;
+  std::set<std::string> chains_here_;
+  DeletedSegments deleted_;
+  Eras eras_;
+  Status refusal_;
+  mutable Provenance provenance_;
+};
+
+}  // namespace warden::archive

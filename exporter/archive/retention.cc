@@ -1,0 +1,100 @@
+#include "exporter/archive/retention.h"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+
+#include "exporter/archive/bases.h"
+
+namespace warden::archive {
+namespace {
+
+// Where the time begins that must be kept.
+struct Cutoff {
+  const Chain* chain = nullptr;
+  const Period* period = nullptr;
+  WallTime time{};
+};
+
+// nullopt: the whole archive is younger.
+std::optional<Cutoff> FindCutoff(const ArchiveListing& archive, Nanoseconds keep_within) {
+  for (auto chain = archive.chains.rbegin(); chain != archive.chains.rend(); ++chain) {
+    if (chain->is_fetched()) continue;
+    for (auto period = chain->periods.rbegin(); period != chain->periods.rend(); ++period) {
+      const Nanoseconds length = period->to - period->from;
+      if (length >= keep_within) return Cutoff{&*chain, &*period, period->to - keep_within};
+      keep_within -= std::max(length, Nanoseconds(0));
+    }
+  }
+  return std::nullopt;
+}
+
+// Whether the archive has a hold on the backup that lasts for a while yet.
+bool HasHold(const backup::Manifest& backup, WallTime until) {
+  return std::ranges::any_of(backup.holds, [&](const backup::Hold& hold) {
+    return hold.by == kArchiveHold && hold.IsActive(until);
+  });
+}
+
+void PlanHolds(std::span<const backup::Manifest* const> backups, Seconds keep_within, WallTime now,
+               KeepPlan& plan) {
+  const backup::Manifest* held = nullptr;
+  for (const backup::Manifest* backup : backups) {
+    const bool is_needed = held == nullptr || HasHold(*backup, WallTime::min()) ||
+                           backup->created - held->created >= keep_within / 4;
+    if (!is_needed) continue;
+    // One that ends soon is renewed.
+    if (!HasHold(*backup, now + keep_within)) plan.hold.push_back(backup->id);
+    held = backup;
+  }
+}
+
+// The number of the backups that come before the last backup before the cutoff.
+std::size_t CountOldBases(const std::vector<const backup::Manifest*>& bases, const Cutoff& cutoff) {
+  std::size_t old = 0;
+  for (std::size_t i = 0; i < bases.size(); ++i) {
+    const std::optional<WallTime> from = FirstTimeAfter(*bases[i], *cutoff.period);
+    if (from && *from <= cutoff.time) old = i;
+  }
+  return old;
+}
+
+}  // namespace
+
+KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
+                     const Eras& eras, Seconds keep_within, WallTime now) {
+  KeepPlan plan;
+  const std::optional<Cutoff> cutoff = FindCutoff(archive, keep_within);
+  std::vector<std::string> needed;
+  for (const Chain& chain : archive.chains) {
+    const auto bases = BackupsOn(chain, archive.NewestOf(chain), backups, eras);
+    const std::span<const SegmentFile> segments = archive.SegmentsOf(chain);
+    const bool is_old = chain.is_fetched() ? chain.ended_at < now - keep_within
+                                           : cutoff && !chain.is_open() && &chain < cutoff->chain;
+    std::size_t old = is_old ? bases.size() : 0;
+    if (is_old) {
+      plan.old_chains.push_back(chain);
+      plan.old_segments.insert(plan.old_segments.end(), segments.begin(), segments.end());
+    } else if (cutoff && cutoff->chain == &chain && !bases.empty()) {
+      old = CountOldBases(bases, *cutoff);
+      // The recorder continues with the newest complete segment.
+      for (const SegmentFile& segment : segments) {
+        const bool has_successor = &segment != &segments.back() && !(&segment + 1)->is_open;
+        if (has_successor && segment.last <= *bases[old]->revision) {
+          plan.old_segments.push_back(segment);
+        }
+      }
+    }
+    for (std::size_t i = 0; i < bases.size(); ++i) {
+      if (i >= old) needed.push_back(bases[i]->id);
+      if (i < old && HasHold(*bases[i], now)) plan.release.push_back(bases[i]->id);
+    }
+    if (chain.usable_until() > 0) PlanHolds(std::span(bases).subspan(old), keep_within, now, plan);
+  }
+  // Two chains can begin with the same backup.
+  std::erase_if(plan.release,
+                [&](const std::string& id) { return std::ranges::count(needed, id); });
+  return plan;
+}
+
+}  // namespace warden::archive

@@ -1,0 +1,38 @@
+#include "exporter/archive/stored_subject.h"
+
+#include "exporter/archive/inspector.h"
+
+namespace warden::archive {
+namespace {
+
+constexpr Seconds kStoredReadingTime{10};
+
+Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& store,
+                      const Clock& clock) {
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store, nullptr, keys));
+  if (archive.listing().chains.empty()) return Kept();
+  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
+                          backup::ListBackups(store.files(), backup.directory));
+  return Summarize(archive.listing(),
+                   Inspector(store.files(), clock, backup.directory)
+                       .Inspect(archive, listing.backups, keys,
+                                {.at = clock.Steady() + kStoredReadingTime, .stop = {}}));
+}
+
+}  // namespace
+
+ArchiveSubject ReadStoredSubject(const config::BackupConfig& backup, Files& files,
+                                 const Clock& clock) {
+  const ArchiveStore store(files, backup.directory);
+  const Result<Kept> kept = ReadKept(backup, store, clock);
+  ArchiveSubject subject;
+  subject.standing.kept = kept.ok() ? *kept : Kept{.holes = {kept.error().message()}};
+  for (const config::DestinationConfig& destination : backup.destinations) {
+    subject.copies[destination.name] =
+        ArchiveDestination(store, backup.directory, destination, {}).LoadState();
+  }
+  return subject;
+}
+
+}  // namespace warden::archive

@@ -1,0 +1,49 @@
+#include "exporter/base/temporary_directory.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <random>
+#include <string>
+#include <string_view>
+
+#include "exporter/base/text.h"
+
+namespace warden {
+namespace {
+
+constexpr std::string_view kDirectoryPrefix = "etcd-warden-temporary-";
+constexpr std::string_view kInUseName = ".in-use";
+
+// Other users can create entries in /var/tmp, so only own directories are touched.
+void RemoveLeftOverDirectories(Files& files, const Files::Path& parent) {
+  const auto entries = files.List(parent);
+  if (!entries.ok()) return;
+  for (const DirectoryEntry& entry : *entries) {
+    if (!entry.name.starts_with(kDirectoryPrefix)) continue;
+    const Files::Path path = parent / entry.name;
+    struct stat state = {};
+    if (::lstat(path.c_str(), &state) != 0 || !S_ISDIR(state.st_mode)) continue;
+    if (state.st_uid != ::geteuid() || !files.Stat(path / kInUseName).ok()) continue;
+    const Result<bool> is_used = files.IsLocked(path / kInUseName);
+    if (is_used.ok() && !*is_used) files.RemoveTree(path).ok();
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<TemporaryDirectory>> TemporaryDirectory::Create(Files& files,
+                                                                       const Files::Path& parent) {
+  RemoveLeftOverDirectories(files, parent);
+  std::random_device random;
+  const std::uint64_t name = std::uniform_int_distribution<std::uint64_t>()(random);
+  const Files::Path path = parent / (std::string(kDirectoryPrefix) + FormatId(name));
+  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
+  // The lock gets its name when it is held, so no other process takes the directory for left over.
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock, files.Lock(path / ".new"));
+  auto directory = std::make_unique<TemporaryDirectory>(files, path, std::move(lock));
+  WARDEN_RETURN_IF_ERROR(files.Rename(path / ".new", path / kInUseName));
+  return directory;
+}
+
+}  // namespace warden

@@ -1,0 +1,93 @@
+// `backup ranges`: lists the states that can be restored.
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "exporter/base/interruption.h"
+#include "exporter/base/text.h"
+#include "exporter/cli/backup_target.h"
+#include "exporter/cli/output.h"
+#include "exporter/cli/source_flags.h"
+#include "exporter/recovery_point/archive_report.h"
+
+namespace warden::cli {
+namespace {
+
+struct BackupRangesFlags {
+  BackupFlags target;
+  IdentityFlag identity;
+  bool accepts_unproven = false;
+  FormatFlag format;
+};
+
+void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, Json& json) {
+  const std::string name = place.destination.empty() ? "(here)" : place.destination;
+  const auto add_gap = [&](const std::string& reason) {
+    if (!reason.empty()) rows.push_back({name, "", "", "", "gap: " + reason});
+  };
+  Json ranges = Json::array();
+  for (const auto& range : place.coverage.ranges) {
+    add_gap(range.gap);
+    const std::string first = std::to_string(range.first_revision);
+    const bool is_backup = range.chain.empty();
+    rows.push_back({name, FormatTime(range.from), range.has_times ? FormatTime(range.to) : "",
+                    is_backup ? first : first + " to " + std::to_string(range.last_revision),
+                    is_backup         ? "backup " + range.base
+                    : range.has_times ? "every time and revision"
+                                      : "every revision"});
+    ranges.push_back({{"from", FormatTime(range.from)},
+                      {"to", FormatTime(range.to)},
+                      {"every_time", range.has_times},
+                      {"first_revision", range.first_revision},
+                      {"last_revision", range.last_revision},
+                      {"cluster_id", FormatId(range.era.cluster_id)},
+                      {"backup", range.base},
+                      {"gap_before", range.gap}});
+  }
+  add_gap(place.coverage.end);
+  if (!place.failure.ok()) {
+    rows.push_back({name, "", "", "", "unknown: " + place.failure.message()});
+  } else if (ranges.empty()) {
+    rows.push_back({name, "", "", "", "nothing"});
+  }
+  json.push_back({{"destination", place.destination.empty() ? Json() : Json(place.destination)},
+                  {"error", place.failure.message()},
+                  {"ranges", std::move(ranges)},
+                  {"gap_after", place.coverage.end}});
+}
+
+int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
+  const Interruption interruption;
+  BackupTools tools(console);
+  const auto target = LoadTarget(flags.target);
+  if (!target.ok()) return Fail(console, kUsage, target.error());
+  std::vector<Row> rows;
+  Json json = Json::array();
+  Status failure;
+  for (const recovery_point::PlaceRanges& place :
+       recovery_point::ListRanges(*target->cluster, flags.identity.ForFetch(flags.accepts_unproven),
+                                  tools.ForRecovery(interruption.token()))) {
+    AddPlace(place, rows, json);
+    if (failure.ok()) failure = place.failure;
+  }
+  Print(console, flags.format.format(), {"PLACE", "FROM", "TO", "REVISIONS", "RESTORES"}, rows,
+        json);
+  return failure.ok() ? kSuccess : Fail(console, kFailed, failure);
+}
+
+}  // namespace
+
+Run DeclareBackupRanges(CLI::App& app) {
+  auto flags = std::make_shared<BackupRangesFlags>();
+  flags->target.Declare(app);
+  app.add_flag("--unproven", flags->accepts_unproven, "Also list copies without proof of origin");
+  flags->identity.Declare(app);
+  flags->format.Declare(app);
+  app.footer(
+      "Reads the continuous archive in the backup directory, and lists the files at each\n"
+      "destination. `backup verify` also reads the files at the destinations. Exit code 1: a\n"
+      "place cannot be read.");
+  return [flags](Console& console) { return RunBackupRanges(console, *flags); };
+}
+
+}  // namespace warden::cli

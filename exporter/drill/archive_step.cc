@@ -1,0 +1,105 @@
+// The step of a drill that goes on from the backup to a state of the continuous archive.
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+
+#include "exporter/archive/coverage.h"
+#include "exporter/archive/write_moment.h"
+#include "exporter/drill/steps.h"
+#include "exporter/offsite/rebuild.h"
+#include "exporter/recovery_point/lookup.h"
+
+namespace warden::drill {
+namespace {
+
+// Fails if the replay has ended at a hole, and not at the end of the archive.
+Status CheckReachedEnd(const archive::ArchiveReader& reader, const archive::FoundMoment& moment) {
+  if (moment.obstacle.code() == Code::kDataLoss) return moment.obstacle;
+  for (const archive::Hole& hole : archive::FindCoverage(reader, {}).holes) {
+    const bool is_next = hole.first <= moment.revision + 1 && moment.revision < hole.last;
+    const archive::Era era = reader.eras().Of(*reader.listing().Find(hole.chain));
+    if (is_next && era == reader.EraOf(moment.base.manifest)) {
+      return {Code::kDataLoss, hole.Describe()};
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+// A drill of "latest" and a scheduled drill of a copy restore the newest state. Other scheduled
+// drills restore a random revision.
+Result<DrillSteps::Found> DrillSteps::GoForward() {
+  const bool is_scheduled = request_.trigger == backup::TriggerKind::kSchedule;
+  if (!request_.backup.archive ||
+      (!is_scheduled && request_.backup_id != recovery_point::kLatest)) {
+    return Found();
+  }
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
+                          DigestKeys::Read(request_.backup.manifest_key_file));
+  const archive::ArchiveStore here(tools_.files, request_.backup.directory);
+  std::unique_ptr<archive::RemoteArchive> there;
+  if (const auto* destination =
+          recovery_point::FindDestination(request_.backup, chosen_.destination)) {
+    // A new machine has no records, so it must find the copy by listing.
+    WARDEN_RETURN_IF_ERROR(
+        offsite::AskForCopy(*destination, chosen_.backup.id, deadline_).status());
+    WARDEN_ASSIGN_OR_RETURN(
+        there,
+        archive::RemoteArchive::Open(
+            tools_.files, {.destination = *destination,
+                           .keys = keys,
+                           .fetch = {request_.drill.age_identity_file, offsite::Unproven::kAccept},
+                           .scratch = scratch_->path(),
+                           .deadline = deadline_}));
+  }
+  WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
+                          archive::ArchiveReader::Open(there ? nullptr : &here, there.get(), keys));
+  const archive::Era era = reader.EraOf(chosen_.backup);
+  std::int64_t revision = archive::kEndOfArchive;
+  const std::int64_t newest = archive::History(reader, era).Reach(*receipt_.revision);
+  if (is_scheduled && !there && newest > *receipt_.revision) {
+    std::random_device random;
+    revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
+  } else if (reader.eras().IsAbandoned(era)) {
+    return Found();
+  }
+  WARDEN_ASSIGN_OR_RETURN(archive::OpenSnapshot snapshot,
+                          archive::OpenSnapshotFile(tools_.files, path_));
+  WARDEN_ASSIGN_OR_RETURN(
+      const archive::FoundMoment moment,
+      archive::Replay(reader,
+                      {.manifest = chosen_.backup,
+                       .snapshot = std::make_shared<archive::OpenSnapshot>(std::move(snapshot))},
+                      revision, deadline_.stop));
+  if (revision == archive::kEndOfArchive) WARDEN_RETURN_IF_ERROR(CheckReachedEnd(reader, moment));
+  return moment.is_replayed() ? UseMoment(reader, moment) : Found();
+}
+
+Result<DrillSteps::Found> DrillSteps::UseMoment(const archive::ArchiveReader& reader,
+                                                const archive::FoundMoment& moment) {
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools_.files.FreeBytes(scratch_->path()));
+  const std::uint64_t bytes = database_bytes_ + moment.bytes;
+  if (free < bytes + EtcdDiskBytes(bytes) + database_bytes_) {
+    receipt_.notes.emplace_back(
+        "the disk has too little free space for a state of the archive, so the drill restored "
+        "only the backup");
+    return Found();
+  }
+  path_ = scratch_->path() / "moment.db";
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, tools_.files.Create(path_));
+  WARDEN_RETURN_IF_ERROR(archive::WriteMoment(
+      reader, moment,
+      {tools_.files, *file, path_, archive::ChoosePast(reader, moment, {}), deadline_.stop}));
+  WARDEN_RETURN_IF_ERROR(VerifyAndOpen().status());
+  const std::string revision = "revision " + std::to_string(moment.revision);
+  receipt_.notes.push_back("the drill restored " + revision + " with the continuous archive");
+  if (reader.provenance().is_unsigned) {
+    receipt_.notes.emplace_back("a segment has no keyed digest, so nothing proves its origin");
+  }
+  return Found(revision + ", " + std::to_string(moment.revision - moment.position.revision) +
+               " behind the backup");
+}
+
+}  // namespace warden::drill

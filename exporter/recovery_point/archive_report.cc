@@ -1,0 +1,155 @@
+#include "exporter/recovery_point/archive_report.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/archive/destination.h"
+#include "exporter/archive/inspector.h"
+#include "exporter/recovery_point/archived.h"
+
+namespace warden::recovery_point {
+namespace {
+
+void AddLoneBackups(const archive::ArchiveReader& reader,
+                    const std::vector<backup::Manifest>& backups, archive::Coverage& coverage) {
+  std::vector<archive::Range>& ranges = coverage.ranges;
+  for (const backup::Manifest& backup : backups) {
+    if (!backup.verified() || !backup.revision) continue;
+    const archive::Era era = reader.EraOf(backup);
+    const bool is_within = std::ranges::any_of(ranges, [&](const archive::Range& range) {
+      return !range.chain.empty() && range.era == era && range.first_revision <= *backup.revision &&
+             *backup.revision <= range.last_revision;
+    });
+    if (is_within) continue;
+    const auto later = std::ranges::find_if(
+        ranges, [&](const archive::Range& range) { return range.from > backup.created; });
+    ranges.insert(later, {.chain = {},
+                          .era = era,
+                          .base = backup.id,
+                          .first_revision = *backup.revision,
+                          .last_revision = *backup.revision,
+                          .from = backup.created,
+                          .to = backup.created,
+                          .has_times = false});
+  }
+}
+
+Result<archive::Inspection> InspectHere(ArchivedStates& states,
+                                        const config::ClusterConfig& cluster, const Tools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
+                          DigestKeys::Read(cluster.backup->manifest_key_file));
+  archive::Inspection inspection =
+      archive::Inspector(tools.files, tools.clock, cluster.backup->directory)
+          .Inspect(states.reader(), *backups, keys, {.at = SteadyTime::max(), .stop = tools.stop});
+  if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+  return inspection;
+}
+
+Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster,
+                                     const std::string& destination,
+                                     const offsite::FetchOptions& fetch, const Tools& tools) {
+  if (destination.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster}, tools));
+    WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectHere(*states, cluster, tools));
+    for (const std::string& fault : found.damaged_backups) tools.progress.Note(fault);
+    AddLoneBackups(states->reader(), found.intact_backups, found.coverage);
+    return found.coverage;
+  }
+  WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                          TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+  WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster,
+                                                                   .destination = destination,
+                                                                   .fetch = fetch,
+                                                                   .scratch = scratch->path(),
+                                                                   .reads_catalogue = false},
+                                                                  tools));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* copies, states->Backups());
+  const archive::ArchiveReader& reader = states->reader();
+  for (const std::string& complaint : states->complaints()) {
+    tools.progress.Note("not used at " + destination + ": " + complaint);
+  }
+  if (!reader.refusal().ok()) tools.progress.Note("not used: " + reader.refusal().message());
+  archive::Coverage coverage = archive::FindCoverage(reader, *copies);
+  std::erase_if(coverage.ranges, [&](const archive::Range& range) {
+    const Status admitted = reader.Admit(*reader.listing().Find(range.chain));
+    if (!admitted.ok()) tools.progress.Note("not used: " + admitted.message());
+    return !admitted.ok();
+  });
+  AddLoneBackups(reader, *copies, coverage);
+  return coverage;
+}
+
+VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
+                            const config::DestinationConfig& destination,
+                            const Files::Path& identity_file, const Tools& tools) {
+  VerifiedArchive verified{.destination = destination.name};
+  const config::BackupConfig& backup = *cluster.backup;
+  const archive::ArchiveStore store(tools.files, backup.directory);
+  const auto check = [&]() -> Result<archive::CheckReport> {
+    WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
+    const archive::ArchiveDestination there(store, backup.directory, destination, keys);
+    return there.Check(there.LoadState(), {.identity_file = identity_file},
+                       {.at = SteadyTime::max(), .stop = tools.stop});
+  };
+  const Result<archive::CheckReport> report = check();
+  if (!report.ok()) {
+    verified.findings = {"cannot be checked: " + report.error().message()};
+    return verified;
+  }
+  verified.checked = report->checked;
+  verified.unchecked = report->unchecked;
+  verified.findings = report->faults;
+  for (const std::string& repair : report->repairs)
+    verified.findings.push_back("repaired: " + repair);
+  return verified;
+}
+
+}  // namespace
+
+std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
+                                    const offsite::FetchOptions& fetch, const Tools& tools) {
+  std::vector<PlaceRanges> places(1);
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    if (!destination.put_only) places.push_back({.destination = destination.name});
+  }
+  for (PlaceRanges& place : places) {
+    Result<archive::Coverage> coverage = FindRanges(cluster, place.destination, fetch, tools);
+    place.failure = coverage.status();
+    if (coverage.ok()) place.coverage = *std::move(coverage);
+  }
+  return places;
+}
+
+std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
+                                           const Files::Path& identity_file, const Tools& tools) {
+  const archive::ArchiveStore store(tools.files, cluster.backup->directory);
+  if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
+  std::vector<VerifiedArchive> places(1);
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    if (destination.put_only) {
+      tools.progress.Note("the archive at " + destination.name + " is not checked: it is put_only");
+    } else {
+      places.push_back(VerifyThere(cluster, destination, identity_file, tools));
+    }
+  }
+  // The repairs come first, so this tells what is left.
+  const auto states = ArchivedStates::Open({.cluster = cluster}, tools);
+  const Result<archive::Inspection> here =
+      states.ok() ? InspectHere(**states, cluster, tools) : states.error();
+  if (!here.ok()) {
+    places.front().findings = {"cannot be checked: " + here.error().message()};
+    return places;
+  }
+  const archive::ArchiveListing& listing = (*states)->reader().listing();
+  places.front().checked = here->checked;
+  places.front().findings = archive::Summarize(listing, *here).holes;
+  for (const archive::Chain& chain : listing.chains) {
+    if (chain.quarantined.empty()) continue;
+    places.front().findings.push_back("chain " + chain.id +
+                                      " is in quarantine: " + chain.quarantined);
+  }
+  return places;
+}
+
+}  // namespace warden::recovery_point

@@ -1,0 +1,39 @@
+// What `backup ranges` and `backup verify` find out about the continuous archive.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/archive/coverage.h"
+#include "exporter/config/config.h"
+#include "exporter/offsite/fetch.h"
+#include "exporter/recovery_point/tools.h"
+
+namespace warden::recovery_point {
+
+struct PlaceRanges {
+  std::string destination;  // empty: the backup directory
+  Status failure = {};      // the place cannot be read
+  // Has also each backup that is outside of all ranges, as a range without a chain.
+  archive::Coverage coverage = {};
+};
+
+// Reads every segment here. A destination is only listed, as a new machine would see it; one that
+// is `put_only` is left out.
+std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
+                                    const offsite::FetchOptions& fetch, const Tools& tools);
+
+struct VerifiedArchive {
+  std::string destination;  // empty: the backup directory
+  std::size_t checked = 0;  // segments
+  std::size_t unchecked = 0;
+  // What was wrong, also if it is repaired now; one line each.
+  std::vector<std::string> findings = {};
+};
+
+// Reads every segment here and at each destination, and repairs each side from the other. Returns
+// nothing if the backup directory has no archive.
+std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
+                                           const Files::Path& identity_file, const Tools& tools);
+
+}  // namespace warden::recovery_point

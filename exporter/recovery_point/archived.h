@@ -1,0 +1,82 @@
+// The states of the continuous archive, in the backup directory and at a destination.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exporter/archive/moment.h"
+#include "exporter/backup/revision_marks.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/config/config.h"
+#include "exporter/offsite/fetch.h"
+#include "exporter/recovery_point/tools.h"
+
+namespace warden::recovery_point {
+
+// How long the download of a backup and its segments may take.
+inline constexpr Seconds kFetchTime{3600};
+
+struct ArchiveAccess {
+  const config::ClusterConfig& cluster;
+  std::string destination = {};  // may be empty
+  offsite::FetchOptions fetch = {};
+  // Copies are fetched into this directory instead of the catalogue; empty: into the catalogue.
+  Files::Path scratch = {};
+  bool reads_catalogue = true;  // otherwise only the destination is read, as by a new machine
+};
+
+// For one thread. The cluster and the tools outlive it.
+class ArchivedStates {
+ public:
+  static Result<std::unique_ptr<ArchivedStates>> Open(ArchiveAccess access, const Tools& tools);
+  ArchivedStates(ArchiveAccess access, Tools tools);
+
+  const archive::ArchiveReader& reader() const { return *reader_; }
+  bool empty() const { return reader_->listing().chains.empty(); }
+  // Why copies at the destination were not used.
+  const std::vector<std::string>& complaints() const { return complaints_; }
+  // Of the catalogue and the destination, the newest first. The first call asks the destination.
+  Result<const std::vector<backup::Manifest>*> Backups();
+
+  // As archive::OpenBase. Fetches the backup if it is missing or damaged here.
+  Result<archive::Base> OpenBase(const backup::Manifest& backup);
+  // The directory that has the file of a base that was opened.
+  Files::Path DirectoryOf(const archive::Base& base) const;
+  // As archive::FindMoment.
+  Result<archive::FoundMoment> Find(const archive::Moment& moment);
+
+  // Makes a backup of a replayed state.
+  Result<backup::Manifest> Publish(const archive::FoundMoment& found,
+                                   std::optional<std::uint64_t> quota_bytes) const;
+  // Writes a replayed state into a file that vanishes with the result.
+  Result<ScratchFile> WriteScratch(const archive::FoundMoment& found) const;
+
+  // The newest revision of each chain.
+  std::vector<backup::RevisionMark> Marks() const;
+  // The keys that were written after the base. Each has the revision of its deletion, or 0 if it
+  // exists at the end of the archive.
+  Result<std::map<std::string, std::int64_t>> ListNewerValues(const archive::Base& base) const;
+
+ private:
+  Status OpenReader();
+
+  const ArchiveAccess access_;
+  const Tools tools_;
+  const Files::Path catalogue_;
+  offsite::CopySource target_;  // where copies are fetched to
+  const archive::ArchiveStore store_;
+  const config::DestinationConfig* destination_ = nullptr;
+  DigestKeys keys_;
+  std::unique_ptr<archive::RemoteArchive> remote_;
+  std::optional<archive::ArchiveReader> reader_;
+  std::optional<std::vector<backup::Manifest>> backups_;
+  std::vector<std::string> complaints_;
+  std::set<std::string> fetched_;
+};
+
+}  // namespace warden::recovery_point

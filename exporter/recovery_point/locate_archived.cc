@@ -1,0 +1,212 @@
+#include "exporter/recovery_point/locate_archived.h"
+
+#include <utility>
+
+#include "exporter/archive/moment_text.h"
+#include "exporter/base/text.h"
+#include "exporter/recovery_point/archived.h"
+
+namespace warden::recovery_point {
+namespace {
+
+Finding ArchiveRisk(std::string text) {
+  return {.severity = Severity::kWarning, .subject = "archive", .found = std::move(text)};
+}
+
+void Append(Findings& all, const Findings& more) {
+  all.insert(all.end(), more.begin(), more.end());
+}
+
+void UseBase(const ArchivedStates& states, const archive::Base& base, Location& found) {
+  found.manifest = base.manifest;
+  found.path = states.DirectoryOf(base) / base.manifest.file;
+}
+
+void AddNewerValues(const ArchivedStates& states, const archive::Base& base, Location& found) {
+  auto newer = states.ListNewerValues(base);
+  if (newer.ok()) {
+    found.newer_values = *std::move(newer);
+    return;
+  }
+  found.remarks.push_back(
+      ArchiveRisk("it is unknown whether the archive has newer values of these keys: " +
+                  newer.error().message()));
+}
+
+Status UseReplayed(const Request& request, const ArchivedStates& states,
+                   const archive::FoundMoment& moment, Location& found) {
+  found.manifest = moment.base.manifest;
+  if (!request.is_for_restore) {
+    WARDEN_ASSIGN_OR_RETURN(ScratchFile file, states.WriteScratch(moment));
+    found.assembled = std::make_shared<ScratchFile>(std::move(file));
+    found.path = found.assembled->path();
+    found.name = "revision " + std::to_string(moment.revision) + " of the archive";
+    return {};
+  }
+  const Result<backup::Manifest> published = states.Publish(moment, request.quota_bytes);
+  if (published.ok()) {
+    found.manifest = *published;
+    found.path = found.catalogue / published->file;
+    return {};
+  }
+  const Code code = published.error().code();
+  if (request.target.given() ||
+      (code != Code::kResourceExhausted && code != Code::kPermissionDenied)) {
+    return published.error();
+  }
+  // A backup can be restored from a full or read-only directory, and the plan says what it lacks.
+  UseBase(states, moment.base, found);
+  found.unwritten = published.error();
+  found.remarks = {ArchiveRisk("the archive has the changes up to revision " +
+                               std::to_string(moment.revision) +
+                               ", but this plan has only backup " + moment.base.manifest.id + ": " +
+                               published.error().message())};
+  return {};
+}
+
+// What becomes of a newest state that ends at a hole.
+enum class AtHole { kAccept, kRefuse };
+
+Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,
+                      const Tools& tools, Location& found) {
+  if (!destination.empty() && !request.is_for_restore && found.scratch == nullptr) {
+    WARDEN_ASSIGN_OR_RETURN(found.scratch,
+                            TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+  }
+  auto opened = ArchivedStates::Open({.cluster = *request.cluster,
+                                      .destination = destination,
+                                      .fetch = request.fetch,
+                                      .scratch = found.scratch ? found.scratch->path() : ""},
+                                     tools);
+  const bool is_configured = request.cluster->backup->archive.has_value();
+  if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
+  if (!opened.ok() || ((*opened)->empty() && !(is_configured && request.target.by_time()))) {
+    return false;
+  }
+  ArchivedStates& states = **opened;
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
+  const backup::Manifest* latest = archive::FindLatestBase(*backups, tools.clock.Now());
+  if (latest == nullptr) return false;
+  found.seen = states.Marks();
+  if (!states.complaints().empty() && !request.target.given()) {
+    found.refused = "a copy at the destination was not used: " + states.complaints().front();
+  }
+  if (request.prefers_backup && !request.target.given()) {
+    WARDEN_ASSIGN_OR_RETURN(const archive::Base base, states.OpenBase(*latest));
+    UseBase(states, base, found);
+    AddNewerValues(states, base, found);
+    return true;
+  }
+  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
+  const Result<archive::FoundMoment> moment = states.Find(wanted);
+  // Files of an archive that was switched off do not hide the times of the backups.
+  if (!is_configured && moment.status().code() == Code::kNotFound) return false;
+  WARDEN_RETURN_IF_ERROR(moment.status());
+  if (moment->ends_at_hole && at_hole == AtHole::kRefuse) {
+    return Status(Code::kDataLoss, "the changes after revision " +
+                                       std::to_string(moment->revision) +
+                                       " are missing or damaged");
+  }
+  found.remarks = moment->remarks;
+  found.is_latest = !request.target.given();
+  found.target = RecoveryTarget();
+  if (moment->is_replayed()) {
+    WARDEN_RETURN_IF_ERROR(UseReplayed(request, states, *moment, found));
+    return true;
+  }
+  UseBase(states, moment->base, found);
+  if (request.is_for_restore) Append(found.remarks, moment->risks);
+  if (moment->revision < moment->position.revision) found.target = {.revision = moment->revision};
+  return true;
+}
+
+// Replaces a target time by its revision, if the archive knows it.
+Status ResolveTime(const Request& request, ArchivedStates& states, Location& found) {
+  const backup::Manifest& backup = *found.manifest;
+  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
+  const auto at = archive::FindRevisionAt(states.reader(), *backups, *wanted.time);
+  if (!at.ok()) return at.error().code() == Code::kNotFound ? Status() : at.error();
+  if (at->era != states.reader().EraOf(backup) || at->revision > *backup.revision) {
+    return {Code::kFailedPrecondition,
+            "--at-time " + request.target.time + ": the cluster was at revision " +
+                std::to_string(at->revision) + ", which backup " + backup.id +
+                " does not have; give \"latest\" instead, so that the archive is used"};
+  }
+  found.target = {.revision = at->revision};
+  archive::RemarkOnTime(*at, *wanted.time, found.remarks);
+  return {};
+}
+
+}  // namespace
+
+Result<bool> LocateArchived(const Request& request, const Tools& tools, Location& found) {
+  if (!request.destination.empty() || request.cluster->backup->destinations.empty()) {
+    return LocateAt(request, request.destination, AtHole::kAccept, tools, found);
+  }
+  Result<bool> located = LocateAt(request, "", AtHole::kRefuse, tools, found);
+  if (located.status().code() != Code::kDataLoss) return located;
+  std::string text = located.error().message();
+  for (const config::DestinationConfig& each : request.cluster->backup->destinations) {
+    if (each.put_only) continue;
+    tools.progress.Note("a file in the backup directory is damaged or missing; trying " +
+                        each.name);
+    Result<bool> fetched = LocateAt(request, each.name, AtHole::kRefuse, tools, found);
+    if (fetched.ok()) return fetched;
+    if (fetched.error().message() == located.error().message()) continue;
+    text += "; with destination " + each.name + ": " + fetched.error().message();
+  }
+  if (request.target.given()) return Status(Code::kDataLoss, text);
+  located = LocateAt(request, "", AtHole::kAccept, tools, found);
+  if (!located.ok()) return Status(Code::kDataLoss, text);
+  found.remarks.push_back(ArchiveRisk("no destination has replaced the file: " + text));
+  return located;
+}
+
+Status RelateToArchive(const Request& request, const Tools& tools, Location& found) {
+  const auto opened = ArchivedStates::Open({.cluster = *request.cluster}, tools);
+  if (!opened.ok()) {
+    found.remarks.push_back(ArchiveRisk("the archive cannot be read: " + opened.error().message()));
+    return {};
+  }
+  ArchivedStates& states = **opened;
+  const backup::Manifest& backup = *found.manifest;
+  if (states.empty() || !backup.revision) return {};
+  found.seen = states.Marks();
+  if (request.target.by_time()) return ResolveTime(request, states, found);
+  if (request.target.given()) return {};
+  if (request.prefers_backup) {
+    const Result<archive::Base> base = states.OpenBase(backup);
+    if (base.ok()) AddNewerValues(states, *base, found);
+    return {};
+  }
+  const archive::EraEnd end = archive::FindEraEnd(states.reader(), states.reader().EraOf(backup));
+  if (request.is_for_restore && end.revision > *backup.revision) {
+    found.remarks.push_back(ArchiveRisk(
+        "the archive has newer data, up to revision " + std::to_string(end.revision) + " at " +
+        FormatTime(end.time) + "; to restore it, give \"latest\" and --config.file"));
+  }
+  return {};
+}
+
+Result<backup::Manifest> Assemble(Request request, const Tools& tools) {
+  request.is_for_restore = true;
+  Location found{.path = {}, .catalogue = request.cluster->backup->directory};
+  WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(request, tools, found));
+  if (!has_archive) {
+    return Status(Code::kNotFound,
+                  "no verified backup and no continuous archive lead to this state; `backup "
+                  "ranges` lists the states that can be restored");
+  }
+  WARDEN_RETURN_IF_ERROR(found.unwritten);
+  if (found.target && found.target->revision) {
+    return Status(Code::kNotFound, "the archive does not lead to revision " +
+                                       std::to_string(*found.target->revision) + ", but backup " +
+                                       found.manifest->id +
+                                       " has it; use this backup with --at-revision");
+  }
+  NoteRisks(found.remarks, tools.progress);
+  return *found.manifest;
+}
+
+}  // namespace warden::recovery_point

@@ -1,0 +1,21 @@
+// The part of Open that uses the continuous archive.
+#pragma once
+
+#include "exporter/recovery_point/recovery_point.h"
+
+namespace warden::recovery_point {
+
+// Finds the state that "latest" and the target mean, and fills in the location. Returns false if
+// there is no archive, so that the newest backup is meant. If a file is damaged and no destination
+// is named, the destinations are tried.
+Result<bool> LocateArchived(const Request& request, const Tools& tools, Location& found);
+
+// Adds what the archive knows about a backup that was named: the revision of a target time, and the
+// later changes.
+Status RelateToArchive(const Request& request, const Tools& tools, Location& found);
+
+// Makes a backup of the target in the catalogue, unless a backup has exactly this state. Notes the
+// remarks about the state.
+Result<backup::Manifest> Assemble(Request request, const Tools& tools);
+
+}  // namespace warden::recovery_point

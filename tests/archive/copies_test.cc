@@ -1,0 +1,124 @@
+// The archive at a destination, which is a real directory that rclone writes to.
+#include "exporter/archive/copies.h"
+
+#include <filesystem>
+
+#include "tests/archive/recorded.h"
+#include "tests/support/recording_logger.h"
+#include "tests/support/temp_dir.h"
+
+namespace warden::archive {
+namespace {
+
+struct FilesOnDisk {
+  testing::TempDir dir_;
+  PosixFiles files_;
+};
+
+class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protected ArchiveWriter {
+ protected:
+  ArchiveCopiesTest() : ArchiveWriter(files_, dir_ / "backups") {
+    keys_ = *DigestKeys::Read(dir_.Write("key", "a key that is long enough\n"));
+    destination_.name = "far";
+    MoveTo("far");
+    history_.Play(10);
+    const backup::Manifest base = AddBackup(history_, clock_.Now());
+    history_.Play(12);
+    Record(history_, *base.revision - 1, 1);
+    segments_ = store_.List()->segments;
+    EXPECT_GE(segments_.size(), 3U);
+    Copy();
+  }
+
+  void MoveTo(const std::string& name) {
+    std::filesystem::create_directory(dir_ / name);
+    destination_.remote = (dir_ / name).string();
+  }
+  // One round of a copier that has just started.
+  void Copy() {
+    SegmentCopier copier(
+        {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
+        destination_);
+    const Status round = copier.Look({});
+    EXPECT_TRUE(round.ok()) << round.message();
+  }
+  Deadline InAMinute() const { return {.at = real_clock_.Steady() + Seconds(60)}; }
+  CheckReport Check() const {
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    const Result<CheckReport> report = there.Check(there.LoadState(), {}, InAMinute());
+    EXPECT_TRUE(report.ok()) << report.status().message();
+    return report.ok() ? *report : CheckReport();
+  }
+  // As a new machine, which has only the backup.
+  Result<std::int64_t> RestoreFromThere(std::int64_t revision, offsite::Unproven unproven) {
+    WARDEN_ASSIGN_OR_RETURN(const auto there,
+                            RemoteArchive::Open(files_, {.destination = destination_,
+                                                         .keys = keys_,
+                                                         .fetch = {.unproven = unproven},
+                                                         .scratch = dir_ / "scratch",
+                                                         .deadline = InAMinute()}));
+    WARDEN_ASSIGN_OR_RETURN(const auto reader, ArchiveReader::Open(nullptr, there.get(), keys_));
+    WARDEN_ASSIGN_OR_RETURN(const FoundMoment found, Find(reader, {.revision = revision}));
+    return found.revision;
+  }
+  Result<std::int64_t> RestoreFromThere() { return RestoreFromThere(history_.last(), {}); }
+  Files::Path Here(std::size_t i) const { return store_.directory() / segments_[i].name; }
+  Files::Path There(std::size_t i) const {
+    return Files::Path(destination_.remote) / "archive" / segments_[i].name;
+  }
+
+  SystemClock real_clock_;
+  testing::RecordingLogger log_;
+  StandingBoard board_;
+  config::DestinationConfig destination_;
+  testing::History history_{3};
+  std::vector<SegmentFile> segments_;
+};
+
+TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
+  MoveTo("other");
+  Copy();
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
+  Damage(There(0));
+  std::filesystem::remove(There(1));
+  Damage(Here(2));
+  EXPECT_FALSE(RestoreFromThere().ok());
+  const CheckReport report = Check();
+  EXPECT_EQ(report.repairs.size(), 3U);
+  EXPECT_TRUE(report.faults.empty());
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(Find({})->revision, history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, ASegmentThatBothSidesLackIsAHole) {
+  Damage(Here(1));
+  std::filesystem::remove(There(1));
+  EXPECT_EQ(Check().holes.at(0).first, segments_[1].first);
+  EXPECT_EQ(*RestoreFromThere(segments_[0].last, {}), segments_[0].last);
+}
+
+TEST_F(ArchiveCopiesTest, AQuarantineReachesTheDestination) {
+  Chain chain = *store_.Load(segments_[0].chain);
+  chain.quarantined = "a backup has other data";
+  ASSERT_TRUE(store_.Save(chain).ok());
+  Copy();
+  EXPECT_TRUE(Mentions(RestoreFromThere().status().message(), "quarantine"));
+}
+
+TEST_F(ArchiveCopiesTest, AWrongSignatureIsRefusedWithEveryFlag) {
+  const auto sign_with = [&](const DigestKeys& keys) {
+    return WriteAtomically(files_, There(1), *Compress(store_.Read(segments_[1])->Finish(keys)));
+  };
+  ASSERT_TRUE(sign_with({}).ok());
+  EXPECT_EQ(RestoreFromThere().status().code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).ok());
+  ASSERT_TRUE(sign_with(*DigestKeys::Read(dir_.Write("other", "another key that is long\n"))).ok());
+  EXPECT_EQ(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).status().code(),
+            Code::kUnauthenticated);
+}
+
+}  // namespace
+}  // namespace warden::archive
