@@ -16,11 +16,12 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+from harness.archived import FLAGS, ArchiveTest
 from harness.destinations import AgeKey
 from harness.restores import RestoreTest, ask, place_flags, read_all, start_flag
 from harness.stages import delete, put
 from harness.support import ROOT, THOROUGH, cluster_section, write_config
-from harness.versions import VersionTest, for_every_minor
+from harness.versions import for_every_minor
 
 from lab.etcd import EtcdCluster
 from lab.keys import Gateway
@@ -32,8 +33,6 @@ MOMENTS = 200 if THOROUGH else 25
 ASK_PAUSE = 0 if THOROUGH else 0.15  # between two requests for a hash
 KEYS = 80
 HISTORY = 50  # revisions that a compaction keeps
-# Elections within a fraction of a second: nothing here is about time.
-FLAGS = ("--heartbeat-interval=50", "--election-timeout=500")
 Answer = tuple[int, int, int]  # revision, hash, and the compaction of the member
 
 
@@ -72,43 +71,6 @@ class Writer(threading.Thread):
                 written = put(name, b"v" * chance.randrange(50), chance.choice(leases))
                 operations.append(written if chance.random() < 0.6 else delete(name))
             self.revision = gateway.txn(operations)
-
-
-class ArchiveTest(VersionTest):
-    def setUp(self) -> None:
-        self.directory = self.state / self.id().rpartition(".")[2]
-        self.directory.mkdir()
-
-    def configure(self, cluster: EtcdCluster, **backup: Any) -> Path:
-        backup = {"directory": str(self.directory / "backups"), "archive": {}} | backup
-        section = cluster_section(cluster, backup=backup)
-        return write_config(self.directory / "warden.yaml", [section])
-
-    def wait_for_base(self, warden: Warden, count: int = 1) -> None:
-        """The archive has asked for the backup with which it begins, and has it."""
-        wait_until(lambda: len(warden.backups()) >= count, 60, "the archive has a backup", [warden])
-
-    def newest_is_archived(self, warden: Warden, revision: int) -> None:
-        wait_until(
-            lambda: (warden.page().value("archive_revision") or 0) >= revision,
-            60,
-            "the archive has every revision",
-            [warden],
-        )
-
-    def wait_until_covered(self, warden: Warden, at: float) -> None:
-        wait_until(
-            lambda: warden.page().value("archive_covered_timestamp_seconds") > at,
-            30,
-            "the archive has every write from before that time",
-            [warden],
-        )
-
-    def assemble(self, config: Path, *flags: str) -> dict[str, Any]:
-        answer: dict[str, Any] = self.command.json(
-            "backup", "assemble", f"--config.file={config}", *flags
-        )
-        return answer
 
 
 class Moments(ArchiveTest):
