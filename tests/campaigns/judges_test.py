@@ -81,14 +81,12 @@ class RestoreTest(unittest.TestCase):
         self.assertIn("/a/1 is missing", describe_difference(before, after))
         self.assertIn("/a/1 should not exist", describe_difference(after, before))
 
-    def test_another_revision_needs_a_risk_about_the_archive(self) -> None:
+    def test_no_risk_excuses_another_revision(self) -> None:
         history, told = make_history(), "the archive ends earlier"
         self.assertIsNone(describe_revision(make_plan(3), history, 35))
         self.assertIn("an older", describe_revision(make_plan(2), history, 35))
         self.assertIn("a newer", describe_revision(make_plan(4), history, 35))
-        self.assertIsNone(describe_revision(make_plan(2, told), history, 35))
-        self.assertIsNotNone(describe_revision(make_plan(2, told, is_risk=False), history, 35))
-        self.assertIsNotNone(describe_revision(make_plan(2, "a peer listens"), history, 35))
+        self.assertIsNotNone(describe_revision(make_plan(2, told), history, 35))
 
     def test_a_shortened_lease_needs_a_risk(self) -> None:
         state, plan = make_history().state(3), make_plan(3)

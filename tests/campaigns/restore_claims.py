@@ -18,9 +18,7 @@ from lab.waiting import LabError, wait_until
 
 # A restored time may be off by this many seconds, because a busy machine delays the watch.
 TOLERANCE = 3.0
-# The manual promises copies of the archive after "some ten seconds".
 COPY_TIME = 25.0
-COMPLETE = {"archive_copy_up": 1, "archive_copy_pending": 0}
 # A time is affected by the faults of so many seconds before and after it.
 BEFORE, AFTER = 5.0, 25.0
 
@@ -58,7 +56,7 @@ def choose_time(world: World, times: Sequence[float]) -> float:
 
 def describe_revision(plan: RestorePlan, history: History, moment: float) -> str | None:
     lowest, highest = history.revisions_at(moment, TOLERANCE)
-    if lowest <= plan.revision <= highest or plan.names(r"\barchive\b|between the revisions"):
+    if lowest <= plan.revision <= highest:
         return None
     age = "an older" if plan.revision < lowest else "a newer"
     return f"the plan has {age} state, revision {plan.revision} instead of {lowest} to {highest}"
@@ -95,8 +93,7 @@ def _restore(
         wrong = describe_revision(RestorePlan(result.out), history, moment)
         return ("restored-time", f"{title}: {wrong}") if wrong else None
 
-    command = ["restore", "plan", "latest", f"--at-time={at}", *plan_flags(world)]
-    result = run(*command)
+    result = run("restore", "plan", "latest", f"--at-time={at}", *plan_flags(world))
     if not (problem := find_problem(result)):
         world.report.judge("restorable", None)
         world.report.judge("restored-time", None)
@@ -104,11 +101,6 @@ def _restore(
         return
     if result.code != 0 and _is_excused(world, warden, moment, tags):
         raise NotCheckedError(f"{title} is refused because of a fault that is reported")
-    # The following details tell known faults apart.
-    if not any(moment + 1 < each.sent < moment + BEFORE for each in history.acknowledgements):
-        tags.add("no-write-follows")
-    if not find_problem(run(*command)):
-        tags.add("second-try-is-right")
     assembled = run("backup", "assemble", f"--at-time={at}")
     world.report.judge(problem[0], f"{problem[1]}; `backup assemble` ends with {assembled}", tags)
 
@@ -128,11 +120,8 @@ def check_destination(world: World) -> None:
     warden = _warden(world)
 
     def copied_times() -> list[float]:
-        until = time.time() - COPY_TIME
-        page, metrics = warden.page(), warden.metrics()
-        for name, value in COMPLETE.items():
-            if metrics.value(name) != value:
-                raise LabError(f"{name} is {metrics.value(name)}")
+        page = warden.page()
+        until = warden.metrics().value("archive_copy_covered_timestamp_seconds") or 0.0
         copied = [
             parse_time(each["created"]) for each in page["backups"]["backups"] if each["copies"]
         ]
@@ -177,7 +166,8 @@ def check_latest(world: World) -> None:
     plan = RestorePlan(result.out)
     lowest, _ = history.revisions_at(times[-1], TOLERANCE)
     wrong = None
-    if plan.revision < lowest and not plan.names(r"\barchive\b"):
+    is_told = plan.names(r"\barchive\b") and _is_excused(world, warden, times[-1], tags)
+    if plan.revision < lowest and not is_told:
         wrong = f"{title} has revision {plan.revision}, but revision {lowest} is offered"
     if world.report.judge("restored-time", wrong, tags) and plan.revision > history.base:
         try_plan(world, plan, history, title, tags)
