@@ -259,7 +259,7 @@ function(c, b, p)
       p.row('Continuous archive', [
         p.table(
           'Archives',
-          'The archives that are the furthest behind are at the top. Behind: a restore would lose the writes of this time. At risk: revisions that are not in the archive. Gaps: times whose moments cannot be restored. Contradicted: parts of the archive that differ from a backup. Holes: parts whose files are missing or damaged, in the backup directory and at the worst destination.',
+          'The archives that are the furthest behind are at the top. Behind: a restore would lose the writes of this time. At risk: revisions that are not in the archive. Gaps: times whose moments cannot be restored. Contradicted: parts of the archive that differ from a backup. Holes: missing or damaged files, here or at the worst destination.',
           [
             p.now(archiveBehind),
             p.now(q.minPerCluster('archive_revisions_at_risk')),
