@@ -171,8 +171,7 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
   Coverage coverage;
   const ArchiveListing& listing = archive.listing();
   for (const Chain& chain : listing.chains) {
-    // The first revision existed before the chain, and a compaction may have removed it.
-    const std::int64_t after = std::max(chain.after + 1, archive.DeletedUntil(chain));
+    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedUntil(chain));
     const std::int64_t last = std::min(listing.NewestOf(chain), chain.usable_until());
     std::ranges::move(FindHoles(chain.id, listing.SegmentsOf(chain), after, last, conditions),
                       std::back_inserter(coverage.holes));

@@ -154,7 +154,7 @@ Result<CheckReport> ArchiveDestination::Check(const CopiedArchive& state,
   };
   for (const Chain& chain : archive.listing().chains) {
     if (chain.is_fetched() || !state.until.contains(chain.id)) continue;
-    const std::int64_t after = std::max(chain.after + 1, archive.DeletedUntil(chain));
+    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedUntil(chain));
     for (const Hole& hole : FindHoles(chain.id, archive.listing().SegmentsOf(chain), after,
                                       state.until.at(chain.id), condition)) {
       report.holes.push_back(hole);

@@ -78,7 +78,8 @@ Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing
     if (segment.chain == chain.id && !segment.is_open) last = &segment;
   }
   // Nothing was written.
-  if (last == nullptr && chain.covered_revision <= chain.after + 1) return store_.Remove(chain);
+  if (last == nullptr && chain.covered_revision <= chain.RecordedAfter())
+    return store_.Remove(chain);
   if (last == nullptr || last->last < chain.covered_revision) {
     return Close(chain, "the newest segment is missing");
   }

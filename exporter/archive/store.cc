@@ -52,6 +52,12 @@ WallTime Chain::begun() const {
   return std::min(id_time(), periods.front().from) + back;
 }
 
+std::int64_t Chain::RecordedAfter() const {
+  const bool began_at_after =
+      !periods.empty() && !periods.front().is_inexact && periods.front().first_revision == after;
+  return began_at_after ? after : after + 1;
+}
+
 std::string Hole::Describe() const {
   return "revisions " + std::to_string(first) + " to " + std::to_string(last) + " of chain " +
          chain + " are missing or damaged";

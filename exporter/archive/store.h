@@ -53,6 +53,9 @@ struct Chain {
   WallTime id_time() const;
   // When the chain began. If the clock was set back since, the time is corrected by as much.
   WallTime begun() const;
+  // Every later revision must be in a segment. The first revision of a chain mostly existed before
+  // the chain, and a compaction may have removed it.
+  std::int64_t RecordedAfter() const;
 
   void ListFields(RecordFields& fields) {
     fields("cluster_id", HexId{cluster_id});

@@ -107,7 +107,7 @@ class Commands(ArchivedCluster):
         restore = ("keys", "restore", "--from=latest", "--prefix=app/", config)
         shown = self.command.run(*restore)
         self.assertIn("--at-revision 3", shown.stdout + shown.stderr)
-        self.command.output(*restore, good, "--yes", f"--receipt={self.directory / 'receipt'}")
+        self.command.output(*restore, good, "--apply", f"--receipt={self.directory / 'receipt'}")
         self.assertEqual("good", self.etcd.etcdctl("get", "app/setting", "--print-value-only").strip())
         self.assertEqual(backups, [each["id"] for each in self.warden.backups()])
 
@@ -145,7 +145,7 @@ class Commands(ArchivedCluster):
         self.follow()
         self.etcd.etcdctl("member", "add", "new", "--learner", "--peer-urls=http://127.0.0.1:1")
         self.wait_for_base(self.warden, 2)
-        self.assertEqual(2, len(self.warden.backups()[0]["members"]))
+        self.assertIn("http://127.0.0.1:1", json.dumps(self.warden.backups()[0]))
 
 
 class Outages(ArchivedCluster):
@@ -173,6 +173,7 @@ class Outages(ArchivedCluster):
         last = self.put("during", "pause again")
         time.sleep(4)
         self.warden.resume()
+        self.newest_is_archived(self.warden, last)
         self.assertEqual(last, self.assemble(self.config, self.mark_time())["revision"])
         config = f"--config.file={self.config}"
         refused = self.command.run("backup", "assemble", config, f"--at-time={uncertain}")
