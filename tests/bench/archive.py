@@ -2,7 +2,6 @@
 etcd-backup-restore, which watches the same member at the same time."""
 
 import random
-import re
 import shutil
 import signal
 import time
@@ -99,12 +98,7 @@ def assemble(warden: WarmWarden, revision: int) -> list[str]:
 
 
 def newest_moment(warden: WarmWarden) -> int:
-    """A revision that never was: the refusal names the newest that can be had."""
-    done = Command(BINARY).run(*assemble(warden, 10**12))
-    if not (found := re.search(r"they end with revision (\d+)", done.stderr + done.stdout)):
-        raise LabError(f"backup assemble: {(done.stderr or done.stdout).strip()}")
-    Command(BINARY).output(*assemble(warden, int(found[1])))
-    return int(found[1])
+    return int(Command(BINARY).json("backup", "assemble", f"--config.file={warden.config}")["revision"])
 
 
 def run(lab: Laboratory) -> list[Row]:

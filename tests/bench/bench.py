@@ -12,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "deploy" / "quickstart")]
 
 import archive  # noqa: E402
+import archive_deletion  # noqa: E402
 import burst  # noqa: E402
 import fleet  # noqa: E402
 import proof  # noqa: E402
@@ -41,6 +42,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "puts": puts.run,
     "restore": restore.run,
     "archive": archive.run,
+    "archive-deletion": archive_deletion.run,
     "archive-restore": archive.restore,
     "defragment": upkeep.run,
 }
