@@ -100,7 +100,9 @@ def _check_status(scene: Scene, incident: Incident) -> None:
         raise LabError(f"writes fail, but status ends with {result}")
     if any(each["cause"] == "user_refused" for each in findings):
         raise LabError(f"status blames the user, whose password is right: {findings}")
-    if not incident.needs_daemon and all(each["cause"] != incident.cause for each in findings):
+    # A stuck apply can block the metrics page, too. To one command, the member then looks frozen.
+    causes = {incident.cause, "call_hangs"} if incident.cause == "apply_stuck" else {incident.cause}
+    if not incident.needs_daemon and all(each["cause"] not in causes for each in findings):
         raise LabError(f"status does not name {incident.cause}: {findings}")
 
 
