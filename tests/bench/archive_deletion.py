@@ -1,5 +1,7 @@
 """What a deletion of a million keys in one request costs etcd and the continuous archive."""
 
+from contextlib import suppress
+
 from laboratory import Laboratory
 from measure import Row, peak_resident_bytes, processor_seconds
 from proof import MEGABYTE
@@ -9,9 +11,9 @@ from harness.support import cluster_section
 
 from lab import ports
 from lab.etcd import EtcdCluster, Ports
-from lab.keys import Gateway
+from lab.keys import Gateway, count_keys
 from lab.process import Process
-from lab.waiting import wait_until
+from lab.waiting import LabError, wait_until
 
 BATCH = 2_000
 PREFIX = "/registry/events/default/"
@@ -66,6 +68,11 @@ def _delete(lab: Laboratory, keys: int, *, with_archive: bool) -> tuple[float, i
         wait_until(has_next_write, 60, "the watch has begun", [watcher], 1)
         markers = watcher.log_text().count("/marker") + 1
         before = processor_seconds(member.pid)
-        cluster.etcdctl("--command-timeout=120s", "del", "--prefix", PREFIX)
+        # etcd stops waiting for the request after seven seconds, and carries it out all the same.
+        with suppress(LabError):
+            cluster.etcdctl("--command-timeout=120s", "del", "--prefix", PREFIX)
         wait_until(has_next_write, 300, "the watcher has the deletion", [watcher], 1)
-        return processor_seconds(member.pid) - before, peak_resident_bytes(watcher.pid)
+        used = processor_seconds(member.pid) - before
+        if count_keys(cluster) != 1:
+            raise LabError("the keys were not deleted")
+        return used, peak_resident_bytes(watcher.pid)
