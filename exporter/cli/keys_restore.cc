@@ -164,6 +164,7 @@ Run DeclareKeysRestore(CLI::App& app) {
       ->type_name("drop|keep")
       ->capture_default_str();
   app.add_option("--rate", flags->rate, "Write at most this number of keys per second")
+      ->transform(DropLeadingZeros)
       ->check(CLI::Range(1, kRateMax).description(""))
       ->type_name("N")
       ->capture_default_str();

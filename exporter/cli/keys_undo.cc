@@ -9,6 +9,7 @@
 #include "exporter/cli/connection.h"
 #include "exporter/cli/keys_report.h"
 #include "exporter/cli/progress.h"
+#include "exporter/cli/source_flags.h"
 
 namespace warden::cli {
 namespace {
@@ -48,6 +49,7 @@ Run DeclareKeysUndo(CLI::App& app) {
       ->required()
       ->type_name("FILE");
   app.add_option("--rate", flags->rate, "Change at most this number of keys per second")
+      ->transform(DropLeadingZeros)
       ->check(CLI::Range(1, 100'000).description(""))
       ->type_name("N")
       ->capture_default_str();

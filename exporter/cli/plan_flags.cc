@@ -150,6 +150,7 @@ void PlanFlags::Declare(CLI::App& app, const char* snapshot) {
                  "Highest revision that the cluster was seen at: --bump-revision auto raises the "
                  "revisions above it, and the plan shows how many revisions are lost")
       ->type_name("REVISION")
+      ->transform(DropLeadingZeros)
       ->check(CLI::PositiveNumber);
   app.add_option("--profile", profile_,
                  "Use of the cluster: kubernetes, or auto to find out from its keys")

@@ -35,10 +35,18 @@ offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unproven) const {
           .unproven = accepts_unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse};
 }
 
+std::string DropLeadingZeros(std::string number) {
+  const bool is_decimal = number.find_first_not_of("0123456789") == std::string::npos;
+  if (!is_decimal || number.empty()) return number;
+  number.erase(0, std::min(number.find_first_not_of('0'), number.size() - 1));
+  return number;
+}
+
 void MomentFlags::Declare(CLI::App& app, const std::string& action) {
   app.add_option("--at-revision", target_.revision,
                  action + " the keys as they were at this revision")
       ->type_name("REVISION")
+      ->transform(DropLeadingZeros)
       ->check(CheckIsRevision);
   app.add_option("--at-time", target_.time,
                  action +

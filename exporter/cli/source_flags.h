@@ -62,6 +62,9 @@ class ReadFlags {
   IdentityFlag identity_;
 };
 
+// For the `transform` of an option with a number, because CLI11 reads "041" as an octal number.
+std::string DropLeadingZeros(std::string number);
+
 inline constexpr const char* kStateHelp =
     "Snapshot, packed or not, or a file member/snap/db; or with --config.file the id of a backup, "
     "or \"latest\" for the backups and the archive";
