@@ -30,10 +30,8 @@ std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config,
                                             metrics::Instruments& instruments) {
   if (!config.backup || config.backup->destinations.empty()) return nullptr;
   return std::make_shared<offsite::Copier>(
-      offsite::CopySource{.cluster = config.name,
-                          .directory = config.backup->directory,
-                          .manifest_key_file = config.backup->manifest_key_file},
-      config.backup->destinations, offsite::CopyTools{env.files, env.clock, env.log, instruments});
+      offsite::CopySourceOf(config), config.backup->destinations,
+      offsite::CopyTools{env.files, env.clock, env.log, instruments});
 }
 
 collector::Observed ClusterRuntime::Observe(const Deadline& deadline, Sharing sharing) const {

@@ -44,7 +44,7 @@ Result<Offsite> Prepare(const BackupOffsiteFlags& flags, BackupTools& tools,
                         const Interruption& interruption) {
   WARDEN_ASSIGN_OR_RETURN(BackupTarget target, LoadTarget(flags.target));
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
-  offsite::CopySource source = recovery_point::CopySourceOf(*target.cluster);
+  offsite::CopySource source = offsite::CopySourceOf(*target.cluster);
   return Offsite{
       .target = std::move(target),
       .source = std::move(source),

@@ -109,6 +109,12 @@ void DestinationCopier::TakeHolds(std::vector<backup::Manifest>& copies) const {
     } else if (here.error().code() != Code::kNotFound) {
       copy.holds.push_back({.by = "the manifest cannot be read"});
     }
+    // The archive of another machine may continue the copy, but its holds are not known here. That
+    // machine takes a new base after 1.25 times `keep_within` at the latest.
+    if (source_.archive_keep_within > Seconds(0) && store_.WasFound(copy.id)) {
+      copy.holds.push_back(
+          {.by = "archive", .until = copy.created + source_.archive_keep_within / 4 * 9});
+    }
   }
 }
 

@@ -138,6 +138,14 @@ Result<bool> IsOurs(const CopySource& source, const backup::Manifest& backup,
 
 }  // namespace
 
+CopySource CopySourceOf(const config::ClusterConfig& cluster) {
+  const config::BackupConfig& backup = *cluster.backup;
+  return {.cluster = cluster.name,
+          .directory = backup.directory,
+          .manifest_key_file = backup.manifest_key_file,
+          .archive_keep_within = backup.archive ? backup.archive->keep_within : Seconds(0)};
+}
+
 Result<Files::Path> ClearSpool(const CopySource& source,
                                const config::DestinationConfig& destination, Files& files) {
   const Files::Path spool = source.directory / backup::kSpoolName / destination.name;

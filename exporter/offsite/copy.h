@@ -9,7 +9,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/result.h"
-#include "exporter/config/backup_config.h"
+#include "exporter/config/config.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/rclone.h"
@@ -23,7 +23,11 @@ struct CopySource {
   Files::Path directory;  // of the catalogue
   // File with the keys that prove manifests (backup/manifest_proof.h); empty: no proof.
   Files::Path manifest_key_file = {};
+  Seconds archive_keep_within{};  // of the continuous archive; 0: there is none
 };
+
+// The cluster must have a section `backup`.
+CopySource CopySourceOf(const config::ClusterConfig& cluster);
 
 // What copies need; all outlive them.
 struct CopyTools {

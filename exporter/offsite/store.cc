@@ -11,6 +11,7 @@
 namespace warden::offsite {
 namespace {
 
+constexpr std::string_view kFoundName = "found";
 constexpr std::string_view kStateName = ".state";
 
 }  // namespace
@@ -50,11 +51,17 @@ Status DestinationStore::Record(const backup::Manifest& copy) {
 }
 
 Status DestinationStore::RecordText(const std::string& id, std::string_view manifest) {
-  WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_));
+  WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_ / kFoundName));
+  WARDEN_RETURN_IF_ERROR(WriteAtomically(*files_, directory_ / kFoundName / id, ""));
   return WriteAtomically(*files_, directory_ / backup::ManifestName(id), manifest);
 }
 
+bool DestinationStore::WasFound(const std::string& id) const {
+  return files_->Stat(directory_ / kFoundName / id).ok();
+}
+
 Status DestinationStore::Forget(const std::string& id) {
+  if (WasFound(id)) WARDEN_RETURN_IF_ERROR(files_->Remove(directory_ / kFoundName / id));
   const Status removed = files_->Remove(directory_ / backup::ManifestName(id));
   if (removed.code() == Code::kNotFound) return {};
   return removed.ok() ? files_->SyncDirectory(directory_) : removed;

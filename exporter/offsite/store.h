@@ -2,6 +2,7 @@
 // catalogue, so that neither a restart nor a scrape has to ask for it.
 //
 //   copies/<destination>/<id>.json    the copy's manifest, the same as at the destination
+//   copies/<destination>/found/<id>   empty; the copy was found there, and not made by this machine
 //   copies/<destination>/.state       how the last attempts went
 //   copies/<destination>/.lock        held while something is copied or deleted there
 #pragma once
@@ -45,6 +46,8 @@ class DestinationStore {
   Status Record(const backup::Manifest& copy);
   // As the destination has it, byte by byte: what its keyed digest is over.
   Status RecordText(const std::string& id, std::string_view manifest);
+  // Whether RecordText has recorded the copy.
+  bool WasFound(const std::string& id) const;
   // kNotFound is success.
   Status Forget(const std::string& id);
 

@@ -16,7 +16,7 @@ ArchivedStates::ArchivedStates(ArchiveAccess access, Tools tools)
     : access_(std::move(access)),
       tools_(std::move(tools)),
       catalogue_(access_.cluster.backup->directory),
-      target_(CopySourceOf(access_.cluster)),
+      target_(offsite::CopySourceOf(access_.cluster)),
       store_(tools_.files, catalogue_) {
   if (!access_.scratch.empty()) target_.directory = access_.scratch;
 }

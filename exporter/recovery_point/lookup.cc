@@ -145,12 +145,6 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
           "; the destinations are " + Join(names, ", "));
 }
 
-offsite::CopySource CopySourceOf(const config::ClusterConfig& cluster) {
-  return {.cluster = cluster.name,
-          .directory = cluster.backup->directory,
-          .manifest_key_file = cluster.backup->manifest_key_file};
-}
-
 Status CompareWithCatalogue(Files& files, const Files::Path& directory,
                             const std::string& destination, const backup::Manifest& copy) {
   const offsite::DestinationStore records(files, directory, destination);

@@ -58,7 +58,6 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
                                                            const std::string& name,
                                                            const std::string& label);
 // The cluster must have a backup section.
-offsite::CopySource CopySourceOf(const config::ClusterConfig& cluster);
 
 // For a copy that is not fetched into the catalogue. kDataLoss: the catalogue, or its record of the
 // copy, has another snapshot with this id. kFailedPrecondition: it has the backup in quarantine.

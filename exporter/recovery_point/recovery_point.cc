@@ -93,7 +93,7 @@ Status CheckQuarantine(const Request& request, const Location& found) {
 Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(const config::DestinationConfig* destination,
                           ChooseDestination(*request.cluster, request.destination, "--from"));
-  offsite::CopySource source = CopySourceOf(*request.cluster);
+  offsite::CopySource source = offsite::CopySourceOf(*request.cluster);
   if (request.is_for_restore) WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
   const offsite::Unproven unproven = request.fetch.unproven;
   std::vector<std::string> refused;

@@ -164,6 +164,17 @@ TEST_F(RebuildTest, ChecksTheDigestOfCopiesThatItKnows) {
   }
 }
 
+TEST_F(RebuildTest, KeepsFoundCopiesThatTheArchiveOfALostMachineMayNeed) {
+  const backup::Manifest found = Send(1);
+  std::filesystem::remove_all(source_.directory / backup::kCopiesName);
+  ASSERT_TRUE(Rebuild().ok());
+  source_.archive_keep_within = Seconds(24L * 3600);
+  KeepLast(1);
+  Send(2);
+  const backup::Manifest newest = Send(3);
+  EXPECT_EQ(WholeCopies(), (Ids{newest.id, found.id}));
+}
+
 TEST_F(RebuildTest, RecordsAFoundCopyOnlyIfItIsProven) {
   const std::string id = Send(1).id;
   const std::string record = TheStore().List()->front().sha256;
