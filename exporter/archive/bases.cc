@@ -29,7 +29,8 @@ std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t 
     const std::int64_t revision = *backup.revision;
     // An earlier backup with a later revision is of the history before a restore.
     const bool is_ahead = revision > chain.after + 1 && backup.created + kTimeDoubtMax < begun;
-    if (revision >= chain.after && revision <= newest && !is_ahead) found.push_back(&backup);
+    if (revision >= chain.lowest_base() && revision <= newest && !is_ahead)
+      found.push_back(&backup);
   }
   std::ranges::sort(found, {}, [](const backup::Manifest* backup) {
     return std::pair(*backup->revision, backup->created);

@@ -171,6 +171,9 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
   Coverage coverage;
   const ArchiveListing& listing = archive.listing();
   for (const Chain& chain : listing.chains) {
+    if (const auto files = listing.SegmentsOf(chain); chain.is_unreadable() && !files.empty()) {
+      coverage.holes.push_back({chain.id, files.front().first, files.back().last});
+    }
     const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedUntil(chain));
     const std::int64_t last = std::min(listing.NewestOf(chain), chain.usable_until());
     std::ranges::move(FindHoles(chain.id, listing.SegmentsOf(chain), after, last, conditions),

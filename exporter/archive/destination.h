@@ -86,6 +86,8 @@ class ArchiveDestination {
   Status CheckIsMounted() const;
   Status CheckSegment(const SegmentFile& file, bool is_good_here, RemoteArchive& there,
                       const Deadline& deadline, CheckReport& report) const;
+  Status CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
+                      const Deadline& deadline, CheckReport& report) const;
   Status CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                     const Deadline& deadline, CheckReport& report) const;
 

@@ -4,6 +4,7 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/backup/changes.h"
+#include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
 
 namespace warden::archive {
@@ -47,14 +48,43 @@ std::vector<SegmentFile> ChooseToRead(const std::vector<SegmentFile>& copied,
   return chosen;
 }
 
-Status CheckCopyOfBase(const backup::Manifest& copy, const offsite::Rclone& rclone, bool reads,
-                       const Deadline& deadline) {
+// The record as it was when the chain had only the revisions up to `last`.
+Chain CutRecord(Chain chain, std::int64_t last) {
+  std::erase_if(chain.periods, [&](const Period& period) { return period.first_revision > last; });
+  if (chain.covered_revision <= last) return chain;
+  if (!chain.periods.empty() && chain.periods.back().last_revision > last) {
+    chain.periods.back().to = chain.periods.back().from;
+    chain.periods.back().last_revision = chain.periods.back().first_revision;
+  }
+  chain.covered = chain.periods.empty() ? WallTime() : chain.periods.back().to;
+  chain.covered_revision = chain.periods.empty() ? 0 : chain.periods.back().last_revision;
+  return chain;
+}
+
+Status CheckManifestOfCopy(const backup::Manifest& record,
+                           const config::DestinationConfig& destination, const DigestKeys& keys,
+                           const Deadline& deadline) {
+  const Result<offsite::FoundCopy> copy = offsite::AskForCopy(destination, record.id, deadline);
+  const Code code = copy.status().code();
+  if (!copy.ok() && code != Code::kDataLoss && code != Code::kInvalidArgument) return copy.error();
+  const bool is_same = copy.ok() && copy->manifest.sha256 == record.sha256 &&
+                       copy->manifest.stored->sha256 == record.stored->sha256 &&
+                       copy->manifest.revision == record.revision &&
+                       copy->manifest.cluster_id == record.cluster_id &&
+                       backup::Prove(copy->text, keys) != backup::ManifestProof::kForged;
+  return is_same ? Status() : Status(Code::kDataLoss, "has a damaged manifest");
+}
+
+Status CheckCopyOfBase(const backup::Manifest& copy, const config::DestinationConfig& destination,
+                       const DigestKeys& keys, bool reads, const Deadline& deadline) {
+  const offsite::Rclone rclone = offsite::MakeRclone(destination);
   WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files, rclone.List(deadline));
   const auto file = std::ranges::find(files, copy.stored->file, &offsite::RemoteFile::name);
   const bool has_manifest =
       std::ranges::count(files, backup::ManifestName(copy.id), &offsite::RemoteFile::name) > 0;
   if (!has_manifest || file == files.end()) return {Code::kDataLoss, "is missing"};
   if (file->size_bytes != copy.stored->size_bytes) return {Code::kDataLoss, "has another size"};
+  WARDEN_RETURN_IF_ERROR(CheckManifestOfCopy(copy, destination, keys, deadline));
   if (!reads) return {};
   WARDEN_ASSIGN_OR_RETURN(const std::string sha256, rclone.HashWhole(file->name, deadline));
   return sha256 == copy.stored->sha256 ? Status() : Status(Code::kDataLoss, "is damaged");
@@ -91,6 +121,31 @@ Status ArchiveDestination::CheckSegment(const SegmentFile& file, bool is_good_he
   return {};
 }
 
+// Repairs the record of each chain of this machine, on either side.
+Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
+                                        const Deadline& deadline, CheckReport& report) const {
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader here, ArchiveReader::Open(&store_, nullptr, keys_));
+  for (const Chain& chain : here.listing().chains) {
+    const auto until = state.until.find(chain.id);
+    if (chain.is_fetched() || until == state.until.end()) continue;
+    const std::string name = backup::ManifestName(chain.id);
+    const bool is_good_there = there.ProveChain(chain.id).ok();
+    if (chain.is_unreadable() && is_good_there) {
+      Chain record = *there.listing().Find(chain.id);
+      record.fetched_from.clear();
+      if (record.is_open()) record.ended = "the file of the chain was lost";
+      WARDEN_RETURN_IF_ERROR(store_.Save(record));
+      report.repairs.push_back(name + " was fetched again from " + destination_.name);
+    } else if (!chain.is_unreadable() && !is_good_there && !chain.periods.empty()) {
+      WARDEN_RETURN_IF_ERROR(Upload(CutRecord(chain, until->second), deadline));
+      // Earlier versions copied no records.
+      if (!state.remote.empty())
+        report.repairs.push_back(name + " was copied again to " + destination_.name);
+    }
+  }
+  return {};
+}
+
 // The first backup of a range leads to all its states.
 Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                                       const Deadline& deadline, CheckReport& report) const {
@@ -100,7 +155,7 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
   for (const backup::Manifest& copy : copies) {
     if (std::ranges::count(ranges, copy.id, &Range::base) == 0) continue;
     const Status checked =
-        CheckCopyOfBase(copy, offsite::MakeRclone(destination_), options.reads_bases, deadline);
+        CheckCopyOfBase(copy, destination_, keys_, options.reads_bases, deadline);
     if (checked.ok()) continue;
     if (checked.code() != Code::kDataLoss) return checked;
     const std::string fault =
@@ -129,9 +184,10 @@ Result<CheckReport> ArchiveDestination::Check(const CopiedArchive& state,
                            .scratch = store_.spool(),
                            .records = CopyRecords::Read(files, catalogue_, destination_.name),
                            .deadline = deadline}));
+  CheckReport report;
+  WARDEN_RETURN_IF_ERROR(CheckRecords(state, *there, deadline, report));
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive,
                           ArchiveReader::Open(&store_, there.get(), keys_));
-  CheckReport report;
   const std::vector<SegmentFile> chosen =
       ChooseToRead(ListCopied(archive, state), options, report.last_read);
   std::set<std::string> lost;

@@ -87,6 +87,13 @@ Status Follower::CheckChain(const std::vector<snapshot::Source>& members, std::i
   if (newest < recorded.received && !has_revision) {
     return End("the cluster went back to revision " + std::to_string(newest), Ending::kAbandoned);
   }
+  // Each revision needs a raft entry, so only a restore can raise the revision by more.
+  const etcd::MemberStatus& status = members.front().status;
+  const auto entries = static_cast<std::int64_t>(status.raft_index);
+  if (entries > 0 && status.revision - recorded.received > entries + kBehindMax) {
+    return End("a restore has raised the revision to " + std::to_string(newest),
+               Ending::kAbandoned);
+  }
   const std::int64_t behind = newest - recorded.received;
   if (behind <= kBehindMax) return {};
   return End("the archive was " + std::to_string(behind) + " revisions behind", Ending::kGap);

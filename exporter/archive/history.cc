@@ -52,15 +52,16 @@ History::History(const ArchiveReader& archive, const Era& era) : archive_(&archi
     if (archive.eras().Of(chain) != era) continue;
     for (const SegmentFile& file : archive.listing().SegmentsOf(chain)) {
       const std::int64_t last = std::min(file.last, chain.usable_until());
-      if (last >= file.first) segments_.push_back({.file = &file, .last = last});
+      const std::int64_t first = std::max(file.first, chain.lowest_base() + 1);
+      if (last >= first) segments_.push_back({.file = &file, .first = first, .last = last});
     }
   }
-  std::ranges::stable_sort(segments_, {}, [](const Usable& each) { return each.file->first; });
+  std::ranges::stable_sort(segments_, {}, &Usable::first);
 }
 
 std::int64_t History::Reach(std::int64_t revision) const {
   for (const Usable& each : segments_) {
-    if (each.file->first <= revision + 1) revision = std::max(revision, each.last);
+    if (each.first <= revision + 1) revision = std::max(revision, each.last);
   }
   return revision;
 }
@@ -68,7 +69,7 @@ std::int64_t History::Reach(std::int64_t revision) const {
 Status History::Prefetch(std::int64_t after, std::int64_t last) const {
   std::vector<SegmentFile> files;
   for (const Usable& each : segments_) {
-    if (after >= last || each.file->first > after + 1) break;
+    if (after >= last || each.first > after + 1) break;
     if (each.last <= after) continue;
     files.push_back(*each.file);
     after = each.last;
@@ -116,8 +117,8 @@ History::Step History::Follow(const Segment& segment, std::int64_t last, Positio
 std::optional<History::Step> History::FollowAny(
     Reading& reading, const std::function<bool(const ArchivedRevision&)>& visitor) const {
   Position& reached = reading.reached;
-  for (const auto& [file, last] : segments_) {
-    if (file->first > reached.revision + 1) break;
+  for (const auto& [file, first, last] : segments_) {
+    if (first > reached.revision + 1) break;
     if (last <= reached.revision) continue;
     const Result<Segment> segment = archive_->Read(*file);
     if (!segment.ok()) {

@@ -61,7 +61,8 @@ class History {
  private:
   struct Usable {
     const SegmentFile* file = nullptr;
-    std::int64_t last = 0;  // lower than that of the file if the rest is in quarantine
+    std::int64_t first = 0;  // the first revision that may be replayed
+    std::int64_t last = 0;   // lower than that of the file if the rest is in quarantine
   };
   // Whether the segment continues the position; visits its later revisions, and moves the position.
   struct Step {

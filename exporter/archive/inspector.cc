@@ -95,7 +95,7 @@ Kept Summarize(const ArchiveListing& listing, const Inspection& inspection) {
   if (!backups.empty()) kept.backup_bytes = backups.front().size_bytes;
   std::size_t own = 0;
   for (const Chain& chain : listing.chains) {
-    kept.quarantined += chain.quarantined.empty() ? 0 : 1;
+    kept.quarantined += chain.quarantined.empty() || chain.is_unreadable() ? 0 : 1;
     if (chain.is_fetched()) continue;
     ++own;
     kept.proven = chain.proven;

@@ -22,6 +22,19 @@ constexpr Seconds kAskAgainLast{600};
 constexpr Seconds kSettingsInterval{15};
 constexpr std::chrono::minutes kUsersInterval{1};
 
+// After a key was added, a restore from a destination needs a base after the unsigned files.
+bool IsSignedFrom(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& base,
+                  const DigestKeys& keys) {
+  if (keys.empty()) return true;
+  if (base.keyed_digest.empty()) return false;
+  for (const SegmentFile& file : archive.listing().SegmentsOf(chain)) {
+    if (file.is_open || file.last <= *base.revision) continue;
+    const Result<Segment> next = archive.Read(file);
+    return !next.ok() || next->Prove(keys) != backup::ManifestProof::kUnsigned;
+  }
+  return true;
+}
+
 void EraseHold(backup::Manifest& backup) {
   std::erase_if(backup.holds, [](const backup::Hold& hold) { return hold.by == kArchiveHold; });
 }
@@ -98,6 +111,9 @@ std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, c
   const backup::Manifest& newest = *bases.back();
   for (const Hole& hole : inspection.coverage.holes) {
     if (hole.chain == chain.id && hole.last > *newest.revision) return hole.Describe();
+  }
+  if (!IsSignedFrom(archive, chain, newest, tools_.keys())) {
+    return "backup " + newest.id + " or the changes after it are not signed";
   }
   const bool is_old = tools_.clock.Now() - newest.created > tools_.base_age_max &&
                       archive.listing().NewestOf(chain) > *newest.revision;

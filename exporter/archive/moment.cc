@@ -119,15 +119,45 @@ Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t re
   return found;
 }
 
+// Whether the newest revision arrived after the backup had begun. After a crash, the segments are
+// some seconds ahead of the record of their chain.
+bool IsFollowedBy(const ArchiveReader& archive, const backup::Manifest& backup, const EraEnd& end) {
+  bool is_earlier = false;
+  for (const SegmentFile& file : archive.listing().segments) {
+    if (file.last != end.revision) continue;
+    const Result<Segment> segment = archive.Read(file);
+    is_earlier = segment.ok() && segment->ForEach([&](const ArchivedRevision& each) {
+      return each.time + kTimeDoubtMax < backup.started;
+    });
+  }
+  return !is_earlier;
+}
+
+// Whether the cluster was restored while the archive did not follow it: a later backup has an
+// earlier revision, and is not that of a member which is behind.
+bool HasGoneBack(const MomentSources& sources, const backup::Manifest& latest) {
+  constexpr int kConfirmedByQuorum = 3;
+  const ArchiveReader& archive = sources.archive;
+  const bool is_clock_steady = std::ranges::none_of(archive.listing().chains, [](const Chain& c) {
+    return std::ranges::any_of(c.periods, [](const Period& each) { return each.clock_step < 0; });
+  });
+  const bool is_current =
+      latest.verification_level >= kConfirmedByQuorum || latest.members.size() == 1;
+  const EraEnd end = FindEraEnd(archive, archive.EraOf(latest));
+  return end.revision > *latest.revision && end.time < latest.started && is_clock_steady &&
+         is_current && !latest.IsFromFuture(sources.now) && !IsFollowedBy(archive, latest, end);
+}
+
 Result<FoundMoment> FindNewest(const MomentSources& sources) {
   const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now);
   if (latest == nullptr) return Status(Code::kNotFound, "there is no verified backup");
   const Era era = sources.archive.EraOf(*latest);
-  const bool is_abandoned = sources.archive.eras().IsAbandoned(era);
+  const bool is_abandoned =
+      sources.archive.eras().IsAbandoned(era) || HasGoneBack(sources, *latest);
   WARDEN_ASSIGN_OR_RETURN(FoundMoment found,
                           ReplayFromAny(sources, era, *latest->revision,
                                         is_abandoned ? *latest->revision : kEndOfArchive));
-  RemarkOnNewest(sources, found);
+  RemarkOnNewest(sources, is_abandoned, found);
   return found;
 }
 

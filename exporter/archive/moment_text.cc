@@ -119,7 +119,7 @@ void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found) {
   }
 }
 
-void RemarkOnNewest(const MomentSources& sources, FoundMoment& found) {
+void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment& found) {
   const ArchiveReader& archive = sources.archive;
   const Era era = archive.EraOf(found.base.manifest);
   const EraEnd end = FindEraEnd(archive, era);
@@ -130,23 +130,32 @@ void RemarkOnNewest(const MomentSources& sources, FoundMoment& found) {
                            .found = "\"latest\" is revision " + std::to_string(found.revision) +
                                     ", the state of " + FormatTime(time) + " (" +
                                     Relative(time, sources.now) + ")"});
-  if (const Chain* chain = FindAbandonedChain(archive)) {
-    const EraEnd lost = FindEraEnd(archive, archive.eras().Of(*chain));
+  const Chain* chain = FindAbandonedChain(archive);
+  if (is_abandoned || chain != nullptr) {
+    const EraEnd lost = is_abandoned ? end : FindEraEnd(archive, archive.eras().Of(*chain));
     found.remarks.push_back(RiskOf(
         "history", "the cluster was restored or has lost its data after " + FormatTime(lost.time) +
                        ". The archive has the history before that, up to revision " +
                        std::to_string(lost.revision) + "; to restore its end, add --at-time " +
                        FormatTime(lost.time)));
   }
-  if (end.revision <= found.revision || archive.eras().IsAbandoned(era)) return;
+  if (is_abandoned) return;
   const Coverage coverage = FindCoverage(archive, sources.backups);
-  found.ends_at_hole = found.obstacle.code() == Code::kDataLoss ||
-                       std::ranges::any_of(coverage.holes, [&](const Hole& hole) {
-                         return hole.last > found.revision;
-                       });
-  const std::string reason = found.obstacle.ok() ? coverage.end : found.obstacle.message();
+  std::int64_t newest = end.revision;
+  for (const Hole& hole : coverage.holes) {
+    // The history of a chain without a record is unknown, so it may be the newest one.
+    const Chain& own = *archive.listing().Find(hole.chain);
+    const bool is_ours = own.is_unreadable() || archive.eras().Of(own) == era;
+    if (!is_ours || hole.last <= found.revision) continue;
+    found.ends_at_hole = true;
+    newest = std::max(newest, hole.last);
+  }
+  if (newest <= found.revision) return;
+  if (found.obstacle.code() == Code::kDataLoss) found.ends_at_hole = true;
+  std::string reason = found.obstacle.ok() ? coverage.end : found.obstacle.message();
+  if (reason.empty()) reason = "no backup leads to them";
   found.remarks.push_back(
-      RiskOf("archive", "the archive has reached revision " + std::to_string(end.revision) +
+      RiskOf("archive", "the archive has reached revision " + std::to_string(newest) +
                             ", but the changes after revision " + std::to_string(found.revision) +
                             " cannot be restored: " + reason));
 }

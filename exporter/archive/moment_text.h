@@ -14,8 +14,9 @@ Status ExplainMissingState(const MomentSources& sources, const Moment& moment, c
 void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks);
 // Warns if another history has the same revision.
 void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found);
-// Says how old the newest state is, and which later changes it lacks.
-void RemarkOnNewest(const MomentSources& sources, FoundMoment& found);
+// Says how old the newest state is, and which later changes it lacks. With `is_abandoned`, the
+// cluster has left the history that follows the base.
+void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment& found);
 // Adds the risks that the state has however it was chosen.
 void AddRisks(const MomentSources& sources, FoundMoment& found);
 

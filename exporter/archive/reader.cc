@@ -54,6 +54,13 @@ Status ArchiveReader::ListHere() {
     file.last = open.ok() ? open->last() : 0;
   }
   std::erase_if(segments, [](const SegmentFile& file) { return file.last < file.first; });
+  for (const SegmentFile& file : segments) {
+    if (listing_.Find(file.chain) != nullptr) continue;
+    const Chain* newer = again.Find(file.chain);
+    listing_.chains.push_back(newer != nullptr ? *newer
+                                               : UnreadableChain(file.chain, "it is missing"));
+  }
+  listing_.Sort();
   for (const Chain& chain : listing_.chains) chains_here_.insert(chain.id);
   return {};
 }

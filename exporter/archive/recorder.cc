@@ -124,7 +124,8 @@ Status Recorder::Begin(const etcd::WatchMessage& message) {
   newest_id_ = std::max<WallTime>(clock_.Now(), newest_id_ + Milliseconds(1));
   UseChain({.id = backup::MakeId(newest_id_, std::random_device()()),
             .cluster_id = message.cluster_id,
-            .after = after},
+            .after = after,
+            .begins_with_link = begin_at_ > 0},
            after, std::max(after, begin_at_));
   last_content_.clear();
   is_resuming_ = false;
@@ -198,7 +199,10 @@ Status Recorder::AppendRevision() {
   if (revision <= last_) return {};
   // And they leave out deletions at the revision of a compaction: then the chain begins behind it.
   if (last_content_.empty() && revision == last_ + 2 && revision == begin_at_ + 1) {
-    WARDEN_RETURN_IF_ERROR(Change(chain_->id, [&](Chain& chain) { chain.after = begin_at_; }));
+    WARDEN_RETURN_IF_ERROR(Change(chain_->id, [&](Chain& chain) {
+      chain.after = begin_at_;
+      chain.begins_with_link = false;
+    }));
     last_ = begin_at_;
     recorded_.after = last_;
   }

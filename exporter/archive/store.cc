@@ -63,6 +63,11 @@ std::string Hole::Describe() const {
          chain + " are missing or damaged";
 }
 
+Chain UnreadableChain(const std::string& id, const std::string& cause) {
+  const std::string why = "the file of the chain cannot be read: " + cause;
+  return {.id = id, .ended = why, .quarantined = why};
+}
+
 Period AssumePeriod(const Chain& chain) {
   return {.from = chain.id_time(),
           .to = std::max(chain.covered, chain.id_time()),
@@ -89,7 +94,7 @@ std::span<const SegmentFile> ArchiveListing::SegmentsOf(const Chain& chain) cons
 
 std::int64_t ArchiveListing::NewestOf(const Chain& chain) const {
   const std::span<const SegmentFile> own = SegmentsOf(chain);
-  return std::max({chain.after, chain.covered_revision, own.empty() ? 0 : own.back().last});
+  return std::max({chain.lowest_base(), chain.covered_revision, own.empty() ? 0 : own.back().last});
 }
 
 void ArchiveListing::Sort() {
@@ -160,10 +165,7 @@ Result<ArchiveListing> ArchiveStore::List() const {
     if (!backup::IsId(id)) continue;
     Result<Chain> chain = Load(id);
     if (chain.status().code() == Code::kNotFound) continue;
-    if (!chain.ok()) {
-      const std::string why = "the file of the chain cannot be read: " + chain.error().message();
-      chain = Chain{.id = id, .ended = why, .quarantined = why};
-    }
+    if (!chain.ok()) chain = UnreadableChain(id, chain.error().message());
     listing.chains.push_back(*std::move(chain));
   }
   listing.Sort();

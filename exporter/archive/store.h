@@ -44,6 +44,13 @@ struct Chain {
   bool is_abandoned = false;         // it has ended because the cluster has another history
   std::int64_t quota_bytes = 0;      // of the cluster; 0: unknown
 
+  // The first revision is older than the chain. If it is that of a compaction, old versions of etcd
+  // leave out its deletions. So it only links the chain to a backup, and is never replayed.
+  bool begins_with_link = false;
+
+  std::int64_t lowest_base() const { return begins_with_link ? after + 1 : after; }
+  // The file of the chain is missing or damaged in the backup directory.
+  bool is_unreadable() const { return cluster_id == 0 && !is_fetched(); }
   bool is_open() const { return ended.empty(); }
   bool is_fetched() const { return !fetched_from.empty(); }
   // The highest revision that may be restored.
@@ -71,11 +78,14 @@ struct Chain {
     fields("periods", periods, Presence::kAdded);
     fields("abandoned", is_abandoned, Presence::kAdded);
     fields("quota_bytes", quota_bytes, Presence::kAdded);
+    fields("begins_with_link", begins_with_link, Presence::kAdded);
   }
 };
 
 // Reads the record of a chain, and adds what the records of earlier versions lack.
 Result<Chain> ReadChain(const std::string& id, const ParsedJson& record);
+// Stands for a chain whose record cannot be read.
+Chain UnreadableChain(const std::string& id, const std::string& cause);
 // The only period of a chain whose record has no periods.
 Period AssumePeriod(const Chain& chain);
 

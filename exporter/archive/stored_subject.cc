@@ -1,5 +1,7 @@
 #include "exporter/archive/stored_subject.h"
 
+#include <algorithm>
+
 #include "exporter/archive/inspector.h"
 
 namespace warden::archive {
@@ -11,6 +13,7 @@ Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& st
                       const Clock& clock) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store, nullptr, keys));
+  WARDEN_RETURN_IF_ERROR(CheckNewestIsHere(backup, store.files()));
   if (archive.listing().chains.empty()) return Kept();
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
                           backup::ListBackups(store.files(), backup.directory));
@@ -21,6 +24,24 @@ Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& st
 }
 
 }  // namespace
+
+Status CheckNewestIsHere(const config::BackupConfig& backup, Files& files) {
+  const ArchiveStore store(files, backup.directory);
+  const Result<ArchiveListing> here = store.List();
+  if (!backup.archive || !here.ok()) return {};
+  std::string newest = here->chains.empty() ? "" : here->chains.back().id;
+  if (!here->segments.empty()) newest = std::max(newest, here->segments.back().chain);
+  for (const config::DestinationConfig& destination : backup.destinations) {
+    const auto until =
+        ArchiveDestination(store, backup.directory, destination, {}).LoadState().until;
+    if (until.empty() || until.rbegin()->first <= newest) continue;
+    return {Code::kDataLoss, "chain " + until.rbegin()->first +
+                                 " is missing in the backup directory; " + destination.name +
+                                 " has got it up to revision " +
+                                 std::to_string(until.rbegin()->second)};
+  }
+  return {};
+}
 
 ArchiveSubject ReadStoredSubject(const config::BackupConfig& backup, Files& files,
                                  const Clock& clock) {

@@ -11,4 +11,7 @@ namespace warden::archive {
 ArchiveSubject ReadStoredSubject(const config::BackupConfig& backup, Files& files,
                                  const Clock& clock);
 
+// Fails with kDataLoss if a destination has got a newer chain than the backup directory has.
+Status CheckNewestIsHere(const config::BackupConfig& backup, Files& files);
+
 }  // namespace warden::archive

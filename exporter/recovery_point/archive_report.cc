@@ -5,7 +5,10 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/archive/inspector.h"
+#include "exporter/archive/stored_subject.h"
+#include "exporter/offsite/mounted.h"
 #include "exporter/recovery_point/archived.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -56,6 +59,9 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster,
     AddLoneBackups(states->reader(), found.intact_backups, found.coverage);
     return found.coverage;
   }
+  const offsite::DestinationStore known(tools.files, cluster.backup->directory, destination);
+  WARDEN_RETURN_IF_ERROR(
+      offsite::CheckIsMounted(*FindDestination(*cluster.backup, destination), known, tools.files));
   WARDEN_ASSIGN_OR_RETURN(const auto scratch,
                           TemporaryDirectory::Create(tools.files, ScratchDirectory()));
   WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster,
@@ -124,6 +130,9 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
 std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const Files::Path& identity_file, const Tools& tools) {
   const archive::ArchiveStore store(tools.files, cluster.backup->directory);
+  if (const Status here = archive::CheckNewestIsHere(*cluster.backup, tools.files); !here.ok()) {
+    return {{.findings = {here.message()}}};
+  }
   if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {

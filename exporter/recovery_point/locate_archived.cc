@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "exporter/archive/moment_text.h"
+#include "exporter/archive/stored_subject.h"
 #include "exporter/base/text.h"
 #include "exporter/recovery_point/archived.h"
 
@@ -144,7 +145,9 @@ Result<bool> LocateArchived(const Request& request, const Tools& tools, Location
   if (!request.destination.empty() || request.cluster->backup->destinations.empty()) {
     return LocateAt(request, request.destination, AtHole::kAccept, tools, found);
   }
-  Result<bool> located = LocateAt(request, "", AtHole::kRefuse, tools, found);
+  const Status is_here = archive::CheckNewestIsHere(*request.cluster->backup, tools.files);
+  Result<bool> located =
+      is_here.ok() ? LocateAt(request, "", AtHole::kRefuse, tools, found) : Result<bool>(is_here);
   if (located.status().code() != Code::kDataLoss) return located;
   std::string text = located.error().message();
   for (const config::DestinationConfig& each : request.cluster->backup->destinations) {
@@ -152,11 +155,12 @@ Result<bool> LocateArchived(const Request& request, const Tools& tools, Location
     tools.progress.Note("a file in the backup directory is damaged or missing; trying " +
                         each.name);
     Result<bool> fetched = LocateAt(request, each.name, AtHole::kRefuse, tools, found);
-    if (fetched.ok()) return fetched;
+    if (fetched.ok() && *fetched) return fetched;
+    if (fetched.ok()) continue;
     if (fetched.error().message() == located.error().message()) continue;
     text += "; with destination " + each.name + ": " + fetched.error().message();
   }
-  if (request.target.given()) return Status(Code::kDataLoss, text);
+  if (request.target.given() && is_here.ok()) return Status(Code::kDataLoss, text);
   located = LocateAt(request, "", AtHole::kAccept, tools, found);
   if (!located.ok()) return Status(Code::kDataLoss, text);
   found.remarks.push_back(ArchiveRisk("no destination has replaced the file: " + text));

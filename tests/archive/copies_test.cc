@@ -93,6 +93,16 @@ TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
   EXPECT_EQ(Find({})->revision, history_.last());
 }
 
+TEST_F(ArchiveCopiesTest, TheRecordOfAChainIsRepairedOnEitherSide) {
+  const std::string name = backup::ManifestName(segments_[0].chain);
+  Damage(There(0).parent_path() / name);
+  EXPECT_EQ(Check().repairs.size(), 1U);
+  std::filesystem::remove(store_.directory() / name);
+  EXPECT_EQ(Check().repairs.size(), 1U);
+  EXPECT_TRUE(Check().repairs.empty());
+  EXPECT_EQ(Find({.time = clock_.Now()})->revision, history_.last());
+}
+
 TEST_F(ArchiveCopiesTest, ASegmentThatBothSidesLackIsAHole) {
   Damage(Here(1));
   std::filesystem::remove(There(1));

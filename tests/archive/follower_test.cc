@@ -59,6 +59,7 @@ class FollowerTest : public ArchiveTest {
       member.endpoint.url = url;
       member.status.cluster_id = kClusterId;
       member.status.revision = watcher_.history.last();
+      member.status.raft_index = 1'000;
       member.works = url != broken_;
     }
     return members;
@@ -135,6 +136,24 @@ TEST_F(FollowerTest, AbandonsTheHistoryOfAClusterThatWentBack) {
   Play(5);
   ASSERT_EQ(Chains().size(), 2U);
   EXPECT_TRUE(Chains().front().is_abandoned);
+}
+
+TEST_F(FollowerTest, AbandonsTheHistoryIfARestoreHasRaisedTheRevision) {
+  watcher_.history.Raise(1'000'000, true);
+  Play(1);
+  EXPECT_TRUE(Chains().front().is_abandoned);
+}
+
+TEST_F(FollowerTest, NeverReplaysTheRevisionThatIsOlderThanItsChain) {
+  testing::History before(1);
+  before.Play(9);
+  AddBackup(before, clock_.Now());
+  Play(5);
+  EXPECT_EQ(Find({})->revision, before.last());
+  EXPECT_TRUE(HasRisk(Find({})->remarks, "archive"));
+  before.Play(1);
+  AddBackup(before, clock_.Now());
+  EXPECT_EQ(Find({})->revision, watcher_.history.last());
 }
 
 TEST_F(FollowerTest, AbandonsTheHistoryIfTheSameRevisionHasOtherContent) {

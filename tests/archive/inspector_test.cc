@@ -68,6 +68,17 @@ TEST_F(InspectorTest, OffersNothingBehindADamagedBackup) {
   EXPECT_TRUE(Mentions(kept.holes.at(0), base_.id));
 }
 
+TEST_F(InspectorTest, ALostRecordOfAChainIsAHole) {
+  const Files::Path record = store_.directory() / backup::ManifestName(middle_.chain);
+  for (const bool is_missing : {false, true}) {
+    ASSERT_TRUE((is_missing ? files_.Remove(record) : WriteAtomically(files_, record, "")).ok());
+    EXPECT_EQ(Inspect().lost.at(0).last, history_.last());
+    EXPECT_EQ(Inspect().quarantined, 0U);
+    EXPECT_TRUE(Find({})->ends_at_hole);
+    EXPECT_TRUE(HasRisk(Find({})->remarks, "archive"));
+  }
+}
+
 TEST_F(InspectorTest, AnEmptyOpenSegmentIsNoDamage) {
   ASSERT_TRUE(files_.Create(store_.OpenPath(middle_.chain, history_.last() + 1)).ok());
   EXPECT_TRUE(Inspect().holes.empty());

@@ -4,6 +4,7 @@
 
 #include "exporter/archive/proof.h"
 #include "exporter/archive/write_moment.h"
+#include "exporter/backup/changes.h"
 #include "exporter/mvcc/hashes.h"
 #include "tests/archive/recorded.h"
 #include "tests/support/memory_file.h"
@@ -103,6 +104,22 @@ TEST_F(MomentTest, LatestIsTheEndOfTheArchiveUnlessItsHistoryIsAbandoned) {
   EXPECT_EQ(Find({})->revision, base.revision);
   EXPECT_TRUE(HasRisk(Find({})->remarks, "history"));
   EXPECT_EQ(Find({.revision = history.last()})->revision, history.last());
+}
+
+TEST_F(MomentTest, LatestIsALaterBackupOfAClusterThatWentBack) {
+  History history(4);
+  history.Play(30);
+  const backup::Manifest base = AddBackupAt(4, 10);
+  Record(history, *base.revision - 1, 1);
+  clock_.Advance(Seconds(60));
+  const std::string later = AddBackupAt(4, 10).id;
+  // Without a quorum, the backup may be that of a member that is behind.
+  EXPECT_EQ(Find({})->revision, history.last());
+  ASSERT_TRUE(backup::ChangeManifest(files_, catalogue_, later, [](backup::Manifest& manifest) {
+                manifest.verification_level = 3;
+              }).ok());
+  EXPECT_EQ(Find({})->revision, base.revision);
+  EXPECT_TRUE(HasRisk(Find({})->remarks, "history"));
 }
 
 TEST_F(MomentTest, BeginsWithAnEarlierBackupIfItsBaseIsDamaged) {

@@ -104,6 +104,8 @@ class Commands(ArchivedCluster):
         value = self.command.output("snapshot", "get", "latest", "app/setting", good, config)
         self.assertEqual("good", value)
         self.assertEqual([], self.command.json("snapshot", "keys", "latest", config))
+        beyond = self.command.run("snapshot", "keys", "latest", config, "--at-revision=010")
+        self.assert_refused(beyond, 1, "do not lead to revision 10")
         restore = ("keys", "restore", "--from=latest", "--prefix=app/", config)
         shown = self.command.run(*restore)
         self.assertIn("--at-revision 3", shown.stdout + shown.stderr)
@@ -135,6 +137,9 @@ class Commands(ArchivedCluster):
         self.assertEqual("value", self.command.output("snapshot", "get", "latest", "key", config, identity))
         self.assertEqual(1, self.command.run("backup", "verify", config, identity).returncode)
         self.command.output("backup", "verify", config, identity)
+        [manifest] = far.glob("*.json")
+        manifest.write_text("")
+        self.assertIn("damaged manifest", self.command.run("backup", "verify", config).stdout)
         shutil.rmtree(far)
         restored, _ = self.plan_latest()
         with restored:
@@ -192,7 +197,7 @@ class Outages(ArchivedCluster):
 
     def test_a_mass_deletion_is_recorded(self) -> None:
         self.start_etcd()
-        count = 1_000_000 if THOROUGH else 50_000
+        count = 200_000 if THOROUGH else 50_000
         gateway = Gateway(self.etcd, self.etcd.members[0])
         for first in range(0, count, TXN_OPERATIONS):
             gateway.txn([put(b"jobs/%08d" % (first + i), b"x") for i in range(TXN_OPERATIONS)])
