@@ -154,8 +154,7 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
   const std::vector<Range> ranges = FindCoverage(archive, copies).ranges;
   for (const backup::Manifest& copy : copies) {
     if (std::ranges::count(ranges, copy.id, &Range::base) == 0) continue;
-    const Status checked =
-        CheckCopyOfBase(copy, destination_, keys_, options.reads_bases, deadline);
+    Status checked = CheckCopyOfBase(copy, destination_, keys_, options.reads_bases, deadline);
     if (checked.ok()) continue;
     if (checked.code() != Code::kDataLoss) return checked;
     const std::string fault =

@@ -42,10 +42,11 @@ Status ArchiveReader::ListHere() {
   std::vector<SegmentFile>& segments = listing_.segments;
   segments.insert(segments.end(), again.segments.begin(), again.segments.end());
   listing_.Sort();
-  const auto repeated = std::ranges::unique(segments, [](const auto& one, const auto& other) {
-    return one.chain == other.chain && one.first == other.first;
-  });
-  segments.erase(repeated.begin(), repeated.end());
+  const auto repeated =
+      std::unique(segments.begin(), segments.end(), [](const auto& one, const auto& other) {
+        return one.chain == other.chain && one.first == other.first;
+      });
+  segments.erase(repeated, segments.end());
   for (SegmentFile& file : segments) {
     if (!file.is_open) continue;
     // An open segment is empty until its first sync.

@@ -88,8 +88,8 @@ Result<Chain> ReadChain(const std::string& id, const ParsedJson& record) {
 }
 
 std::span<const SegmentFile> ArchiveListing::SegmentsOf(const Chain& chain) const {
-  const auto own = std::ranges::equal_range(segments, chain.id, {}, &SegmentFile::chain);
-  return {own.begin(), own.end()};
+  return {std::ranges::lower_bound(segments, chain.id, {}, &SegmentFile::chain),
+          std::ranges::upper_bound(segments, chain.id, {}, &SegmentFile::chain)};
 }
 
 std::int64_t ArchiveListing::NewestOf(const Chain& chain) const {

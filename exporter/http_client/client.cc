@@ -162,8 +162,9 @@ Response Client::Get(const config::Endpoint& server, const std::string& target,
   }
   Result<std::unique_ptr<Socket>> socket = Connect(server, state_->resolver, deadline);
   if (!socket.ok()) return {.body = socket.error()};
-  OpenConnection connection{.stream = std::make_unique<Stream>(*std::move(socket), deadline),
-                            .opened = state_->clock.Steady()};
+  OpenConnection connection;
+  connection.stream = std::make_unique<Stream>(*std::move(socket), deadline);
+  connection.opened = state_->clock.Steady();
   if (server.tls) {
     const Status shaken = state_->Handshake(*connection.stream, server);
     if (!shaken.ok()) return {.body = shaken, .was_connected = true};

@@ -72,8 +72,9 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster,
                                                                   tools));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* copies, states->Backups());
   const archive::ArchiveReader& reader = states->reader();
+  const std::string not_used = "not used at " + destination + ": ";
   for (const std::string& complaint : states->complaints()) {
-    tools.progress.Note("not used at " + destination + ": " + complaint);
+    tools.progress.Note(not_used + complaint);
   }
   if (!reader.refusal().ok()) tools.progress.Note("not used: " + reader.refusal().message());
   archive::Coverage coverage = archive::FindCoverage(reader, *copies);

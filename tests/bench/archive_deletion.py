@@ -2,12 +2,11 @@
 
 from contextlib import suppress
 
+from harness.stages import put
+from harness.support import cluster_section
 from laboratory import Laboratory
 from measure import Row, peak_resident_bytes, processor_seconds
 from proof import MEGABYTE
-
-from harness.stages import put
-from harness.support import cluster_section
 
 from lab import ports
 from lab.etcd import EtcdCluster, Ports

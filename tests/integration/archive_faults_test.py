@@ -110,18 +110,24 @@ class Commands(ArchivedCluster):
         shown = self.command.run(*restore)
         self.assertIn("--at-revision 3", shown.stdout + shown.stderr)
         self.command.output(*restore, good, "--apply", f"--receipt={self.directory / 'receipt'}")
-        self.assertEqual("good", self.etcd.etcdctl("get", "app/setting", "--print-value-only").strip())
+        self.assertEqual(
+            "good", self.etcd.etcdctl("get", "app/setting", "--print-value-only").strip()
+        )
         self.assertEqual(backups, [each["id"] for each in self.warden.backups()])
 
     def test_a_hole_is_reported_and_repaired_from_the_destination(self) -> None:
         key, far = AgeKey(self.directory / "identity"), self.directory / "far"
         far.mkdir()
         self.start_etcd()
-        self.follow(destinations=[{"name": "far", "remote": str(far), "age_recipients": [key.recipient]}])
+        self.follow(
+            destinations=[{"name": "far", "remote": str(far), "age_recipients": [key.recipient]}]
+        )
         written = self.put("key", "value")
         moment = time.time()
         wait_until(
-            lambda: (self.warden.page().value("archive_copy_covered_timestamp_seconds") or 0) > moment,
+            lambda: (
+                (self.warden.page().value("archive_copy_covered_timestamp_seconds") or 0) > moment
+            ),
             90,
             "the destination has the write",
             [self.warden],
@@ -134,7 +140,9 @@ class Commands(ArchivedCluster):
         here, there = self.command.json("backup", "ranges", config, identity)
         self.assertLess(here["ranges"][-1]["last_revision"], written)
         self.assertEqual(written, there["ranges"][-1]["last_revision"])
-        self.assertEqual("value", self.command.output("snapshot", "get", "latest", "key", config, identity))
+        self.assertEqual(
+            "value", self.command.output("snapshot", "get", "latest", "key", config, identity)
+        )
         self.assertEqual(1, self.command.run("backup", "verify", config, identity).returncode)
         self.command.output("backup", "verify", config, identity)
         [manifest] = far.glob("*.json")
@@ -163,7 +171,9 @@ class Outages(ArchivedCluster):
             member.pause()
             self.addCleanup(member.resume)
             answer = wait_until(
-                lambda urls=others: self.etcd.etcdctl("put", "a", "b", "-w", "json", endpoints=urls),
+                lambda urls=others: self.etcd.etcdctl(
+                    "put", "a", "b", "-w", "json", endpoints=urls
+                ),
                 30,
                 "the other members take a write",
             )
