@@ -17,7 +17,7 @@
 
 namespace warden::archive {
 
-// What is known to be at a destination, in copies/<destination>/archive.json.
+// The known state of a destination, in copies/<destination>/archive.json.
 struct CopiedArchive {
   std::map<std::string, std::int64_t> until;  // the newest revision of each chain
   std::size_t pending = 0;                    // complete segments that are not there yet
@@ -26,7 +26,7 @@ struct CopiedArchive {
   std::string remote = {};  // where the copies are; empty in files of earlier versions
   // The newest time that can be restored from the destination alone; nullopt: none is known.
   std::optional<WallTime> covered = {};
-  // What the last check could not repair, one line each; nullopt: there was no check.
+  // Faults that the last check has left, one line each; nullopt: there was no check.
   std::optional<std::vector<std::string>> holes = {};
 
   void ListFields(RecordFields& fields) {
@@ -40,7 +40,7 @@ struct CopiedArchive {
 };
 
 struct CheckOptions {
-  // Of the segments here that the check must not trust unread; nullopt: of all.
+  // The segments with these revisions are read in any case; nullopt: all segments are.
   std::optional<std::vector<Hole>> suspects = {};
   // At most so many copies are read, beginning after this name. The others are only listed.
   std::size_t reads_max = std::numeric_limits<std::size_t>::max();

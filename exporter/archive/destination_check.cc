@@ -33,7 +33,7 @@ std::vector<SegmentFile> ListCopied(const ArchiveReader& archive, const CopiedAr
   return copied;
 }
 
-// Those that one side may lack, and then the next ones in turn.
+// Chooses the segments that may be missing or damaged, and the segments whose turn it is.
 std::vector<SegmentFile> ChooseToRead(const std::vector<SegmentFile>& copied,
                                       const CheckOptions& options, std::string& last_read) {
   std::vector<SegmentFile> chosen;

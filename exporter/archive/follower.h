@@ -54,7 +54,7 @@ class Follower {
   Status Follow(const std::stop_token& stop);
 
  private:
-  // What is known about the running watch.
+  // The state of the running watch.
   struct Progress {
     std::optional<SteadyTime> began;  // when the member accepted the watch
     SteadyTime last_message{};

@@ -1,4 +1,4 @@
-// What a user is told about a state of the archive, or about its absence.
+// The messages about a state of the archive, and about a state that is missing.
 #pragma once
 
 #include "exporter/archive/moment.h"

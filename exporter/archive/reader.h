@@ -14,7 +14,7 @@
 
 namespace warden::archive {
 
-// What is known about the origin of everything that was read.
+// The origin of everything that was read.
 struct Provenance {
   bool is_unsigned = false;   // there is a key, and an input has no keyed digest
   std::string fetched_from;   // the destination that an input came from; empty: none

@@ -1,4 +1,4 @@
-// What a watch does not show: the members, the version of the cluster, and its users. A restored
+// A watch does not show the members, the version of the cluster, and its users. A restored
 // state has them from its base, so a change is a reason for a backup, and a risk until then.
 #pragma once
 

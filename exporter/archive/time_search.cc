@@ -124,7 +124,7 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
   return boundary;
 }
 
-// What is known without a segment: the begin of the period, or a backup before the time.
+// Needs no segment: takes the begin of the period, or a backup before the time.
 Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                     const Candidate& candidate, WallTime time) {
   const Period& period = *candidate.period;

@@ -10,7 +10,7 @@
 
 namespace warden::archive {
 
-// What became of the history of the keys, which etcd needs for nothing after a restore.
+// The history of the keys in a written state. etcd does not need it after a restore.
 enum class PastOfKeys {
   kAll,      // every revision since the compaction of the backup
   kDropped,  // only the state at the moment

@@ -1,4 +1,4 @@
-// What `backup ranges` and `backup verify` find out about the continuous archive.
+// The reports of `backup ranges` and `backup verify` about the continuous archive.
 #pragma once
 
 #include <string>
@@ -27,7 +27,7 @@ struct VerifiedArchive {
   std::string destination;  // empty: the backup directory
   std::size_t checked = 0;  // segments
   std::size_t unchecked = 0;
-  // What was wrong, also if it is repaired now; one line each.
+  // The faults, also those that are repaired now; one line each.
   std::vector<std::string> findings = {};
 };
 

@@ -40,7 +40,7 @@ class ArchivedStates {
   bool empty() const { return reader_->listing().chains.empty(); }
   // Why copies at the destination were not used.
   const std::vector<std::string>& complaints() const { return complaints_; }
-  // Of the catalogue and the destination, the newest first. The first call asks the destination.
+  // Lists the catalogue and the destination, the newest first. Only the first call asks there.
   Result<const std::vector<backup::Manifest>*> Backups();
 
   // As archive::OpenBase. Fetches the backup if it is missing or damaged here.

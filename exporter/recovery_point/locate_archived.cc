@@ -65,7 +65,7 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
   return {};
 }
 
-// What becomes of a newest state that ends at a hole.
+// Whether a newest state may end at a hole.
 enum class AtHole { kAccept, kRefuse };
 
 Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,

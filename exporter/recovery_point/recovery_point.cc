@@ -208,7 +208,7 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
   if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
   if (!is_in_catalogue || !request.is_for_restore) return {};
-  // The archive lies beside the file, also without a configuration.
+  // The archive is next to the file, so no configuration is needed.
   config::ClusterConfig beside;
   beside.backup.emplace().directory = found.path.parent_path();
   beside.backup->manifest_key_file = found.manifest_key_file;

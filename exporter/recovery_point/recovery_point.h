@@ -46,7 +46,7 @@ struct Request {
   bool is_for_restore = false;
   // Also open the records of the snapshot, in RecoveryPoint::snapshot.
   bool opens_keys = false;
-  // Of the restored cluster; nullopt: as the cluster had it.
+  // The quota of the restored cluster; nullopt: as the cluster had it.
   std::optional<std::uint64_t> quota_bytes = {};
 };
 
@@ -69,7 +69,7 @@ struct Location {
   std::shared_ptr<ScratchFile> assembled = {};
   std::shared_ptr<TemporaryDirectory> scratch = {};  // has the copies that are only read
   std::string name = {};                             // of the state, for messages
-  // What is left of the request's target within the snapshot; nullopt: all of it.
+  // The target within the snapshot; nullopt: the target of the request.
   std::optional<RecoveryTarget> target = {};
   Status unwritten = {};  // why "latest" is a backup, although the archive has a newer state
   Findings remarks = {};  // about the choice of the state

@@ -1,4 +1,4 @@
-// What the follower does when a watch ends. archive_test.py has real faults of real members.
+// Tests the follower at the end of a watch. archive_faults_test.py has faults of real members.
 #include "exporter/archive/follower.h"
 
 #include "tests/archive/recorded.h"

@@ -1,4 +1,4 @@
-"""What a deletion of a million keys in one request costs etcd and the continuous archive."""
+"""Measures the cost of one request that deletes a million keys, for etcd and for the archive."""
 
 from contextlib import suppress
 

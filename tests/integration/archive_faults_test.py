@@ -165,7 +165,7 @@ class Outages(ArchivedCluster):
     def test_the_archive_follows_after_a_hung_member_and_after_a_pause(self) -> None:
         self.start_etcd(3)
         self.follow()
-        # A member that was ranked first for snapshots is the one that the archive watches.
+        # The archive prefers a follower, so the thorough run is certain to hit the watched member.
         for member in self.etcd.members if THOROUGH else [self.etcd.follower()]:
             others = [each.client_url for each in self.etcd.members if each is not member]
             member.pause()

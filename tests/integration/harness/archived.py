@@ -1,4 +1,4 @@
-"""What the tests of the continuous archive share."""
+"""The base class of the tests of the continuous archive."""
 
 from pathlib import Path
 from typing import Any
