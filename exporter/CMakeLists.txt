@@ -157,8 +157,8 @@ warden_module(offsite
 warden_module(archive
   LAYER stores
   USES backup base bbolt config datadir etcd metrics mvcc offsite snapshot
-  SOURCES archiver.cc assemble.cc bases.cc copies.cc copy_records.cc coverage.cc deleted.cc destination.cc
-          destination_check.cc eras.cc follower.cc history.cc inspector.cc keeper.cc leases.cc moment.cc
+  SOURCES archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_records.cc coverage.cc deleted.cc
+          destination.cc destination_check.cc eras.cc follower.cc history.cc inspector.cc keeper.cc leases.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc render.cc retention.cc
           segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc write_moment.cc)
 
