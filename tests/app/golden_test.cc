@@ -66,11 +66,14 @@ TEST(SelfPage, IsAsRecorded) {
 
 // The names that dashboards and alerts rely on.
 constexpr std::string_view kCatalogue[] = {
+    "archive_copy_covered_timestamp_seconds",
+    "archive_copy_holes",
     "archive_copy_pending",
     "archive_copy_up",
     "archive_covered_timestamp_seconds",
     "archive_following",
     "archive_gaps",
+    "archive_holes",
     "archive_proven_revision",
     "archive_quarantined",
     "archive_revision",
