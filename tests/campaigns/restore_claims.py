@@ -121,7 +121,8 @@ def check_destination(world: World) -> None:
 
     def copied_times() -> list[float]:
         page = warden.page()
-        until = warden.metrics().value("archive_copy_covered_timestamp_seconds") or 0.0
+        covered = warden.metrics().value("archive_copy_covered_timestamp_seconds") or 0.0
+        until = min(covered, time.time())  # the log cannot judge times in the future
         copied = [
             parse_time(each["created"]) for each in page["backups"]["backups"] if each["copies"]
         ]
