@@ -166,6 +166,18 @@ std::vector<Hole> FindHoles(const std::string& chain, std::span<const SegmentFil
   return holes;
 }
 
+std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
+                                  std::int64_t revision) {
+  std::optional<Hole> last;
+  for (const Hole& hole : FindCoverage(archive, {}).holes) {
+    // The history of a chain without a record is unknown, so it may be the newest history.
+    const Chain& chain = *archive.listing().Find(hole.chain);
+    const bool is_ours = chain.is_unreadable() || archive.eras().Of(chain) == era;
+    if (is_ours && hole.last > revision) last = hole;
+  }
+  return last;
+}
+
 Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                       const Conditions& conditions) {
   Coverage coverage;

@@ -48,6 +48,10 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
 std::vector<Hole> FindHoles(const std::string& chain, std::span<const SegmentFile> files,
                             std::int64_t after, std::int64_t last, const Conditions& conditions);
 
+// The last hole that may have later revisions of the era; nullopt: there is none.
+std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
+                                  std::int64_t revision);
+
 // Whether the clock has shown the same time in both periods.
 bool HaveSameTimes(const Chain& chain, const Period& period, const Chain& other_chain,
                    const Period& other);

@@ -119,41 +119,23 @@ Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t re
   return found;
 }
 
-// Whether the newest revision arrived after the backup had begun. After a crash, the segments are
-// some seconds ahead of the record of their chain.
-bool IsFollowedBy(const ArchiveReader& archive, const backup::Manifest& backup, const EraEnd& end) {
-  bool is_earlier = false;
-  for (const SegmentFile& file : archive.listing().segments) {
-    if (file.last != end.revision) continue;
+// After a crash, the segments are some seconds ahead of the record of their chain, so this function
+// reads the segment.
+bool ArrivedBefore(const ArchiveReader& archive, std::int64_t revision, WallTime time) {
+  return std::ranges::any_of(archive.listing().segments, [&](const SegmentFile& file) {
+    if (file.last != revision) return false;
     const Result<Segment> segment = archive.Read(file);
-    is_earlier = segment.ok() && segment->ForEach([&](const ArchivedRevision& each) {
-      return each.time + kTimeDoubtMax < backup.started;
+    return segment.ok() && segment->ForEach([&](const ArchivedRevision& each) {
+      return each.time + kTimeDoubtMax < time;
     });
-  }
-  return !is_earlier;
-}
-
-// Whether the cluster was restored while the archive did not follow it: a later backup has an
-// earlier revision, and is not that of a member which is behind.
-bool HasGoneBack(const MomentSources& sources, const backup::Manifest& latest) {
-  constexpr int kConfirmedByQuorum = 3;
-  const ArchiveReader& archive = sources.archive;
-  const bool is_clock_steady = std::ranges::none_of(archive.listing().chains, [](const Chain& c) {
-    return std::ranges::any_of(c.periods, [](const Period& each) { return each.clock_step < 0; });
   });
-  const bool is_current =
-      latest.verification_level >= kConfirmedByQuorum || latest.members.size() == 1;
-  const EraEnd end = FindEraEnd(archive, archive.EraOf(latest));
-  return end.revision > *latest.revision && end.time < latest.started && is_clock_steady &&
-         is_current && !latest.IsFromFuture(sources.now) && !IsFollowedBy(archive, latest, end);
 }
 
 Result<FoundMoment> FindNewest(const MomentSources& sources) {
   const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now);
   if (latest == nullptr) return Status(Code::kNotFound, "there is no verified backup");
   const Era era = sources.archive.EraOf(*latest);
-  const bool is_abandoned =
-      sources.archive.eras().IsAbandoned(era) || HasGoneBack(sources, *latest);
+  const bool is_abandoned = AreLaterChangesAbandoned(sources.archive, *latest, sources.now);
   WARDEN_ASSIGN_OR_RETURN(FoundMoment found,
                           ReplayFromAny(sources, era, *latest->revision,
                                         is_abandoned ? *latest->revision : kEndOfArchive));
@@ -198,6 +180,24 @@ Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t
   FindLaterLives(history, found, leases);
   found.leases = leases.Finish();
   return found;
+}
+
+bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
+                              WallTime now) {
+  const Era era = archive.EraOf(backup);
+  if (archive.eras().IsAbandoned(era)) return true;
+  // The cluster was restored while the archive did not follow it if a later backup has an earlier
+  // revision. But a member that is behind, or a clock that was set back, would look the same.
+  constexpr int kConfirmedByQuorum = 3;
+  const bool is_current =
+      backup.verification_level >= kConfirmedByQuorum || backup.members.size() == 1;
+  const bool is_clock_steady = std::ranges::none_of(archive.listing().chains, [](const Chain& c) {
+    return std::ranges::any_of(c.periods, [](const Period& each) { return each.clock_step < 0; });
+  });
+  if (!is_current || !is_clock_steady || backup.IsFromFuture(now)) return false;
+  const EraEnd end = FindEraEnd(archive, era);
+  return end.revision > *backup.revision && end.time < backup.started &&
+         ArrivedBefore(archive, end.revision, backup.started);
 }
 
 const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now) {

@@ -56,6 +56,10 @@ struct MomentSources {
   std::stop_token stop = {};
 };
 
+// Whether a restore has abandoned the changes that the archive has after the backup.
+bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
+                              WallTime now);
+
 // The base that "latest" begins with; nullptr: there is none.
 const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now);
 

@@ -140,19 +140,12 @@ void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment
                        FormatTime(lost.time)));
   }
   if (is_abandoned) return;
-  const Coverage coverage = FindCoverage(archive, sources.backups);
-  std::int64_t newest = end.revision;
-  for (const Hole& hole : coverage.holes) {
-    // The history of a chain without a record is unknown, so it may be the newest one.
-    const Chain& own = *archive.listing().Find(hole.chain);
-    const bool is_ours = own.is_unreadable() || archive.eras().Of(own) == era;
-    if (!is_ours || hole.last <= found.revision) continue;
-    found.ends_at_hole = true;
-    newest = std::max(newest, hole.last);
-  }
+  const std::optional<Hole> hole = FindHoleAfter(archive, era, found.revision);
+  const std::int64_t newest = std::max(end.revision, hole ? hole->last : 0);
   if (newest <= found.revision) return;
-  if (found.obstacle.code() == Code::kDataLoss) found.ends_at_hole = true;
-  std::string reason = found.obstacle.ok() ? coverage.end : found.obstacle.message();
+  found.ends_at_hole = hole || found.obstacle.code() == Code::kDataLoss;
+  std::string reason =
+      found.obstacle.ok() ? FindCoverage(archive, sources.backups).end : found.obstacle.message();
   if (reason.empty()) reason = "no backup leads to them";
   found.remarks.push_back(
       RiskOf("archive", "the archive has reached revision " + std::to_string(newest) +

@@ -1,4 +1,4 @@
-// The step of a drill that goes on from the backup to a state of the continuous archive.
+// The step of a drill that continues from the backup to a state of the continuous archive.
 #include <memory>
 #include <random>
 #include <string>
@@ -16,14 +16,9 @@ namespace {
 // Fails if the replay has ended at a hole, and not at the end of the archive.
 Status CheckReachedEnd(const archive::ArchiveReader& reader, const archive::FoundMoment& moment) {
   if (moment.obstacle.code() == Code::kDataLoss) return moment.obstacle;
-  for (const archive::Hole& hole : archive::FindCoverage(reader, {}).holes) {
-    const bool is_next = hole.first <= moment.revision + 1 && moment.revision < hole.last;
-    const archive::Era era = reader.eras().Of(*reader.listing().Find(hole.chain));
-    if (is_next && era == reader.EraOf(moment.base.manifest)) {
-      return {Code::kDataLoss, hole.Describe()};
-    }
-  }
-  return {};
+  const auto hole =
+      archive::FindHoleAfter(reader, reader.EraOf(moment.base.manifest), moment.revision);
+  return hole ? Status(Code::kDataLoss, hole->Describe()) : Status();
 }
 
 }  // namespace
@@ -56,13 +51,16 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
                           archive::ArchiveReader::Open(there ? nullptr : &here, there.get(), keys));
+  if (!reader.refusal().ok()) {
+    receipt_.notes.push_back("a part of the archive was not tried: " + reader.refusal().message());
+  }
   const archive::Era era = reader.EraOf(chosen_.backup);
   std::int64_t revision = archive::kEndOfArchive;
   const std::int64_t newest = archive::History(reader, era).Reach(*receipt_.revision);
   if (is_scheduled && !there && newest > *receipt_.revision) {
     std::random_device random;
     revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
-  } else if (reader.eras().IsAbandoned(era)) {
+  } else if (archive::AreLaterChangesAbandoned(reader, chosen_.backup, tools_.clock.Now())) {
     return Found();
   }
   WARDEN_ASSIGN_OR_RETURN(archive::OpenSnapshot snapshot,

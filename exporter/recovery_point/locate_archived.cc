@@ -23,8 +23,9 @@ void UseBase(const ArchivedStates& states, const archive::Base& base, Location& 
   found.path = states.DirectoryOf(base) / base.manifest.file;
 }
 
-void AddNewerValues(const ArchivedStates& states, const archive::Base& base, Location& found) {
-  auto newer = states.ListNewerValues(base);
+void AddNewerValues(const ArchivedStates& states, const Result<archive::Base>& base,
+                    Location& found) {
+  auto newer = base.ok() ? states.ListNewerValues(*base) : base.error();
   if (newer.ok()) {
     found.newer_values = *std::move(newer);
     return;
@@ -180,15 +181,17 @@ Status RelateToArchive(const Request& request, const Tools& tools, Location& fou
   if (request.target.by_time()) return ResolveTime(request, states, found);
   if (request.target.given()) return {};
   if (request.prefers_backup) {
-    const Result<archive::Base> base = states.OpenBase(backup);
-    if (base.ok()) AddNewerValues(states, *base, found);
+    AddNewerValues(states, states.OpenBase(backup), found);
     return {};
   }
   const archive::EraEnd end = archive::FindEraEnd(states.reader(), states.reader().EraOf(backup));
   if (request.is_for_restore && end.revision > *backup.revision) {
+    const bool is_abandoned =
+        archive::AreLaterChangesAbandoned(states.reader(), backup, tools.clock.Now());
     found.remarks.push_back(ArchiveRisk(
         "the archive has newer data, up to revision " + std::to_string(end.revision) + " at " +
-        FormatTime(end.time) + "; to restore it, give \"latest\" and --config.file"));
+        FormatTime(end.time) + "; to restore it, give \"latest\" and --config.file" +
+        (is_abandoned ? ", and this time with --at-time" : "")));
   }
   return {};
 }
