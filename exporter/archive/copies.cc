@@ -208,10 +208,14 @@ Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& stat
     tools_.log.Log(LogLevel::kWarn, "a file of the archive was missing or damaged",
                    {{"etcd_cluster", tools_.cluster}, {"repair", repair}});
   }
+  for (const std::string& fault : report.awaited) {
+    tools_.log.Log(LogLevel::kWarn, "a file of the archive is missing or damaged",
+                   {{"etcd_cluster", tools_.cluster}, {"reason", fault}});
+  }
   if (!report.repairs.empty()) tools_.on_repair();
   last_read_ = report.last_read;
   holes_ = std::move(report.holes);
-  if (!report.faults.empty()) state.covered.reset();
+  if (!report.faults.empty() || !report.awaited.empty()) state.covered.reset();
   state.holes = std::move(report.faults);
   based_.clear();
   // The records are small, so they are copied again instead of being checked.

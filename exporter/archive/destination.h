@@ -54,6 +54,7 @@ struct CheckReport {
   std::size_t unchecked = 0;  // they were read, but nothing could tell whether they are right
   std::string last_read;
   std::vector<std::string> repairs;  // one line each
+  std::vector<std::string> awaited;  // copies of bases that are damaged until they are made again
   std::vector<Hole> holes;           // that are left at the destination
   std::vector<std::string> faults;   // the holes, and damaged copies of bases
 };

@@ -161,7 +161,7 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
         "the copy of backup " + copy.id + " at " + destination_.name + " " + checked.message();
     const bool is_here = backup::ReadManifest(store_.files(), catalogue_, copy.id).ok();
     if (is_here && store.Forget(copy.id).ok()) {
-      report.repairs.push_back(fault + "; the daemon or `backup copy` copies the backup again");
+      report.awaited.push_back(fault + "; the daemon or `backup copy` copies the backup again");
     } else {
       report.faults.push_back(fault);
     }

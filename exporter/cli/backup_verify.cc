@@ -36,7 +36,10 @@ bool AddArchive(const BackupVerifyFlags& flags, const BackupTarget& target, Back
     }
     const std::string finding = ToSingleLine(Join(findings, "; "), 2048);
     rows.push_back({id, Count(place.checked, "segment"), finding.empty() ? "ok" : finding});
-    json.push_back({{"id", id}, {"ok", place.findings.empty()}, {"finding", finding}});
+    const bool is_unknown = place.findings.empty() && place.unchecked > 0;
+    json.push_back({{"id", id},
+                    {"ok", is_unknown ? Json() : Json(place.findings.empty())},
+                    {"finding", finding}});
     ok = ok && place.findings.empty();
   }
   return ok;

@@ -107,6 +107,7 @@ VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
   verified.checked = report->checked;
   verified.unchecked = report->unchecked;
   verified.findings = report->faults;
+  std::ranges::copy(report->awaited, std::back_inserter(verified.findings));
   for (const std::string& repair : report->repairs)
     verified.findings.push_back("repaired: " + repair);
   return verified;
@@ -132,7 +133,9 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const Files::Path& identity_file, const Tools& tools) {
   const archive::ArchiveStore store(tools.files, cluster.backup->directory);
   if (const Status here = archive::CheckNewestIsHere(*cluster.backup, tools.files); !here.ok()) {
-    return {{.findings = {here.message()}}};
+    return {{.findings = {
+                 here.message() +
+                 "; `restore plan --from` reads it there, and the daemon begins a new chain"}}};
   }
   if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);
