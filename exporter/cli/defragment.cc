@@ -9,6 +9,7 @@
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
+#include "exporter/cli/source_flags.h"
 #include "exporter/etcd/lock.h"
 #include "exporter/etcd/upkeep.h"
 #include "exporter/upkeep/claim.h"
@@ -125,6 +126,7 @@ Run DeclareDefragment(CLI::App& app) {
   app.add_option("--min-free", flags->free_percent,
                  "Leave members alone whose database has a smaller share of free space, in "
                  "percent. With --compact-after or the alarm NOSPACE, every member is defragmented")
+      ->transform(DropLeadingZeros)
       ->capture_default_str();
   app.add_option("--compact-after", flags->compact_after,
                  "First delete the history of all keys, but keep the history of this time, as 5m. "
