@@ -147,11 +147,26 @@ class Commands(ArchivedCluster):
         self.command.output("backup", "verify", config, identity)
         [manifest] = far.glob("*.json")
         manifest.write_text("")
-        self.assertIn("damaged manifest", self.command.run("backup", "verify", config).stdout)
+        report = self.command.run("backup", "verify", config).stdout
+        self.assertIn("damaged manifest", report)
+        self.assertNotIn("repaired", report)
         shutil.rmtree(far)
         restored, _ = self.plan_latest()
         with restored:
             self.assertEqual(read_all(self.etcd), read_all(restored))
+
+    def test_a_drill_fails_if_the_record_of_the_chain_is_lost(self) -> None:
+        self.start_etcd()
+        self.follow()
+        self.newest_is_archived(self.warden, self.put("key", "value"))
+        self.assertEqual(0, self.warden.stop())
+        [record] = (self.directory / "backups" / "archive").glob("*.json")
+        record.unlink()
+        config = f"--config.file={self.config}"
+        done = self.command.run("drill", "latest", config, f"--etcd={self.release.server}")
+        self.assertEqual(1, done.returncode)
+        self.assertIn("missing or damaged", done.stdout + done.stderr)
+        self.command.output("snapshot", "status", self.warden.backups()[0]["id"], config)
 
     def test_a_new_member_leads_to_a_backup(self) -> None:
         self.start_etcd()
@@ -165,8 +180,8 @@ class Outages(ArchivedCluster):
     def test_the_archive_follows_after_a_hung_member_and_after_a_pause(self) -> None:
         self.start_etcd(3)
         self.follow()
-        # The archive prefers a follower, so the thorough run is certain to hit the watched member.
-        for member in self.etcd.members if THOROUGH else [self.etcd.follower()]:
+        # The archive watches one of the members, so each member hangs once.
+        for member in self.etcd.members:
             others = [each.client_url for each in self.etcd.members if each is not member]
             member.pause()
             self.addCleanup(member.resume)
