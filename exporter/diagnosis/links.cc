@@ -59,10 +59,6 @@ bool LosesMessages(const Subject& from, const Subject& to) {
          StreamHeartbeatBytes(from.member, silence->span);
 }
 
-bool IsCut(const Subject& from, const Subject& to) {
-  return HasLost(from, to) || LosesMessages(from, to);
-}
-
 std::optional<Finding> FindExpiredCertificate(const Context& context, const Subject& subject) {
   const History* history = context.evidence.history;
   if (history == nullptr) return std::nullopt;
@@ -135,10 +131,15 @@ void CheckQuality(const Context& context, const Subject& subject, const Subject&
 }  // namespace
 
 std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject) {
+  // A slow disk delays the page, so its counters cannot be compared with those of other members.
+  const bool are_counters_current = !FindSlowDisk(subject);
+  const auto is_cut = [&](const Subject& from, const Subject& to) {
+    return HasLost(from, to) || (are_counters_current && LosesMessages(from, to));
+  };
   std::vector<const Subject*> peers;
   for (const Subject& other : context.subjects) {
     if (&other == &subject || !other.member.listed || !other.was_checked()) continue;
-    if (IsCut(subject, other) || IsCut(other, subject)) peers.push_back(&other);
+    if (is_cut(subject, other) || is_cut(other, subject)) peers.push_back(&other);
   }
   if (!peers.empty()) return DescribeCut(context, subject, peers);
   // Open connections outlive the certificate, so it explains only a member that has none.

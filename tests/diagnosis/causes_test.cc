@@ -135,6 +135,13 @@ TEST_F(Causes, MessagesThatDoNotArriveShowACutLinkAndNoHungDisk) {
   EXPECT_EQ(verdict.findings[0].peer, "m1");
 }
 
+TEST_F(Causes, TheLateCountersOfAMemberWithASlowDiskShowNoCutLink) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 1.2;
+  Pass(kTwoReadings, [&] { pages[2].peers[kMemberIds[2]].sent_bytes += 7000; });
+  EXPECT_EQ(Summary(), "disk_slow m2, no_tolerance");
+}
+
 TEST_F(Causes, AMemberThatGetsNoEntriesHasNoHungDisk) {
   FailRead(view.endpoints[1]);
   sync_seconds[1] = 0;
