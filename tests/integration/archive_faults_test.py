@@ -198,7 +198,7 @@ class Outages(ArchivedCluster):
         self.mark_time()
         self.warden.pause()
         self.addCleanup(self.warden.resume)
-        self.put("during", "pause")
+        during = self.put("during", "pause")
         uncertain = datetime.now(UTC).isoformat()
         last = self.put("during", "pause again")
         time.sleep(4)
@@ -207,7 +207,10 @@ class Outages(ArchivedCluster):
         self.assertEqual(last, self.assemble(self.config, self.mark_time())["revision"])
         config = f"--config.file={self.config}"
         refused = self.command.run("backup", "assemble", config, f"--at-time={uncertain}")
-        self.assert_refused(refused, 1, f"one of the revisions {before} to {last}")
+        # A write that timed out at a hung member can get a revision between the two.
+        ranges = [f"one of the revisions {each} to {last}" for each in range(before, during)]
+        self.assert_refused(refused, 1)
+        self.assertTrue(any(each in refused.stderr for each in ranges), refused.stderr)
         self.assertEqual(0, self.warden.page().value("archive_gaps"))
 
     def test_the_archive_begins_without_a_scrape_if_etcd_starts_later(self) -> None:
