@@ -137,7 +137,11 @@ def check_tolerance(world: World) -> None:
     blocked = world.witness.blocked(first, last)
     if blocked | (working & world.witness.writable(first, last)) != set(members):
         raise NotCheckedError("some writes succeeded and some failed")
-    if any(f"during:{each}" in world.tags() for each in ("quota-exceeded", "member-value-changed")):
+    # A value that an interruption has changed stays so after the command, until the repair.
+    is_changed = "after:member-value-changed" in world.tags() and any(
+        each.is_damaged for each in members
+    )
+    if is_changed or "during:quota-exceeded" in world.tags():
         raise NotCheckedError("an alarm can stop the writes, however many members work")
     victims = [each for each in world.ranks if each in working][: int(claimed)]
     event = world.record("members-stopped") if victims else None
