@@ -49,12 +49,19 @@ std::string DescribeClusterMismatch(const RestoreSource& source, std::uint64_t l
 }
 
 // Says how to get the values that the archive has and the backup lacks; empty: there are none.
-std::string DescribeNewerValues(const RestoreSource& source, const RestoreOptions& options) {
+std::string DescribeNewerValues(const RestoreSource& source, const RestoreOptions& options,
+                                const Comparison& comparison) {
   if (source.newer_values == nullptr) return "";
+  // The archive can lack the deletion of a key, because it lags or has stopped.
+  std::set<std::string_view> to_write;
+  for (const Difference& each : comparison.differences) {
+    if (source.newer_values->contains(each.key)) to_write.insert(each.key);
+  }
   std::size_t count = 0;
   std::set<std::int64_t> deletions;
   for (const auto& [key, deleted] : *source.newer_values) {
-    if (!options.selection.Contains(key) || (deleted == 0 && !options.with_changed)) continue;
+    const bool matters = deleted != 0 || options.with_changed || to_write.contains(key);
+    if (!options.selection.Contains(key) || !matters) continue;
     ++count;
     if (deleted != 0) deletions.insert(deleted);
   }
@@ -112,7 +119,7 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
                            .call_timeout = context_.call_timeout};
   WARDEN_ASSIGN_OR_RETURN(report_.comparison,
                           Compare(past_, selection, options_.with_changed, tools));
-  const std::string newer = DescribeNewerValues(source, options_);
+  const std::string newer = DescribeNewerValues(source, options_, report_.comparison);
   if (!newer.empty()) report_.remarks.push_back(newer);
   if (report_.comparison.total.all() == 0) {
     return {Code::kNotFound,

@@ -115,6 +115,18 @@ class Commands(ArchivedCluster):
         )
         self.assertEqual(backups, [each["id"] for each in self.warden.backups()])
 
+    def test_newer_values_are_named_although_the_archive_lacks_the_deletion(self) -> None:
+        self.start_etcd()
+        self.put("app/setting", "stale")
+        self.follow()
+        self.put("app/setting", "good")
+        self.mark_time()
+        self.warden.stop()
+        self.etcd.etcdctl("del", "app/setting")
+        config = f"--config.file={self.config}"
+        shown = self.command.run("keys", "restore", "--from=latest", "--prefix=app/", config)
+        self.assertIn("a newer value than the backup for 1 key", shown.stdout + shown.stderr)
+
     def test_a_hole_is_reported_and_repaired_from_the_destination(self) -> None:
         key, far = AgeKey(self.directory / "identity"), self.directory / "far"
         far.mkdir()
