@@ -74,7 +74,7 @@ Manifest DescribeTaken(const snapshot::Taken& taken) {
   manifest.database_sha256 = taken.stream.database_sha256;
   manifest.verification_level = static_cast<int>(taken.level());
   manifest.attestation = taken.attestation;
-  if (taken.attestation.verdict == snapshot::Verdict::kMismatch) {
+  if (taken.attestation.IsContradicted()) {
     manifest.quarantined = snapshot::Describe(taken.attestation);
   }
   if (const auto& inspection = taken.verification.inspection) {

@@ -92,7 +92,7 @@ SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Tools& tools
       options.source ? snapshot::TakeFrom(tools, *options.source, *partial, deadline)
                      : snapshot::Take(tools, *partial, deadline);
   if (!outcome.taken) return {outcome.error.status};
-  const bool differs = outcome.taken->attestation.verdict == snapshot::Verdict::kMismatch;
+  const bool differs = outcome.taken->attestation.IsContradicted();
   SavedFile file{.path = differs ? QuarantinePath(options.path) : options.path,
                  .taken = *std::move(outcome.taken)};
   StoreMemberList(tools.files, file);

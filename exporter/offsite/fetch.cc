@@ -162,7 +162,7 @@ backup::Manifest AsRepaired(const backup::Manifest& here, const std::string& des
   std::string note =
       "the damaged file was replaced by the copy at " + destination + " at " + FormatTime(now);
   // The other members had other data, so the undamaged file is wrong as well.
-  const bool is_wrong = here.attestation.verdict == snapshot::Verdict::kMismatch;
+  const bool is_wrong = here.attestation.IsContradicted();
   if (!is_wrong && !here.quarantined.empty()) {
     note += "; this ended the quarantine (" + ToSingleLine(here.quarantined) + ")";
     manifest.quarantined.clear();

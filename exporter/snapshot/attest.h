@@ -37,6 +37,11 @@ struct Attestation {
   std::vector<std::string> differing;  // voters whose hash is another one
   std::string reason;                  // one line; empty if all that were to be asked agreed
 
+  // Whether a voter has other data, and no quorum confirms the snapshot.
+  bool IsContradicted() const {
+    return verdict == Verdict::kMismatch || (verdict != Verdict::kAttested && !differing.empty());
+  }
+
   void ListFields(RecordFields& fields) {
     fields("verdict", Named{verdict, VerdictName, Verdict::kUnattested}, Presence::kAdded);
     fields("agreed", agreed, Presence::kAdded);

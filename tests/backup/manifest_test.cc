@@ -168,6 +168,10 @@ TEST(Manifest, DescribesHowFarItIsProven) {
       {{.verdict = snapshot::Verdict::kMismatch, .voters = 3, .differing = {"m3"}},
        2,
        "mismatch: other data on m3"},
+      // The third voter is down, so either of the two can have the wrong data.
+      {{.verdict = snapshot::Verdict::kUnattested, .agreed = 1, .voters = 3, .differing = {"m3"}},
+       2,
+       "unattested: other data on m3"},
   };
   for (const Case& each : cases) {
     snapshot::Taken taken;
