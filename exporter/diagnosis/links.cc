@@ -167,6 +167,7 @@ void CheckLinks(const Context& context) {
         Finding finding = DescribeCut(context, subject, {&other});
         finding.text = "works, but " + finding.text;
         finding.alert = "EtcdMemberAtRisk";
+        context.verdict.cut_links.emplace_back(subject.member.id, other.member.id);
         context.Add(subject, std::move(finding));
       }
     }

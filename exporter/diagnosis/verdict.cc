@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "exporter/base/text.h"
 
@@ -21,6 +22,36 @@ std::string_view LevelName(Severity severity) {
 std::string MemberVerdict::Label() const {
   if (listed && !listed->name.empty()) return listed->name;
   return endpoint.empty() ? "member " + FormatId(id) : endpoint;
+}
+
+int Verdict::FailureTolerance() const {
+  const int quorum = voters / 2 + 1;
+  int tolerance = voters_working - quorum;
+  std::vector<std::uint64_t> ids;
+  for (const MemberVerdict& member : members) {
+    if (member.is_voter() && member.works()) ids.push_back(member.id);
+  }
+  constexpr std::size_t kVotersMax = 15;  // all their subsets are tried
+  if (cut_links.empty() || tolerance <= 0) return tolerance;
+  if (ids.size() > kVotersMax) return std::max(0, tolerance - static_cast<int>(cut_links.size()));
+  // For each voter, the voters that it reaches, as bits.
+  const unsigned all = (1U << ids.size()) - 1;
+  std::vector<unsigned> reached(ids.size(), all);
+  for (const auto& [one, other] : cut_links) {
+    const auto a = static_cast<std::size_t>(std::ranges::find(ids, one) - ids.begin());
+    const auto b = static_cast<std::size_t>(std::ranges::find(ids, other) - ids.begin());
+    if (a == ids.size() || b == ids.size()) continue;
+    reached[a] &= ~(1U << b);
+    reached[b] &= ~(1U << a);
+  }
+  for (unsigned failed = 1; failed < all; ++failed) {
+    bool has_leader = false;
+    for (std::size_t i = 0; i < ids.size() && !has_leader; ++i) {
+      has_leader = (failed >> i & 1U) == 0 && std::popcount(reached[i] & ~failed) >= quorum;
+    }
+    if (!has_leader) tolerance = std::min(tolerance, std::popcount(failed) - 1);
+  }
+  return tolerance;
 }
 
 const MemberVerdict* Verdict::Find(std::uint64_t member_id) const {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "exporter/base/finding.h"
@@ -87,10 +88,13 @@ struct Verdict {
   int voters_working = 0;
   // True if a read through a voter succeeded. False if all reads that were made have failed.
   std::optional<bool> has_quorum;
+  // The ids of working members that have no connection to each other.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> cut_links;
   std::vector<Finding> findings;  // the worst first
 
-  // The working voters that can fail before the quorum is lost; negative if too few work.
-  int FailureTolerance() const { return voters_working - (voters / 2 + 1); }
+  // The working voters that can fail before the quorum is lost; negative if too few work. A leader
+  // needs links to a quorum, so cut links lower the number.
+  int FailureTolerance() const;
   // nullptr if the cluster has no such member.
   const MemberVerdict* Find(std::uint64_t member_id) const;
   bool Works(std::uint64_t member_id) const;

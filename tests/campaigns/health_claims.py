@@ -130,7 +130,8 @@ def check_tolerance(world: World) -> None:
     members = world.cluster.members
     working = world.settle()
     first = time.time()
-    claimed = warden.metrics().value("cluster_failure_tolerance")
+    metrics = warden.metrics()
+    claimed = metrics.value("cluster_failure_tolerance")
     last = time.time()
     if claimed is None or claimed < 0:
         return
@@ -143,6 +144,8 @@ def check_tolerance(world: World) -> None:
     )
     if is_changed or "during:quota-exceeded" in world.tags():
         raise NotCheckedError("an alarm can stop the writes, however many members work")
+    if "during:link-cut:one" in world.tags() and not metrics.select("finding", cause="link_cut"):
+        raise NotCheckedError("etcd has not noticed the cut link; see the limits in DIAGNOSIS.md")
     victims = [each for each in world.ranks if each in working][: int(claimed)]
     event = world.record("members-stopped") if victims else None
     for member in victims:

@@ -112,8 +112,9 @@ TEST_F(Causes, ACutLinkNamesBothMembers) {
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "") << "a member that was paused looks alike for one reading";
   Pass(kOneReading);
-  EXPECT_EQ(Text(), "m2 works, but its link to m3 is cut");
+  EXPECT_EQ(Summary(), "link_cut m2, no_tolerance");
   EXPECT_EQ(verdict.findings.at(0).peer, "m3");
+  EXPECT_EQ(verdict.FailureTolerance(), 0) << "m2 and m3 cannot elect a leader without m1";
   Cut(0, 2);
   StatusOf(2).leader_id = 0;
   Pass(kOneReading);
