@@ -363,10 +363,11 @@ class Interactions(PageTest):
         sections = [cluster_section(self.prod, f"site-{number}") for number in range(12)]
         warden = self.serve_clusters(*sections)
         page = self.open(warden.url, scripts=False)
-        self.assertIn("All 12 clusters are all right", page.text())
+        # A cluster has a note until the pages of its members have been read.
+        self.assertRegex(page.text("h1"), "All 12 clusters (are all right|work, with notes)")
         self.assertNotIn("Pause updates", page.text("body"))
         page.after_load(lambda: page.click("a[href='./?cluster=site-3']"))
-        self.assertIn("site-3 is all right", page.text())
+        self.assertRegex(page.text("h1"), "site-3 (is all right|works)")
         page.goto(warden.url)
         page.evaluate("document.getElementById('filter').value = 'ite-1'")
         page.after_load(lambda: page.click("form.filter button"))
