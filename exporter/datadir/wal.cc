@@ -1,5 +1,6 @@
 #include "exporter/datadir/wal.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "exporter/base/crc32c.h"
@@ -87,15 +88,58 @@ struct Record {
   std::string_view data;
 };
 
-// The frame at the front, which is taken off; nullopt if there is none.
-std::optional<Record> TakeRecord(std::string_view& wal) {
-  constexpr std::size_t kFieldBytes = 8;
-  if (wal.size() < kFieldBytes) return std::nullopt;
+constexpr std::size_t kFieldBytes = 8;
+constexpr std::uint64_t kLengthMask = (1ULL << 56) - 1;
+
+// The field before a record; 0 at the end of the log.
+std::uint64_t ReadFrameField(std::string_view wal) {
   std::uint64_t field = 0;
-  for (std::size_t i = kFieldBytes; i > 0; --i) {
+  for (std::size_t i = kFieldBytes; i > 0 && wal.size() >= kFieldBytes; --i) {
     field = field << 8 | static_cast<std::uint8_t>(wal[i - 1]);
   }
-  const std::uint64_t length = field & ((1ULL << 56) - 1);
+  return field;
+}
+
+// Whether the record at this offset was not written completely: it reaches past the end of the
+// file, or its part in one sector of the disk has only zeros.
+bool IsTorn(std::string_view file, std::size_t offset) {
+  constexpr std::size_t kSectorBytes = 512;
+  const std::uint64_t length = ReadFrameField(file.substr(offset)) & kLengthMask;
+  if (length > file.size() - offset - kFieldBytes) return true;
+  const std::size_t end = offset + kFieldBytes + length;
+  for (std::size_t at = offset + kFieldBytes; at < end;) {
+    const std::string_view part =
+        file.substr(at, std::min(end - at, kSectorBytes - at % kSectorBytes));
+    if (part.find_first_not_of('\0') == std::string_view::npos) return true;
+    at += part.size();
+  }
+  return false;
+}
+
+std::uint64_t ReadNumber(std::string_view message, std::uint32_t number) {
+  mvcc::WireReader fields(message);
+  while (fields.Next()) {
+    if (fields.number() == number) return fields.varint();
+  }
+  return 0;
+}
+
+// Returns false if the checksum is wrong.
+bool AddToLog(const Record& record, LogState& log) {
+  const bool is_first = record.type == RecordType::kCrc && log.crc == 0;
+  if (!is_first && Crc32c(log.crc).Add(record.data).value() != record.crc) return false;
+  log.crc = static_cast<std::uint32_t>(record.crc);
+  if (record.type == RecordType::kEntry) log.last_entry = ReadNumber(record.data, 3);
+  if (record.type == RecordType::kState) log.commit = ReadNumber(record.data, 3);
+  if (record.type == RecordType::kSnapshot) log.snapshots.push_back(ReadNumber(record.data, 1));
+  if (log.first_entry == 0) log.first_entry = log.last_entry;
+  return true;
+}
+
+// The frame at the front, which is taken off; nullopt if there is none.
+std::optional<Record> TakeRecord(std::string_view& wal) {
+  const std::uint64_t field = ReadFrameField(wal);
+  const std::uint64_t length = field & kLengthMask;
   const std::uint64_t top = field >> 56;
   const std::uint64_t padding = (top & kPaddedFlag) == 0 ? 0 : top & (kAlignment - 1);
   if (length == 0 || length > wal.size() - kFieldBytes ||
@@ -128,6 +172,17 @@ std::string WalBytes(const NewCluster& cluster, const NewMember& self, Target ta
   wal.Add(RecordType::kState, HardState(cluster));
   wal.Add(RecordType::kSnapshot, Snapshot(cluster, target));
   return wal.bytes();
+}
+
+Status ReadWalFile(std::string_view bytes, bool is_last, LogState& log) {
+  for (std::string_view rest = bytes; ReadFrameField(rest) != 0;) {
+    const std::size_t offset = bytes.size() - rest.size();
+    const std::optional<Record> record = TakeRecord(rest);
+    if (record && AddToLog(*record, log)) continue;
+    if (is_last && IsTorn(bytes, offset)) break;
+    return {Code::kDataLoss, "the record at byte " + std::to_string(offset) + " is damaged"};
+  }
+  return {};
 }
 
 std::vector<std::uint64_t> RequestsIn(std::string_view bytes) {

@@ -53,6 +53,18 @@ struct WalIds {
 Result<WalIds> ReadWalIds(std::string_view bytes);
 inline constexpr std::size_t kWalHeadBytes = 4096;
 
+// What the files of a log say, from the first to the last.
+struct LogState {
+  std::uint32_t crc = 0;  // of all records so far
+  std::uint64_t first_entry = 0;
+  std::uint64_t last_entry = 0;
+  std::uint64_t commit = 0;
+  std::vector<std::uint64_t> snapshots;  // their raft indexes
+};
+// Adds the next file. kDataLoss: a record is damaged. The last file can end with a record that a
+// crash has left incomplete.
+Status ReadWalFile(std::string_view bytes, bool is_last, LogState& log);
+
 // Returns the raft indexes of the requests in a log file, up to its end or to the first damaged
 // record. Entries without a request, such as changes of members, are skipped.
 std::vector<std::uint64_t> RequestsIn(std::string_view bytes);

@@ -1,0 +1,109 @@
+#include "exporter/datadir/startup_check.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "exporter/base/crc32c.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/encode.h"
+#include "exporter/datadir/wal.h"
+#include "exporter/mvcc/wire.h"
+
+namespace warden::datadir {
+namespace {
+
+constexpr std::size_t kMemberFileBytesMax = std::size_t{1} << 30;
+constexpr std::size_t kHexDigits = 16;
+
+// A file whose name has two numbers: "0000000000000002-00000000000186a1.wal".
+struct NumberedFile {
+  Files::Path path;
+  std::uint64_t first = 0;  // the sequence of a log file, or the term of a .snap file
+  std::uint64_t index = 0;
+};
+
+Result<std::vector<NumberedFile>> ListNumbered(Files& files, const Files::Path& directory,
+                                               std::string_view suffix) {
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.List(directory));
+  std::vector<NumberedFile> found;
+  for (const DirectoryEntry& entry : entries) {
+    const std::string_view name = entry.name;
+    if (!name.ends_with(suffix) || name.size() != 2 * kHexDigits + 1 + suffix.size()) continue;
+    const auto first = ParseId(name.substr(0, kHexDigits));
+    const auto index = ParseId(name.substr(kHexDigits + 1, kHexDigits));
+    if (first.ok() && index.ok()) found.push_back({directory / name, *first, *index});
+  }
+  std::ranges::sort(found, {}, &NumberedFile::path);
+  return found;
+}
+
+Result<bool> IsSnapFileWhole(Files& files, const Files::Path& path) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string bytes, files.ReadAll(path, kMemberFileBytesMax));
+  std::uint64_t crc = 0;
+  std::string_view data;
+  mvcc::WireReader fields(bytes);
+  while (fields.Next()) {
+    if (fields.number() == 1) crc = fields.varint();
+    if (fields.number() == 2) data = fields.bytes();
+  }
+  return fields.complete() && !data.empty() && Crc32c().Add(data).value() == crc;
+}
+
+// The index of the newest snapshot that the log has committed and whose file is whole; 0: none.
+Result<std::uint64_t> FindSnapshot(Files& files, const StoppedMember& member, const LogState& log) {
+  WARDEN_ASSIGN_OR_RETURN(const auto snaps,
+                          ListNumbered(files, member.data_dir / "member" / "snap", ".snap"));
+  for (auto index = log.snapshots.rbegin(); index != log.snapshots.rend(); ++index) {
+    if (*index > log.commit) continue;
+    if (!member.reads_snap_files) return *index;
+    const auto file = std::ranges::find(snaps, *index, &NumberedFile::index);
+    if (file == snaps.end()) continue;
+    WARDEN_ASSIGN_OR_RETURN(const bool is_whole, IsSnapFileWhole(files, file->path));
+    if (is_whole) return *index;
+  }
+  return std::uint64_t{0};
+}
+
+Result<LogState> ReadLog(Files& files, const std::vector<NumberedFile>& parts) {
+  LogState log;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const Files::Path& path = parts[i].path;
+    if (i > 0 && parts[i].first != parts[i - 1].first + 1) {
+      return Status(Code::kDataLoss, "the file of the log before " + path.string() + " is missing");
+    }
+    WARDEN_ASSIGN_OR_RETURN(const std::string bytes, files.ReadAll(path, kMemberFileBytesMax));
+    WARDEN_RETURN_IF_ERROR(
+        ReadWalFile(bytes, i + 1 == parts.size(), log).WithContext("the log " + path.string()));
+  }
+  return log;
+}
+
+}  // namespace
+
+Status CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
+  const Files::Path directory = member.wal_dir.value_or(member.data_dir / "member" / "wal");
+  const auto parts = ListNumbered(files, directory, ".wal");
+  if (!parts.ok() && parts.error().code() != Code::kNotFound) return parts.error();
+  if (!parts.ok() || parts->empty()) return {Code::kDataLoss, "the log of its etcd is missing"};
+  WARDEN_ASSIGN_OR_RETURN(const LogState log, ReadLog(files, *parts));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t snapshot, FindSnapshot(files, member, log));
+  const std::string applied = std::to_string(member.consistent_index);
+  if (parts->front().index > snapshot + 1 || (log.first_entry > snapshot + 1 && snapshot == 0)) {
+    return {Code::kDataLoss, "no whole .snap file leads to the beginning of its log"};
+  }
+  // A database that the leader has sent waits under this name until etcd uses it.
+  const Files::Path received =
+      member.data_dir / "member" / "snap" / (FormatHex(BigEndian64(snapshot)) + ".snap.db");
+  if (snapshot > member.consistent_index && !files.Stat(received).ok()) {
+    return {Code::kDataLoss, "its database ends at raft entry " + applied +
+                                 ", before its snapshot at " + std::to_string(snapshot)};
+  }
+  if (member.consistent_index > std::max(log.last_entry, snapshot)) {
+    return {Code::kDataLoss, "its log ends at raft entry " + std::to_string(log.last_entry) +
+                                 ", before its database at " + applied};
+  }
+  return {};
+}
+
+}  // namespace warden::datadir

@@ -1,0 +1,23 @@
+// Checks the log and the .snap files of a stopped member, as etcd does at its start.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "exporter/base/files.h"
+#include "exporter/base/result.h"
+
+namespace warden::datadir {
+
+struct StoppedMember {
+  Files::Path data_dir;
+  std::optional<Files::Path> wal_dir;
+  std::uint64_t consistent_index = 0;  // of the database
+  bool reads_snap_files = true;        // etcd 3.7 finds its snapshot in the log alone
+};
+
+// kDataLoss names the fault with which etcd would end. A record that a crash has left incomplete at
+// the end of the log is no fault, because etcd cuts it off. Other failures are those of reading.
+Status CheckLogAndSnapshots(Files& files, const StoppedMember& member);
+
+}  // namespace warden::datadir
