@@ -55,6 +55,9 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   for (const Finding& risk : moment.risks) {
     manifest.notes.push_back(backup::ToNote(risk));
   }
+  if (std::ranges::count(moment.base.manifest.notes, snapshot::NoteOnV2Keys()) > 0) {
+    manifest.notes.push_back(snapshot::NoteOnV2Keys());
+  }
   if (past == PastOfKeys::kDropped) {
     manifest.notes.push_back("earlier revisions of the keys are left out");
   }

@@ -39,6 +39,7 @@ struct OriginFile {
     fields("taken", origin.taken);
     Json members = snapshot::MembersToJson(origin.members);
     fields("members", members, Presence::kAdded);
+    fields("has_v2_keys", origin.has_v2_keys, Presence::kAdded);
     if (fields.from() != nullptr) origin.members = snapshot::MembersFromJson(members);
   }
 };
@@ -51,7 +52,9 @@ std::optional<snapshot::Origin> OriginByManifest(Files& files, const Files::Path
   if (!IsId(id)) return std::nullopt;
   const Result<Manifest> manifest = ReadManifest(files, snapshot.parent_path(), id);
   if (!manifest.ok() || manifest->sha256 != sha256) return std::nullopt;
-  return manifest->origin();
+  snapshot::Origin origin = manifest->origin();
+  origin.has_v2_keys = std::ranges::count(manifest->notes, snapshot::NoteOnV2Keys()) > 0;
+  return origin;
 }
 
 // Returns the names of member lists in the directory, the oldest first.

@@ -86,6 +86,11 @@ class GrpcCluster final : public Cluster {
     return page;
   }
 
+  Result<std::string> ReadPage(const config::Endpoint& endpoint, const std::string& path,
+                               const Deadline& deadline) override {
+    return http_.Get(endpoint, path, deadline).body;
+  }
+
   Result<WallTime> ReadPeerCertificate(const config::Endpoint& peer,
                                        const Deadline& deadline) override {
     return http_.GetCertificateExpiry(peer, deadline);

@@ -92,6 +92,10 @@ class Cluster {
   // that the page shows.
   virtual MetricsPage ReadMetrics(const config::Endpoint& endpoint, const Deadline& deadline) = 0;
 
+  // Fetches another page from the client port; blocks. Fails unless the status is 200.
+  virtual Result<std::string> ReadPage(const config::Endpoint& endpoint, const std::string& path,
+                                       const Deadline& deadline) = 0;
+
   // When the certificate at a peer URL expires; blocks. The member logs a rejected connection.
   virtual Result<WallTime> ReadPeerCertificate(const config::Endpoint& peer,
                                                const Deadline& deadline) = 0;

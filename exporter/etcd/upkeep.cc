@@ -87,6 +87,18 @@ class GrpcUpkeep final : public Upkeep {
     });
   }
 
+  std::optional<RpcError> Update(const config::Endpoint& member, std::uint64_t updated,
+                                 const std::vector<std::string>& peer_urls,
+                                 const Deadline& deadline) override {
+    etcdserverpb::MemberUpdateRequest request;
+    request.set_id(updated);
+    for (const std::string& url : peer_urls) request.add_peerurls(url);
+    return Call(member, deadline, [&](Connection& at, grpc::ClientContext& context) {
+      etcdserverpb::MemberUpdateResponse response;
+      return at.cluster->MemberUpdate(&context, request, &response);
+    });
+  }
+
   std::optional<RpcError> Remove(const config::Endpoint& member, std::uint64_t removed,
                                  const Deadline& deadline) override {
     etcdserverpb::MemberRemoveRequest request;

@@ -49,6 +49,11 @@ class Upkeep {
   virtual std::optional<RpcError> Promote(const config::Endpoint& leader, std::uint64_t learner,
                                           const Deadline& deadline) = 0;
 
+  // Gives the member with that id other peer URLs.
+  virtual std::optional<RpcError> Update(const config::Endpoint& member, std::uint64_t updated,
+                                         const std::vector<std::string>& peer_urls,
+                                         const Deadline& deadline) = 0;
+
   // Removes the member with that id for ever: its data can never join the cluster again.
   virtual std::optional<RpcError> Remove(const config::Endpoint& member, std::uint64_t removed,
                                          const Deadline& deadline) = 0;

@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/v2_keys.h"
 
 namespace warden::snapshot {
 namespace {
@@ -79,6 +80,11 @@ etcd::MemberList MembersFromJson(const ParsedJson& list) {
     members.push_back(std::move(fields->member));
   }
   return members;
+}
+
+std::string NoteOnV2Keys() {
+  return "RISK " + std::string(etcd::kV2Subject) + ": " + std::string(etcd::kV2Loss) + "; " +
+         std::string(etcd::kV2Advice);
 }
 
 }  // namespace warden::snapshot

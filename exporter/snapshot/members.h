@@ -22,7 +22,11 @@ struct Origin {
   std::string etcd_version;       // of the member that it was taken from; empty: unknown
   std::optional<WallTime> taken;  // when the stream began
   etcd::MemberList members;       // as the cluster listed them then; empty: unknown
+  bool has_v2_keys = false;       // the snapshot lacks keys that the cluster had
 };
+
+// The note of a snapshot whose cluster has keys of the API v2. A restore plan shows it as a risk.
+std::string NoteOnV2Keys();
 
 // How far a list of members can be believed.
 struct MembersEvidence {

@@ -1,6 +1,7 @@
 // One member's snapshot: streamed into a file, every byte accounted for, and proven up to level 2.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -43,7 +44,8 @@ struct Taken {
     return {.cluster_id = source.status.cluster_id,
             .etcd_version = source.status.version,
             .taken = started,
-            .members = source.members};
+            .members = source.members,
+            .has_v2_keys = std::ranges::count(notes, NoteOnV2Keys()) > 0};
   }
 };
 

@@ -8,6 +8,7 @@
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/metrics_reader.h"
+#include "exporter/etcd/v2_keys.h"
 
 namespace warden::snapshot {
 namespace {
@@ -133,6 +134,10 @@ TakeOutcome TakeFrom(const Tools& tools, const Source& source, const Files::Path
   }
   Taken& taken = *outcome.taken;
   taken.notes.insert(taken.notes.begin(), flaws.begin(), flaws.end());
+  const Deadline soon{.at = std::min(deadline.at, tools.clock.Steady() + Seconds(2)),
+                      .stop = deadline.stop};
+  const auto has_v2 = etcd::HasV2Keys(tools.cluster, source.endpoint, source.status.version, soon);
+  if (has_v2.ok() && *has_v2) taken.notes.push_back(NoteOnV2Keys());
   taken.attestation = AskVoters(tools, path, taken, deadline);
   const Attestation& attestation = taken.attestation;
   if (attestation.verdict == Verdict::kAttested && !attestation.differing.empty()) {

@@ -99,6 +99,10 @@ class FakeCluster final : public etcd::Cluster, public FakeHashes {
     return read_page ? read_page(endpoint, deadline) : etcd::MetricsPage();
   }
 
+  Result<std::string> ReadPage(const config::Endpoint& /*endpoint*/, const std::string& /*path*/,
+                               const Deadline& /*deadline*/) override {
+    return Status(Code::kUnavailable, "the server answered with status 404");
+  }
   Result<WallTime> ReadPeerCertificate(const config::Endpoint& /*peer*/,
                                        const Deadline& /*deadline*/) override {
     return Status(Code::kUnavailable, "connection refused");
