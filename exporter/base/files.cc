@@ -231,6 +231,17 @@ Status PosixFiles::ChangeOwner(const Path& path, const FileOwner& owner) {
   return {};
 }
 
+Result<Files::Path> Files::ReadLink(const Path& path) {
+  return Status(Code::kInvalidArgument, path.string() + " is not a symbolic link");
+}
+
+Result<Files::Path> PosixFiles::ReadLink(const Path& path) {
+  std::error_code error;
+  Path target = std::filesystem::read_symlink(path, error);
+  if (!error) return target;
+  return Status(CodeOfError(error.value()), "read link " + path.string() + ": " + error.message());
+}
+
 Status PosixFiles::CopyRights(const Path& from, const Path& to) {
   struct stat info = {};
   if (::stat(from.c_str(), &info) < 0) return SystemError("stat", from);
@@ -337,8 +348,19 @@ Status WriteAtomically(Files& files, const Files::Path& path, std::string_view c
   return WriteAndRename(files, path, content, nullptr);
 }
 
+Files::Path FollowLinks(Files& files, Files::Path path) {
+  constexpr int kLinksMax = 40;  // as in Linux
+  for (int links = 0; links < kLinksMax; ++links) {
+    const Result<Files::Path> target = files.ReadLink(path);
+    if (!target.ok()) break;
+    path = path.parent_path() / *target;
+  }
+  return path;
+}
+
 Status EditAtomically(Files& files, const Files::Path& path, std::string_view content) {
-  return WriteAndRename(files, path, content, &path);
+  const Files::Path file = FollowLinks(files, path);
+  return WriteAndRename(files, file, content, &file);
 }
 
 }  // namespace warden

@@ -78,6 +78,8 @@ class Files {
   virtual Status GiveTree(const Path& path, const FileOwner& owner);
   // Gives the file `to` the owner and the permissions of the file `from`.
   virtual Status CopyRights(const Path& from, const Path& to);
+  // The target of a symbolic link; fails for everything else.
+  virtual Result<Path> ReadLink(const Path& path);
 };
 
 // The machine's own file system.
@@ -110,6 +112,7 @@ class PosixFiles : public Files {
   Status RemoveTree(const Path& path) override;
   Status GiveTree(const Path& path, const FileOwner& owner) override;
   Status CopyRights(const Path& from, const Path& to) override;
+  Result<Path> ReadLink(const Path& path) override;
 
  private:
   const NewFiles new_files_;
@@ -122,7 +125,10 @@ inline constexpr std::string_view kPartialSuffix = ".partial";
 // new, never a mixture: writes `path`.partial, syncs, renames, syncs the directory.
 Status WriteAtomically(Files& files, const Files::Path& path, std::string_view content);
 
-// The same for a file of people, which keeps its owner and its permissions.
+// The file at the end of a chain of symbolic links; the path itself if it is no link.
+Files::Path FollowLinks(Files& files, Files::Path path);
+
+// WriteAtomically for a file of people, which keeps its owner, its permissions and the links to it.
 Status EditAtomically(Files& files, const Files::Path& path, std::string_view content);
 
 }  // namespace warden

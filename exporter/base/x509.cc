@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <chrono>
@@ -122,6 +123,12 @@ Result<Validity> ValidityOf(const X509* certificate) {
   WARDEN_ASSIGN_OR_RETURN(const WallTime begin, ToWallTime(X509_get0_notBefore(certificate)));
   WARDEN_ASSIGN_OR_RETURN(const WallTime end, ToWallTime(X509_get0_notAfter(certificate)));
   return Validity{.not_before = begin, .not_after = end};
+}
+
+bool CoversHost(const X509Ptr& certificate, const std::string& host) {
+  return X509_check_ip_asc(certificate.get(), host.c_str(), 0) == 1 ||
+         X509_check_host(certificate.get(), host.data(), host.size(),
+                         X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
 }
 
 std::string OpenSslVersion() {

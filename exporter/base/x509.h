@@ -46,6 +46,8 @@ struct Validity {
 Result<Validity> ValidityOf(const X509* certificate);
 // Whether the certificate is about this key.
 bool IsKeyOf(const KeyPtr& key, const X509Ptr& certificate);
+// Whether the certificate has this name or address among its alternative names, as Go demands it.
+bool CoversHost(const X509Ptr& certificate, const std::string& host);
 
 // Of the library in use: "3.0.16".
 std::string OpenSslVersion();

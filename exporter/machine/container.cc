@@ -7,6 +7,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/machine/unit_syntax.h"
 
 namespace warden::machine {
 namespace {
@@ -22,15 +23,14 @@ struct Volume {
 };
 
 // Reads "/srv/etcd:/etcd-data:Z", the value of --volume.
-std::optional<Volume> ReadVolume(std::string_view value) {
+Volume ReadVolume(std::string_view value) {
   const std::vector<std::string_view> parts = Split(value, ':');
-  // A named volume has no path.
-  if (parts.empty() || !parts[0].starts_with('/')) return std::nullopt;
+  if (parts.empty()) return {};
   return Volume{.on_host = parts[0], .in_container = parts.size() > 1 ? parts[1] : parts[0]};
 }
 
 // Reads "type=bind,src=/srv/etcd,dst=/etcd-data", the value of --mount.
-std::optional<Volume> ReadMount(std::string_view value) {
+Volume ReadMount(std::string_view value) {
   Volume volume;
   for (const std::string_view part : Split(value, ',')) {
     const std::size_t equals = std::min(part.find('='), part.size());
@@ -39,30 +39,32 @@ std::optional<Volume> ReadMount(std::string_view value) {
     if (key == "src" || key == "source") volume.on_host = text;
     if (key == "dst" || key == "destination" || key == "target") volume.in_container = text;
   }
-  if (!volume.on_host.is_absolute() || volume.in_container.empty()) return std::nullopt;
   return volume;
 }
 
-std::vector<Volume> VolumesOf(const std::vector<std::string>& command) {
-  struct Flag {
-    std::string_view name;
-    std::optional<Volume> (*read)(std::string_view value);
-  };
-  constexpr std::array<Flag, 5> kFlags = {Flag{"-v", ReadVolume}, Flag{"--volume", ReadVolume},
-                                          Flag{"--mount", ReadMount}, Flag{"--bind", ReadVolume},
-                                          Flag{"--bind-ro", ReadVolume}};
-  std::vector<Volume> volumes;
+// The values of these flags, in the order of the command.
+std::vector<std::string> ValuesOf(const std::vector<std::string>& command,
+                                  std::initializer_list<std::string> flags) {
+  std::vector<std::string> values;
   for (auto word = command.begin(); word != command.end(); ++word) {
-    for (const Flag& flag : kFlags) {
-      std::optional<Volume> volume;
-      if (*word == flag.name && word + 1 != command.end()) {
-        volume = flag.read(*(word + 1));
-      } else if (word->starts_with(std::string(flag.name) + "=")) {
-        volume = flag.read(std::string_view(*word).substr(flag.name.size() + 1));
-      }
-      if (volume) volumes.push_back(*volume);
+    for (const std::string& flag : flags) {
+      if (*word == flag && word + 1 != command.end()) values.push_back(*(word + 1));
+      if (word->starts_with(flag + "=")) values.push_back(word->substr(flag.size() + 1));
     }
   }
+  return values;
+}
+
+// A named volume has no path on the machine, but it hides the volumes around it.
+std::vector<Volume> VolumesOf(const std::vector<std::string>& command) {
+  std::vector<Volume> volumes;
+  for (const std::string& value : ValuesOf(command, {"-v", "--volume", "--bind", "--bind-ro"})) {
+    volumes.push_back(ReadVolume(value));
+  }
+  for (const std::string& value : ValuesOf(command, {"--mount"})) {
+    volumes.push_back(ReadMount(value));
+  }
+  std::erase_if(volumes, [](const Volume& each) { return each.in_container.empty(); });
   return volumes;
 }
 
@@ -95,6 +97,26 @@ std::vector<std::string>::const_iterator FindInContainer(const std::vector<std::
   return command.end();
 }
 
+Result<Launch> LaunchInContainer(const SettingsFiles& files, const Launch& outside,
+                                 std::string_view program) {
+  const auto start = FindInContainer(outside.command, program);
+  const std::vector<std::string> options(outside.command.begin(), start);
+  std::vector<std::string> variables;
+  for (const std::string& file : ValuesOf(options, {"--env-file"})) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string text, files.Read(outside.directory / file));
+    for (const std::string_view line : Split(text, '\n')) variables.emplace_back(Trim(line));
+  }
+  std::ranges::move(ValuesOf(options, {"-e", "--env", "--setenv"}), std::back_inserter(variables));
+  Launch inside{.command = {start, outside.command.end()}};
+  for (const std::string& each : variables) {
+    // A name without a value passes the variable on.
+    const auto passed = outside.environment.find(each);
+    if (passed != outside.environment.end()) inside.environment[each] = passed->second;
+    Assign(each, inside.environment);
+  }
+  return inside;
+}
+
 std::optional<Path> FindOnHost(const std::vector<std::string>& command, const Path& path) {
   std::optional<Path> found;
   std::size_t longest = 0;
@@ -106,7 +128,7 @@ std::optional<Path> FindOnHost(const std::vector<std::string>& command, const Pa
     found = datadir::Shortest(volume.on_host /
                               path.lexically_relative(datadir::Shortest(volume.in_container)));
   }
-  return found;
+  return found && found->is_absolute() ? found : std::nullopt;
 }
 
 }  // namespace warden::machine

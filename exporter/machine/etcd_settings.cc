@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "exporter/base/text.h"
 #include "exporter/config/yaml.h"
 
 namespace warden::machine {
@@ -42,17 +43,43 @@ std::string EtcdVariable(std::string_view flag) {
 const std::string* EtcdSettings::Find(std::string_view flag) const {
   if (file) return Look(*file, flag);
   if (const std::string* value = Look(flags, flag)) return value;
-  return Look(environment, EtcdVariable(flag));
+  const std::string* variable = Look(environment, EtcdVariable(flag));
+  return variable == nullptr || variable->empty() ? nullptr : variable;
+}
+
+std::string EtcdSettings::Get(std::string_view flag) const {
+  const std::string* value = Find(flag);
+  return value == nullptr ? "" : *value;
+}
+
+std::vector<std::string> EtcdSettings::GetList(std::string_view flag) const {
+  const std::string value = Get(flag);
+  std::vector<std::string> parts;
+  for (const std::string_view part : Split(value, ',')) {
+    if (!Trim(part).empty()) parts.emplace_back(Trim(part));
+  }
+  return parts;
+}
+
+bool EtcdSettings::IsOn(std::string_view flag) const {
+  const std::string value = ToLower(Get(flag));
+  return value == "1" || value == "t" || config::ParseOldBoolean(value).value_or(false);
 }
 
 Result<ProgramFlags> ParseEtcdFile(std::string_view text, std::string_view file) {
   config::Problems problems;
   const std::unique_ptr<const config::TreeNode> root = config::ReadYaml(text, problems);
+  if (const config::TreeNode* merged = root == nullptr ? nullptr : root->Find("<<")) {
+    problems.Add(merged->key_at, "<<", "merges other keys");
+  }
   WARDEN_RETURN_IF_ERROR(problems.ToStatus(file));
   ProgramFlags settings;
   if (root == nullptr) return settings;
   for (const config::TreeNode& setting : root->children) {
-    if (setting.kind == config::Kind::kText) settings[setting.key] = setting.text;
+    // etcd reads the keys without regard to case.
+    if (setting.kind == config::Kind::kText) settings[ToLower(setting.key)] = setting.text;
+    if (setting.key != "peer-transport-security") continue;
+    for (const config::TreeNode& each : setting.children) settings["peer-" + each.key] = each.text;
   }
   return settings;
 }

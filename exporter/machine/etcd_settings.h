@@ -30,9 +30,14 @@ struct EtcdSettings {
 
   // The value that etcd uses, or nullptr if the setting is not given.
   const std::string* Find(std::string_view flag) const;
+  std::string Get(std::string_view flag) const;                   // empty if it is not given
+  std::vector<std::string> GetList(std::string_view flag) const;  // the parts between commas
+  bool IsOn(std::string_view flag) const;
 };
 
-// Reads the top-level texts of an etcd.conf.yml. kInvalidArgument names the line that is not valid.
+// Reads the top-level texts of an etcd.conf.yml, and those of peer-transport-security under the
+// names of their flags. kInvalidArgument names the line that is not valid, or whose meaning is in
+// doubt.
 Result<ProgramFlags> ParseEtcdFile(std::string_view text, std::string_view file);
 
 }  // namespace warden::machine

@@ -1,27 +1,30 @@
-// Finds the etcds of a machine, their data directories and their users. The sources are systemd
-// services, static pods, K3s, RKE2 and running processes.
+// Finds the etcds of a machine, their data directories and their users. The sources are running
+// processes, systemd, its files, static pods, K3s and RKE2.
 //
-// This code only reads files, so that it also works in a rescue system without a running systemd.
+// What was not understood completely is unknown. It is never replaced by a default of etcd, because
+// an etcd that reads another directory would start without the restored data.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "exporter/base/files.h"
+#include "exporter/machine/etcd_settings.h"
+#include "exporter/machine/settings_files.h"
+#include "exporter/machine/systemd.h"
 
 namespace warden::machine {
 
 struct InstalledEtcd {
   std::string source;  // "etcd.service", "/etc/kubernetes/manifests/etcd.yaml", "process 812"
-  std::string name;    // of the member; empty: unknown
-  std::vector<std::string> peer_urls;  // advertised; empty: unknown
-  Files::Path data_dir;                // empty: in a container, and no volume shows data or log
+  std::string name;    // of the member; empty: not set, or unknown
+  std::vector<std::string> peer_urls;  // advertised; empty: not set, or unknown
+  Files::Path data_dir;                // empty: unknown
   std::optional<Files::Path> wal_dir;
   std::string user;                // of the service; empty: unknown
   std::optional<FileOwner> owner;  // the numbers of `user`; nullopt: unknown, or no such user
-  // The members with which an etcd without data begins; empty: unknown.
+  // The members with which an etcd without data begins; empty: not set, or unknown.
   std::string initial_cluster;
   bool joins = false;  // --initial-cluster-state=existing: it cannot found a new cluster
   // Files that can have these settings: the manifest, or the unit and what the unit names.
@@ -29,6 +32,16 @@ struct InstalledEtcd {
   bool is_process = false;
   // A process of another user or in a container. Every user can start one, so it decides nothing.
   bool is_hint = false;
+  // Why the settings for the next start are unknown. If the other fields have values all the same,
+  // they are those of the running etcd.
+  std::string unknown;
+
+  EtcdSettings settings;
+  Files::Path program;           // empty: unknown, or in a container
+  std::string image_version;     // of a container; empty: unknown
+  bool is_in_container = false;  // its addresses are not those of the machine
+  Files::Path peer_cert_file;    // on the machine; empty: none, or out of reach
+  Files::Path peer_ca_file;      // the same
 };
 
 // Properties of the machine.
@@ -38,9 +51,14 @@ struct InstalledOptions {
   // Directory that holds a manifest while its pod is stopped. Other such directories may be left
   // from other work. Empty: any of them.
   Files::Path holding = {};
+  UnitQuery ask_systemd = {};  // empty: only the files of the units are read
+  EditedTexts edited = {};
 };
 
-// Returns one entry for each data directory. Unreadable files are skipped.
+// The options for this machine, with which systemd is asked.
+InstalledOptions ThisMachine();
+
+// Returns one entry for each data directory, and one for each etcd whose settings are unknown.
 std::vector<InstalledEtcd> FindInstalled(Files& files, const InstalledOptions& options);
 
 // Looks up a user and a group, given as names or numbers, in /etc/passwd and /etc/group. An empty

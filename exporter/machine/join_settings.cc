@@ -110,6 +110,7 @@ std::optional<std::string> SetInitialCluster(std::string_view text,
   std::string changed(text);
   const auto state = Find(text, "initial-cluster-state", "ETCD_INITIAL_CLUSTER_STATE");
   const auto set_cluster = [&] {
+    if (initial_cluster.empty()) return;
     changed.replace(cluster->value, cluster->end - cluster->value, initial_cluster);
   };
   // The later place first, so that the earlier one stays where it is.

@@ -15,7 +15,7 @@ inline constexpr std::string_view kJoin = "existing";  // the etcd joins the clu
 inline constexpr std::string_view kFound = "new";      // the etcd founds the cluster
 
 // Returns the text with this cluster and this state. nullopt: the text does not set
-// --initial-cluster.
+// --initial-cluster. With an empty `initial_cluster`, only the state changes.
 std::optional<std::string> SetInitialCluster(std::string_view text,
                                              std::string_view initial_cluster,
                                              std::string_view state);

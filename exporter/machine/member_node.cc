@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "exporter/base/process.h"
 #include "exporter/base/shell_word.h"
-#include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/machine/addresses.h"
+#include "exporter/machine/etcd_log.h"
+#include "exporter/machine/join_edit.h"
 #include "exporter/machine/join_settings.h"
 #include "exporter/machine/pods.h"
 #include "exporter/machine/static_pod.h"
@@ -28,6 +28,17 @@ class TextNode : public MemberNode {
   TextNode(InstalledEtcd etcd, InstalledOptions options, NodeTools tools)
       : etcd_(std::move(etcd)), options_(std::move(options)), tools_(std::move(tools)) {}
 
+  Findings CheckStart(const StartConditions& conditions,
+                      const std::string& initial_cluster) override {
+    Findings findings = machine::CheckStart(
+        etcd_, conditions, {tools_.files, tools_.clock, tools_.resolver, tools_.stop});
+    const Result<std::string> edit = TryEdit(initial_cluster);
+    findings.push_back({.severity = edit.ok() ? Severity::kOk : Severity::kError,
+                        .subject = "settings",
+                        .found = edit.ok() ? *edit : edit.error().message()});
+    return findings;
+  }
+
   Status SetJoin(const std::string& initial_cluster) override {
     Status set = Set(initial_cluster, kJoin);
     if (set.ok()) return set;
@@ -38,41 +49,38 @@ class TextNode : public MemberNode {
   const InstalledEtcd& etcd() const { return etcd_; }
   const NodeTools& tools() const { return tools_; }
 
+  // Lets the change of a file take effect for the next start.
+  virtual Status Reload() const { return {}; }
+
   Status Set(const std::string& initial_cluster, std::string_view state) const {
-    const auto is_set = [&](const InstalledEtcd& etcd) {
-      return etcd.joins == (state == kJoin) && etcd.initial_cluster == initial_cluster;
-    };
-    WARDEN_ASSIGN_OR_RETURN(const InstalledEtcd now, FindAgain());
-    if (is_set(now)) return {};
-    std::string fault = "--initial-cluster is missing";
-    for (const Path& file : now.settings_files) {
-      const Result<std::string> text = ReadTextFile(tools_.files, file, kSettingsBytesMax);
-      if (!text.ok()) continue;
-      const auto changed = SetInitialCluster(*text, initial_cluster, state);
-      if (!changed) continue;
-      WARDEN_RETURN_IF_ERROR(EditAtomically(tools_.files, file, *changed));
-      const Result<InstalledEtcd> after = FindAgain();
-      if (after.ok() && is_set(*after)) {
-        tools_.say("changed --initial-cluster and --initial-cluster-state in " + file.string());
-        return {};
-      }
-      // Another file can override this one.
-      WARDEN_RETURN_IF_ERROR(EditAtomically(tools_.files, file, *text));
-      fault = "etcd would not use a change in " + file.string();
-    }
-    return {Code::kFailedPrecondition, "change the settings of " + now.source + ": " + fault +
-                                           "; set --initial-cluster=" + initial_cluster +
-                                           " and --initial-cluster-state=" + std::string(state) +
-                                           " by hand"};
+    WARDEN_ASSIGN_OR_RETURN(const auto edit, FindEdit(initial_cluster, state));
+    if (!edit) return {};
+    WARDEN_RETURN_IF_ERROR(EditAtomically(tools_.files, edit->file, edit->text));
+    WARDEN_RETURN_IF_ERROR(Reload());
+    tools_.say("changed --initial-cluster and --initial-cluster-state in " + edit->file.string());
+    WARDEN_ASSIGN_OR_RETURN(const auto left, FindEdit(initial_cluster, state));
+    if (!left) return {};
+    return {Code::kFailedPrecondition, "etcd would not use the change in " + edit->file.string() +
+                                           "; correct the settings by hand"};
   }
 
  private:
-  Result<InstalledEtcd> FindAgain() const {
-    for (InstalledEtcd& each : FindInstalled(tools_.files, options_)) {
-      if (!each.is_process && each.data_dir == etcd_.data_dir) return std::move(each);
+  Result<std::optional<JoinEdit>> FindEdit(const std::string& initial_cluster,
+                                           std::string_view state) const {
+    return FindJoinEdit(tools_.files, etcd_, options_, initial_cluster, state);
+  }
+
+  Result<std::string> TryEdit(const std::string& initial_cluster) const {
+    WARDEN_ASSIGN_OR_RETURN(const auto edit, FindEdit(initial_cluster, kJoin));
+    if (!edit) return std::string("etcd joins the cluster with its settings as they are");
+    // The kubelet ignores a file whose name begins with a dot.
+    const Path probe = FollowLinks(tools_.files, edit->file).parent_path() / ".etcd-warden-probe";
+    const Status created = tools_.files.Create(probe).status();
+    if (!created.ok() && created.code() != Code::kAlreadyExists) {
+      return created.WithContext(edit->file.string() + " cannot be changed");
     }
-    return Status(Code::kFailedPrecondition,
-                  "find the settings of " + etcd_.source + ": they are not there any more");
+    WARDEN_RETURN_IF_ERROR(tools_.files.Remove(probe));
+    return "a copy of " + edit->file.string() + " was changed and read back";
   }
 
   const InstalledEtcd etcd_;
@@ -105,6 +113,7 @@ class PodNode final : public TextNode {
   // The kubelet restarts a pod whose manifest changes. `kubeadm join` leaves the state "existing",
   // too.
   Status SetJoined(const std::string& /*initial_cluster*/) override { return {}; }
+  std::vector<std::string> DescribeLog() override { return DescribePodLog(tools().files); }
   std::string StopCommand() const override {
     return "mv " + ShellWord((files_.manifests / files_.etcd().file).string()) + " " +
            ShellWord(files_.holding.string() + "/");
@@ -143,29 +152,27 @@ class ServiceNode final : public TextNode {
   // Also after an interruption: then the old etcd must run again.
   Status Start() override {
     tools().say("start " + etcd().source);
-    WARDEN_RETURN_IF_ERROR(Systemctl({"daemon-reload"}, {}));
+    WARDEN_RETURN_IF_ERROR(Reload());
     // A service that failed too often would not start. It may not have failed at all.
     Systemctl({"reset-failed", etcd().source}, {}).ok();
     // As a learner, etcd reports to systemd only when it has all data.
     return Systemctl({"--no-block", "start", etcd().source}, {});
   }
   Status SetJoined(const std::string& initial_cluster) override {
-    WARDEN_RETURN_IF_ERROR(Set(initial_cluster, kFound));
-    return Systemctl({"daemon-reload"}, tools().stop);
+    return Set(initial_cluster, kFound);
   }
-  std::string StopCommand() const override { return "systemctl stop " + etcd().source; }
+  std::vector<std::string> DescribeLog() override { return DescribeServiceLog(etcd().source); }
+  std::string StopCommand() const override { return "systemctl stop " + ShellWord(etcd().source); }
   std::string StartCommand() const override {
-    return "systemctl daemon-reload && systemctl start " + etcd().source;
+    return "systemctl daemon-reload && systemctl start " + ShellWord(etcd().source);
   }
 
  private:
-  Status Systemctl(std::vector<std::string> arguments, const std::stop_token& stop) const {
+  Status Reload() const override { return Systemctl({"daemon-reload"}, {}); }
+
+  static Status Systemctl(std::vector<std::string> arguments, const std::stop_token& stop) {
     arguments.insert(arguments.begin(), "systemctl");
-    const std::string what = Join(arguments, " ");
-    const Deadline deadline{.at = tools().clock.Steady() + kSystemctlMax, .stop = stop};
-    const Result<Ended> ended = RunProgram({.argv = std::move(arguments)}, deadline);
-    if (!ended.ok()) return ended.error().WithContext(what);
-    return ended->ToStatus().WithContext(what);
+    return ReadOutput(std::move(arguments), kSystemctlMax, stop).status();
   }
 };
 
@@ -192,23 +199,25 @@ Result<std::unique_ptr<MemberNode>> OpenPod(const InstalledEtcd& etcd,
 
 }  // namespace
 
-InstalledOptions MachineOptions(const std::string& host, const Path& manifests) {
-  return {.host = host,
-          .manifests = {manifests},
-          .holding = HoldingIn(manifests.parent_path(), "replace")};
+InstalledOptions MachineOptions(const Path& manifests) {
+  InstalledOptions options = ThisMachine();
+  options.manifests = {manifests};
+  options.holding = HoldingIn(manifests.parent_path(), "replace");
+  return options;
 }
 
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const NodeTools& tools) {
-  if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, tools);
-  if (etcd.source.ends_with(".service") && !etcd.settings_files.empty()) {
-    return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, tools));
+  if (etcd.settings_files.empty()) {
+    return Status(
+        Code::kFailedPrecondition,
+        "the settings of " + etcd.source + " cannot be changed: " +
+            (etcd.unknown.empty() ? "etcd runs inside of another program" : etcd.unknown) +
+            "; add --manual to stop and start etcd yourself");
   }
-  return Status(Code::kFailedPrecondition,
-                "open " + etcd.source +
-                    ": only an etcd that runs as a static pod or as a systemd service of its own "
-                    "can be replaced; follow the runbook EtcdMemberUnreachable");
+  if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, tools);
+  return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, tools));
 }
 
 }  // namespace warden::machine

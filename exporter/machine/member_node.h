@@ -6,11 +6,13 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
 #include "exporter/machine/installed.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/machine/probes.h"
 
 namespace warden::machine {
@@ -19,6 +21,10 @@ namespace warden::machine {
 class MemberNode {
  public:
   virtual ~MemberNode() = default;
+
+  // Makes the checks of preflight.h, and tries the edit of SetJoin on a copy. Changes nothing.
+  virtual Findings CheckStart(const StartConditions& conditions,
+                              const std::string& initial_cluster) = 0;
 
   // Stops etcd and waits until nothing of it is left. Does nothing if etcd is stopped.
   virtual Status Stop() = 0;
@@ -34,7 +40,10 @@ class MemberNode {
   // if the change would restart etcd.
   virtual Status SetJoined(const std::string& initial_cluster) = 0;
 
-  // The commands with which a person does the same.
+  // The end of the log of etcd, as lines for people.
+  virtual std::vector<std::string> DescribeLog() = 0;
+
+  // The commands with which a person does the same. StopCommand is empty if there is no such step.
   virtual std::string StopCommand() const = 0;
   virtual std::string StartCommand() const = 0;
 };
@@ -44,13 +53,14 @@ struct NodeTools {
   Files& files;
   const Clock& clock;
   NodeProbes& probes;
+  Resolver& resolver;
   std::function<void(const std::string& line)> say;
   std::stop_token stop;
   Milliseconds timeout{600'000};  // for etcd to stop
 };
 
 // Where to look for the etcd of this machine, also while its work is in progress.
-InstalledOptions MachineOptions(const std::string& host, const Files::Path& manifests);
+InstalledOptions MachineOptions(const Files::Path& manifests);
 
 // kFailedPrecondition: etcd is neither a static pod nor a systemd service.
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,

@@ -1,6 +1,8 @@
 #include "exporter/machine/service_unit.h"
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <utility>
 
 #include "exporter/base/text.h"
@@ -8,195 +10,194 @@
 namespace warden::machine {
 namespace {
 
-namespace fs = std::filesystem;
-using Variables = std::map<std::string, std::string, std::less<>>;
+// With these settings, the service has other paths or variables than its unit shows.
+constexpr std::array<std::string_view, 7> kHidingSettings = {
+    "RootDirectory",       "RootImage",       "BindPaths",  "BindReadOnlyPaths",
+    "TemporaryFileSystem", "PassEnvironment", "DynamicUser"};
 
-// Returns the settings of the section [Service]; continued lines are joined.
-std::vector<std::pair<std::string, std::string>> SettingsOf(std::string_view text) {
-  std::vector<std::pair<std::string, std::string>> settings;
-  bool is_service = false;
-  std::string whole;
-  for (const std::string_view each : Split(text, '\n')) {
-    const std::string_view line = Trim(each);
-    if (line.starts_with('#') || line.starts_with(';')) continue;
-    whole += line;
-    if (whole.ends_with('\\')) {
-      whole.back() = ' ';
-      continue;
+struct ManagedDirectory {
+  const char* setting;
+  const char* variable;
+  const char* parent;
+};
+constexpr std::array<ManagedDirectory, 5> kManagedDirectories = {{
+    {"StateDirectory", "STATE_DIRECTORY", "/var/lib/"},
+    {"RuntimeDirectory", "RUNTIME_DIRECTORY", "/run/"},
+    {"CacheDirectory", "CACHE_DIRECTORY", "/var/cache/"},
+    {"LogsDirectory", "LOGS_DIRECTORY", "/var/log/"},
+    {"ConfigurationDirectory", "CONFIGURATION_DIRECTORY", "/etc/"},
+}};
+
+class UnitReader {
+ public:
+  UnitReader(const SettingsFiles& files, const Specifiers& specifiers)
+      : files_(files), specifiers_(specifiers) {}
+
+  ServiceUnit Read(const std::vector<Files::Path>& paths, const LoadedUnit* loaded) {
+    for (const Files::Path& path : paths) AddFile(path);
+    unit_.is_job = Last("Type") == "oneshot" && !IsOn("RemainAfterExit");
+    const LoadedUnit effective = loaded != nullptr ? *loaded : FromFiles();
+    unit_.user = effective.user;
+    unit_.group = effective.group;
+    if (effective.working_directory.starts_with('/')) {
+      unit_.launch.directory = effective.working_directory;
+    } else if (!effective.working_directory.empty()) {
+      Fail("the working directory is not an absolute path");
     }
-    const std::string done = std::exchange(whole, "");
-    if (done.starts_with('[')) is_service = done == "[Service]";
-    const std::size_t equals = done.find('=');
-    if (!is_service || equals == std::string::npos) continue;
-    const std::string_view setting = done;
-    settings.emplace_back(Trim(setting.substr(0, equals)), Trim(setting.substr(equals + 1)));
+    SetEnvironment(effective);
+    SetCommand(loaded);
+    if (effective.needs_reload) {
+      Fail("its files have changed since systemd has read them (`systemctl daemon-reload`)");
+    }
+    for (const std::string_view setting : kHidingSettings) {
+      if (IsOn(setting)) Fail("the unit has " + std::string(setting) + "=");
+    }
+    return std::move(unit_);
   }
-  return settings;
-}
 
-// Replaces "%H" and similar specifiers. Unknown specifiers stay unchanged.
-std::string ReplaceSpecifiers(std::string_view text, std::string_view name, std::string_view host) {
-  const std::string_view stem = name.substr(0, name.rfind('.'));
-  const std::size_t at = stem.find('@');
-  const std::string_view instance = at == std::string_view::npos ? "" : stem.substr(at + 1);
-  std::string replaced;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char kind = text[i] == '%' && i + 1 < text.size() ? text[i + 1] : '\0';
-    const std::string_view value = kind == 'H' || kind == 'q' ? host
-                                   : kind == 'l'              ? host.substr(0, host.find('.'))
-                                   : kind == 'n'              ? name
-                                   : kind == 'N'              ? stem
-                                   : kind == 'p'              ? stem.substr(0, at)
-                                   : kind == 'i'              ? instance
-                                   : kind == 'I'              ? instance
-                                   : kind == 'S'              ? "/var/lib"
-                                   : kind == 'E'              ? "/etc"
-                                   : kind == '%'              ? "%"
-                                                              : std::string_view();
-    if (value.data() == nullptr) {
-      replaced += text[i];
-      continue;
-    }
-    replaced += value;
-    ++i;
+ private:
+  void Fail(const std::string& reason) {
+    if (unit_.understood.ok()) unit_.understood = NotUnderstood(reason);
   }
-  return replaced;
-}
-
-bool IsOfName(char c) {
-  return HasOnly({&c, 1}, "_");
-}
-
-// Replaces "${NAME}" and "$NAME". A variable that is not set is replaced by nothing.
-std::string ReplaceVariables(std::string_view text, const Variables& variables) {
-  std::string replaced;
-  while (!text.empty()) {
-    const std::size_t dollar = std::min(text.find('$'), text.size());
-    replaced += text.substr(0, dollar);
-    text.remove_prefix(dollar);
-    if (text.empty()) break;
-    const bool is_braced = text.starts_with("${");
-    const std::size_t begin = is_braced ? 2 : 1;
-    const std::size_t end = static_cast<std::size_t>(
-        std::find_if_not(text.begin() + begin, text.end(), IsOfName) - text.begin());
-    const bool is_whole = end > begin && (!is_braced || text.substr(end).starts_with('}'));
-    if (!is_whole) {  // "$(nproc)"
-      replaced += '$';
-      text.remove_prefix(1);
-      continue;
-    }
-    const auto found = variables.find(text.substr(begin, end - begin));
-    if (found != variables.end()) replaced += found->second;
-    text.remove_prefix(is_braced ? end + 1 : end);
+  template <typename Value>
+  Value OrEmpty(Result<Value> result) {
+    if (result.ok()) return *std::move(result);
+    Fail(result.error().message());
+    return {};
   }
-  return replaced;
-}
 
-void AddVariable(std::string_view assignment, Variables& variables) {
-  const std::size_t equals = assignment.find('=');
-  if (equals == std::string_view::npos) return;
-  variables[std::string(Trim(assignment.substr(0, equals)))] = assignment.substr(equals + 1);
-}
-
-// Reads lines of the form NAME=VALUE; the value can be in quotes.
-void AddFile(std::string_view text, Variables& variables) {
-  for (const std::string_view each : Split(text, '\n')) {
-    const std::string_view line = Trim(each);
-    const std::size_t equals = line.find('=');
-    if (line.starts_with('#') || line.starts_with(';') || equals == std::string_view::npos) {
-      continue;
+  void AddFile(const Files::Path& path) {
+    unit_.files.push_back(path);
+    for (auto& [key, value] : ReadSection(OrEmpty(files_.Read(path)), "[Service]")) {
+      std::vector<std::string>& values = settings_[key];
+      values.push_back(value);
+      if (value.empty()) values.clear();
     }
-    std::string_view value = Trim(line.substr(equals + 1));
-    for (const char quote : {'"', '\''}) {
-      if (value.size() < 2 || value.front() != quote || value.back() != quote) continue;
-      value = value.substr(1, value.size() - 2);
-      break;
-    }
-    variables[std::string(Trim(line.substr(0, equals)))] = value;
   }
-}
+  std::string Last(std::string_view key) {
+    const std::vector<std::string>& values = settings_[std::string(key)];
+    return values.empty() ? "" : values.back();
+  }
+  bool IsOn(std::string_view key) {
+    const std::string value = ToLower(Last(key));
+    return !value.empty() && value != "no" && value != "false" && value != "off" && value != "0";
+  }
+  std::string Replace(std::string_view text) {
+    return OrEmpty(ReplaceSpecifiers(text, specifiers_));
+  }
+  std::vector<std::string> Words(const std::string& key) {
+    std::vector<std::string> words;
+    for (const std::string& value : settings_[key]) {
+      for (const std::string& word : OrEmpty(SplitUnitWords(value))) words.push_back(Replace(word));
+    }
+    return words;
+  }
 
-bool IsShell(const fs::path& program) {
-  const std::string name = program.filename().string();
-  return name == "sh" || name == "bash" || name == "dash";
-}
+  LoadedUnit FromFiles() {
+    const std::string directory = Replace(Last("WorkingDirectory"));
+    LoadedUnit unit{.user = Replace(Last("User")),
+                    .group = Replace(Last("Group")),
+                    .working_directory = directory.substr(directory.starts_with('-') ? 1 : 0)};
+    for (const std::string& word : Words("Environment")) Assign(word, unit.environment);
+    for (const std::string& file : settings_["EnvironmentFile"]) {
+      unit.environment_files.push_back(Replace(file));
+    }
+    return unit;
+  }
 
-// Returns the words of the command; for a shell with -c, the words of its script.
-std::vector<std::string> CommandOf(std::string_view line, const Variables& variables) {
-  // These characters are options for systemd and not a part of the program name.
-  line.remove_prefix(std::min(line.find_first_not_of("@-:+!|"), line.size()));
-  std::vector<std::string> words = SplitWords(ReplaceVariables(line, variables));
-  if (words.size() < 3 || !IsShell(words.front())) return words;
-  const auto flag = std::ranges::find_if(words, [](const std::string& word) {
-    return word.starts_with('-') && !word.starts_with("--") && word.ends_with('c');
-  });
-  if (flag == words.end() || flag + 1 == words.end()) return words;
-  return SplitWords(*(flag + 1));
-}
+  void SetEnvironment(const LoadedUnit& effective) {
+    ProgramFlags& environment = unit_.launch.environment;
+    environment = effective.environment;
+    for (const auto& [setting, variable, parent] : kManagedDirectories) {
+      std::vector<std::string> paths = Words(setting);
+      for (std::string& path : paths) path = parent + path.substr(0, path.find(':'));
+      if (!paths.empty()) environment.emplace(variable, Join(paths, ":"));
+    }
+    for (const std::string& file : effective.environment_files) {
+      const bool is_optional = file.starts_with('-');
+      const std::string pattern = file.substr(is_optional ? 1 : 0);
+      if (!pattern.starts_with('/')) continue;  // systemd ignores the setting
+      const bool has_found = AddEnvironmentFiles(pattern);
+      // A file in /run is usually written by the start of the service or of the machine.
+      const bool comes_later = pattern.starts_with("/run/") || pattern.starts_with("/var/run/");
+      if (!has_found && (!is_optional || comes_later)) Fail(pattern + " is missing");
+    }
+    for (const std::string& word : Words("UnsetEnvironment")) {
+      std::erase_if(environment, [&](const auto& each) {
+        return word == each.first || word == each.first + "=" + each.second;
+      });
+    }
+  }
+
+  bool AddEnvironmentFiles(const std::string& pattern) {
+    bool has_found = false;
+    for (const Files::Path& path : OrEmpty(files_.Match(pattern))) {
+      Result<std::string> text = files_.Read(path);
+      if (text.status().code() == Code::kNotFound) continue;
+      ReadEnvironmentFile(OrEmpty(std::move(text)), unit_.launch.environment);
+      unit_.files.push_back(path);
+      has_found = true;
+    }
+    return has_found;
+  }
+
+  // systemd shows the command without its quotes. So the words come from the files, and systemd
+  // confirms them.
+  void SetCommand(const LoadedUnit* loaded) {
+    std::vector<std::string> words = OrEmpty(SplitUnitWords(Last("ExecStart")));
+    if (words.empty()) return;
+    const std::string prefix = words.front().substr(0, words.front().find_first_not_of("@-:+!"));
+    words.front().erase(0, prefix.size());
+    for (std::string& word : words) word = Replace(word);
+    const bool has_own_name = prefix.find('@') != std::string::npos && words.size() > 1;
+    const std::string shown = Join({words.begin() + (has_own_name ? 1 : 0), words.end()}, " ");
+    if (loaded != nullptr && loaded->command != shown) {
+      Fail("systemd has another ExecStart= than the files of the unit");
+    }
+    if (has_own_name) words.erase(words.begin() + 1);
+    if (prefix.find_first_of("+!") != std::string::npos) unit_.user = unit_.group = "";
+    for (const std::string& word : words) {
+      if (prefix.find(':') == std::string::npos) {
+        AddExpanded(word);
+      } else {
+        unit_.launch.command.push_back(word);
+      }
+    }
+  }
+
+  // "$NAME" counts only as a whole word, and is split. "${NAME}" counts everywhere, and is not.
+  void AddExpanded(std::string_view word) {
+    Launch& launch = unit_.launch;
+    if (word.starts_with('$') && !word.starts_with("${") && !word.starts_with("$$")) {
+      const std::vector<std::string> words = SplitWords(OrEmpty(launch.Variable(word.substr(1))));
+      launch.command.insert(launch.command.end(), words.begin(), words.end());
+      return;
+    }
+    std::string expanded;
+    while (!word.empty()) {
+      const std::size_t end = word.starts_with("${") ? word.find('}') : std::string_view::npos;
+      if (end != std::string_view::npos && IsVariableName(word.substr(2, end - 2))) {
+        expanded += OrEmpty(launch.Variable(word.substr(2, end - 2)));
+        word.remove_prefix(end + 1);
+      } else {
+        expanded += word.front();
+        word.remove_prefix(word.starts_with("$$") ? 2 : 1);
+      }
+    }
+    launch.command.push_back(std::move(expanded));
+  }
+
+  const SettingsFiles& files_;
+  const Specifiers& specifiers_;
+  std::map<std::string, std::vector<std::string>> settings_;  // the values since the last reset
+  ServiceUnit unit_;
+};
 
 }  // namespace
 
-std::vector<std::string> SplitWords(std::string_view text) {
-  std::vector<std::string> words;
-  std::string word;
-  bool has_word = false;
-  char quote = '\0';
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '\\' && quote != '\'' && i + 1 < text.size()) {
-      word += text[++i];
-      has_word = true;
-    } else if (quote != '\0') {
-      if (c == quote) {
-        quote = '\0';
-      } else {
-        word += c;
-      }
-    } else if (c == '"' || c == '\'') {
-      quote = c;
-      has_word = true;
-    } else if (c == ' ' || c == '\t' || c == '\n') {
-      if (has_word) words.push_back(std::exchange(word, ""));
-      has_word = false;
-    } else {
-      word += c;
-      has_word = true;
-    }
-  }
-  if (has_word) words.push_back(word);
-  return words;
-}
-
-ServiceUnit ParseServiceUnit(const std::vector<std::string>& texts, std::string_view name,
-                             std::string_view host, const TextReader& read) {
-  ServiceUnit unit;
-  std::vector<std::string> environment_files;
-  std::string command;
-  for (const std::string& text : texts) {
-    for (const auto& [key, raw] : SettingsOf(text)) {
-      const std::string value = ReplaceSpecifiers(raw, name, host);
-      if (key == "User") unit.user = value;
-      if (key == "Group") unit.group = value;
-      if (key == "WorkingDirectory") {
-        const std::size_t optional = value.starts_with('-') ? 1 : 0;
-        unit.working_directory = value.substr(optional);
-      }
-      if (key == "ExecStart" && !value.empty()) command = value;
-      // An empty value resets the list.
-      if (key == "Environment" && value.empty()) unit.environment.clear();
-      if (key == "EnvironmentFile" && value.empty()) environment_files.clear();
-      if (key == "Environment") {
-        for (const std::string& word : SplitWords(value)) AddVariable(word, unit.environment);
-      }
-      if (key == "EnvironmentFile" && !value.empty()) environment_files.push_back(value);
-    }
-  }
-  // Environment files override Environment=.
-  for (const std::string& file : environment_files) {
-    AddFile(read(file.substr(file.starts_with('-') ? 1 : 0)), unit.environment);
-  }
-  unit.command = CommandOf(command, unit.environment);
-  return unit;
+ServiceUnit ReadServiceUnit(const SettingsFiles& files, const std::vector<Files::Path>& paths,
+                            const Specifiers& specifiers, const LoadedUnit* loaded) {
+  return UnitReader(files, specifiers).Read(paths, loaded);
 }
 
 }  // namespace warden::machine

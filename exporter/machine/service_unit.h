@@ -1,38 +1,31 @@
-// Reads a systemd service: its program with the arguments, its environment and its user, from the
-// unit, the drop-ins and the environment files.
-//
-// Format: systemd.exec(5) and systemd.service(5). Values that systemd computes at the start of the
-// service, such as credentials, are not available here.
+// Reads a systemd service: its program with the arguments, its environment and its user, by the
+// rules of systemd.exec(5) and systemd.service(5).
 #pragma once
 
-#include <filesystem>
-#include <functional>
-#include <map>
 #include <string>
-#include <string_view>
 #include <vector>
+
+#include "exporter/base/result.h"
+#include "exporter/machine/launch.h"
+#include "exporter/machine/settings_files.h"
+#include "exporter/machine/systemd.h"
+#include "exporter/machine/unit_syntax.h"
 
 namespace warden::machine {
 
 struct ServiceUnit {
   std::string user;   // empty: root
   std::string group;  // empty: the primary group of the user
-  std::filesystem::path working_directory = "/";
-  std::map<std::string, std::string, std::less<>> environment;
-  // The program and its arguments with variables replaced. For `sh -c "..."` these are the words of
-  // the quoted command.
-  std::vector<std::string> command;
+  Launch launch;
+  std::vector<Files::Path> files;  // the unit, its drop-ins and its environment files
+  bool is_job = false;             // the service does some work and ends, as for a timer
+  // Fails if something was not understood. The other fields then have only the remaining parts.
+  Status understood;
 };
 
-// Returns the text of a file, or an empty text if the file cannot be read.
-using TextReader = std::function<std::string(const std::filesystem::path& file)>;
-
-// `texts` are the unit's file and its drop-ins; later texts override earlier ones. `name` is the
-// file name, as "etcd.service", and `host` the host name.
-ServiceUnit ParseServiceUnit(const std::vector<std::string>& texts, std::string_view name,
-                             std::string_view host, const TextReader& read);
-
-// Splits a line at blanks, except in quotes and after a backslash, as systemd and a shell do.
-std::vector<std::string> SplitWords(std::string_view text);
+// `paths` are the unit's file and its drop-ins. `loaded` is what systemd says about the unit, and
+// counts more than the files; nullptr: systemd was not asked.
+ServiceUnit ReadServiceUnit(const SettingsFiles& files, const std::vector<Files::Path>& paths,
+                            const Specifiers& specifiers, const LoadedUnit* loaded);
 
 }  // namespace warden::machine

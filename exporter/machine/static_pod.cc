@@ -53,14 +53,14 @@ fs::path Below(const fs::path& path, const fs::path& top) {
 
 void ReadContainer(const config::TreeNode& container, StaticPod& pod) {
   pod.image = TextOf(container, "image");
-  std::vector<std::string> words;
   for (const char* key : {"command", "args"}) {
-    for (const config::TreeNode* word : ListOf(container, key)) words.push_back(word->text);
+    for (const config::TreeNode* word : ListOf(container, key)) pod.command.push_back(word->text);
   }
-  pod.flags = ReadFlags(words);
+  pod.flags = ReadFlags(pod.command);
   for (const config::TreeNode* variable : ListOf(container, "env")) {
     const config::TreeNode* value = variable->Find("value");
     if (value != nullptr) pod.environment[TextOf(*variable, "name")] = value->text;
+    if (variable->Find("valueFrom") != nullptr) pod.computed.push_back(TextOf(*variable, "name"));
   }
 }
 

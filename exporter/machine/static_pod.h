@@ -27,11 +27,13 @@ struct StaticPod {
   std::string name;   // metadata.name
   std::string image;  // "registry.k8s.io/etcd:3.5.15-0"
   bool host_network = false;
-  std::string run_as_user;   // of securityContext, the container's first; empty: the image's user
+  std::string run_as_user;  // of securityContext, the container's first; empty: the image's user
   std::string run_as_group;
   // Of command and args, without dashes; one without a value is "true", of two the last counts.
   std::map<std::string, std::string, std::less<>> flags;
   std::map<std::string, std::string, std::less<>> environment;  // only what is written as text
+  std::vector<std::string> command;                             // with the args
+  std::vector<std::string> computed;                            // the names of the other variables
   std::vector<Mount> mounts;                                    // of hostPath volumes
 
   // nullptr if the flag is not given.

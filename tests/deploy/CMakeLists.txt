@@ -18,7 +18,7 @@ set_tests_properties(deploy.node PROPERTIES LABELS slow)
 
 # The Debian package, README.md's first steps with it, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
-foreach(subject debian first_steps restore runbooks upgrade)
+foreach(subject debian first_steps restore runbooks settings upgrade)
   add_test(NAME deploy.${subject}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
                    --verbose)

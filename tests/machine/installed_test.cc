@@ -21,8 +21,6 @@ using restore::Put;
 
 using Path = Files::Path;
 
-const std::string kUnit = "[Service]\nUser=etcd\nExecStart=/usr/bin/etcd\n";
-
 class InstalledTest : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -41,7 +39,7 @@ class InstalledTest : public ::testing::Test {
 
 TEST_F(InstalledTest, HasNone) {
   Put(disk_, "/lib/systemd/system/cron.service", "[Service]\nExecStart=/usr/sbin/cron -f\n");
-  Put(disk_, "/lib/systemd/system/etcd@.service", kUnit);
+  Put(disk_, "/lib/systemd/system/etcd-backup.service", "[Service]\nExecStart=/opt/backup\n");
   EXPECT_TRUE(Find().empty());
 }
 

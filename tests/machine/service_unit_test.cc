@@ -8,18 +8,22 @@
 #include <vector>
 
 #include "exporter/machine/etcd_settings.h"
+#include "tests/support/memory_files.h"
 
 namespace warden::machine {
 namespace {
 
 using Words = std::vector<std::string>;
 
-ServiceUnit ParseUnit(const Words& texts, const std::map<std::string, std::string>& files = {}) {
-  return ParseServiceUnit(texts, "etcd.service", "db-1.example.org",
-                          [&](const std::filesystem::path& file) {
-                            const auto found = files.find(file.string());
-                            return found == files.end() ? "" : found->second;
-                          });
+ServiceUnit ParseUnit(const Words& texts, EditedTexts files = {}) {
+  std::vector<Files::Path> paths;
+  for (const std::string& text : texts) {
+    paths.emplace_back("/unit/" + std::to_string(paths.size()));
+    files[paths.back()] = text;
+  }
+  testing::MemoryFiles disk;
+  return ReadServiceUnit(SettingsFiles(disk, files), paths,
+                         MakeSpecifiers("etcd.service", "db-1.example.org", ""), nullptr);
 }
 
 TEST(ServiceUnit, IsReadAsDebianWritesIt) {
@@ -39,14 +43,14 @@ ExecStart=/usr/bin/etcd $DAEMON_ARGS
 )";
   ServiceUnit unit = ParseUnit({text});
   EXPECT_EQ(unit.user, "etcd");
-  EXPECT_EQ(unit.command, Words{"/usr/bin/etcd"});
-  EXPECT_EQ(unit.environment["ETCD_NAME"], "db-1.example.org");
-  EXPECT_EQ(unit.environment["ETCD_DATA_DIR"], "/var/lib/etcd/default");
+  EXPECT_EQ(unit.launch.command, Words{"/usr/bin/etcd"});
+  EXPECT_EQ(unit.launch.environment["ETCD_NAME"], "db-1.example.org");
+  EXPECT_EQ(unit.launch.environment["ETCD_DATA_DIR"], "/var/lib/etcd/default");
   unit = ParseUnit({text}, {{"/etc/default/etcd",
                              "# ETCD_NAME=x\nETCD_DATA_DIR=\"/srv/etcd\"\r\n"
                              "DAEMON_ARGS=\"--name a --wal-dir /wal\"\n"}});
-  EXPECT_EQ(unit.environment["ETCD_DATA_DIR"], "/srv/etcd") << "the file counts more";
-  EXPECT_EQ(unit.command, (Words{"/usr/bin/etcd", "--name", "a", "--wal-dir", "/wal"}));
+  EXPECT_EQ(unit.launch.environment["ETCD_DATA_DIR"], "/srv/etcd") << "the file counts more";
+  EXPECT_EQ(unit.launch.command, (Words{"/usr/bin/etcd", "--name", "a", "--wal-dir", "/wal"}));
 }
 
 TEST(ServiceUnit, IsReadAsRedHatWritesIt) {
@@ -61,22 +65,24 @@ ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\"${ETCD_NAME}\
   const ServiceUnit unit =
       ParseUnit({text}, {{"/etc/etcd/etcd.conf",
                           "ETCD_DATA_DIR=\"/var/lib/etcd/default.etcd\"\nETCD_NAME='default'\n"}});
-  EXPECT_EQ(unit.working_directory, "/var/lib/etcd/");
-  EXPECT_EQ(unit.command, (Words{"GOMAXPROCS=$(nproc)", "/usr/bin/etcd", "--name=default",
-                                 "--data-dir=/var/lib/etcd/default.etcd"}));
+  EXPECT_EQ(unit.launch.directory, "/var/lib/etcd/");
+  EXPECT_EQ(Unwrap(unit.launch)->command,
+            (Words{"/usr/bin/etcd", "--name=default", "--data-dir=/var/lib/etcd/default.etcd"}));
 }
 
 TEST(ServiceUnit, IsChangedByItsDropIns) {
   const std::string text =
       "[Service]\nUser=etcd\nEnvironment=A=1 \"B=two words\"\nExecStart=/usr/bin/etcd\n";
-  ServiceUnit unit = ParseUnit({text, "[Service]\nExecStart=\nExecStart=-/opt/etcd --name=$A\n",
-                                "[Service]\nUser=\nGroup=adm\n"});
+  ServiceUnit unit =
+      ParseUnit({text, "[Service]\nExecStart=\nExecStart=-/opt/etcd --name=${A} x$A\n",
+                 "[Service]\nUser=\nGroup=adm\n"});
   EXPECT_EQ(unit.user, "");
   EXPECT_EQ(unit.group, "adm");
-  EXPECT_EQ(unit.command, (Words{"/opt/etcd", "--name=1"}));
-  EXPECT_EQ(unit.environment["B"], "two words");
-  unit = ParseUnit({text, "[Service]\nEnvironment=\nEnvironment=C=%%%p%z\n"});
-  EXPECT_EQ(unit.environment, (std::map<std::string, std::string, std::less<>>{{"C", "%etcd%z"}}));
+  EXPECT_EQ(unit.launch.command, (Words{"/opt/etcd", "--name=1", "x$A"}));
+  EXPECT_EQ(unit.launch.environment["B"], "two words");
+  unit = ParseUnit({text, "[Service]\nEnvironment=\nEnvironment=C=%%%p\n"});
+  EXPECT_EQ(unit.launch.environment,
+            (std::map<std::string, std::string, std::less<>>{{"C", "%etcd"}}));
 }
 
 TEST(ServiceUnit, WordsArePartedAsAShellPartsThem) {

@@ -1,0 +1,67 @@
+#include "exporter/machine/describe.h"
+
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+
+namespace warden::machine {
+namespace {
+
+class PathResolver {
+ public:
+  PathResolver(const Launch& launch, const HostPaths& to_host)
+      : launch_(launch), to_host_(to_host) {}
+
+  Result<Files::Path> OnHost(const std::string& value, const std::string& what) const {
+    const Files::Path path = datadir::Shortest(launch_.directory / value);
+    if (!to_host_) return path;
+    if (std::optional<Files::Path> on_host = to_host_(path)) return *std::move(on_host);
+    return NotUnderstood("etcd runs in a container, and no volume shows its " + what);
+  }
+  // Empty if the setting is missing or the file is out of reach.
+  Files::Path OrEmpty(const std::string& value) const {
+    const Result<Files::Path> path = OnHost(value, "");
+    return value.empty() || !path.ok() ? Files::Path() : *path;
+  }
+
+ private:
+  const Launch& launch_;
+  const HostPaths& to_host_;
+};
+
+}  // namespace
+
+Result<InstalledEtcd> DescribeLaunch(const SettingsFiles& files, const Launch& launch,
+                                     const HostPaths& to_host) {
+  const PathResolver paths(launch, to_host);
+  InstalledEtcd etcd;
+  etcd.is_in_container = static_cast<bool>(to_host);
+  etcd.settings = {.flags = ReadFlags(launch.command), .environment = launch.environment};
+  const EtcdSettings& settings = etcd.settings;
+  if (const std::string named = settings.Get("config-file"); !named.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const Files::Path file, paths.OnHost(named, "configuration file"));
+    WARDEN_ASSIGN_OR_RETURN(const std::string text, files.Read(file));
+    WARDEN_ASSIGN_OR_RETURN(etcd.settings.file, ParseEtcdFile(text, file.string()));
+    etcd.settings_files = {file};
+  }
+  etcd.name = settings.Get("name");
+  etcd.peer_urls = settings.GetList("initial-advertise-peer-urls");
+  etcd.initial_cluster = settings.Get("initial-cluster");
+  etcd.joins = settings.Get("initial-cluster-state") == "existing";
+  std::string data = settings.Get("data-dir");
+  if (to_host && !data.starts_with('/')) {
+    return NotUnderstood("etcd runs in a container, whose image decides about the data directory");
+  }
+  if (data.empty()) data = (etcd.name.empty() ? "default" : etcd.name) + ".etcd";
+  WARDEN_ASSIGN_OR_RETURN(etcd.data_dir, paths.OnHost(data, "data directory"));
+  if (const std::string log = settings.Get("wal-dir"); !log.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(etcd.wal_dir, paths.OnHost(log, "log directory"));
+  }
+  etcd.peer_cert_file = paths.OrEmpty(settings.Get("peer-cert-file"));
+  etcd.peer_ca_file = paths.OrEmpty(settings.Get("peer-trusted-ca-file"));
+  if (!to_host && !launch.command.empty()) etcd.program = launch.command.front();
+  return etcd;
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,97 @@
+#include "exporter/machine/join_edit.h"
+
+#include <set>
+#include <utility>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/machine/join_settings.h"
+
+namespace warden::machine {
+namespace {
+
+// etcd compares only the URLs of the other members with the cluster, and not their names.
+std::multiset<std::string> PlacesIn(std::string_view initial_cluster, const std::string& name) {
+  std::multiset<std::string> places;
+  for (const std::string_view each : Split(initial_cluster, ',')) {
+    places.emplace(each.starts_with(name + "=") ? each : each.substr(each.find('=') + 1));
+  }
+  return places;
+}
+
+// The settings that an edit must not change.
+ProgramFlags OtherSettings(const EtcdSettings& settings) {
+  ProgramFlags all = settings.file.value_or(settings.flags);
+  for (const auto& [name, value] : settings.environment) {
+    // A variable such as ETCD_OPTS has flags, which are compared as flags.
+    if (name.starts_with("ETCD_") && value.find("-initial-cluster") == std::string::npos) {
+      all.emplace(name, value);
+    }
+  }
+  for (const char* flag : {"initial-cluster", "initial-cluster-state"}) {
+    all.erase(flag);
+    all.erase(EtcdVariable(flag));
+  }
+  return all;
+}
+
+bool HasBoth(const EtcdSettings& settings, std::string_view flag) {
+  return settings.flags.contains(flag) && settings.environment.contains(EtcdVariable(flag));
+}
+
+std::optional<InstalledEtcd> ReadAgain(Files& files, const InstalledEtcd& etcd,
+                                       const InstalledOptions& options) {
+  for (InstalledEtcd& each : FindInstalled(files, options)) {
+    if (!each.is_process && each.unknown.empty() && each.data_dir == etcd.data_dir) return each;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool IsPlainText(std::string_view text) {
+  return !text.empty() && HasOnly(text, "._-:/[]");
+}
+
+Result<std::optional<JoinEdit>> FindJoinEdit(Files& files, const InstalledEtcd& etcd,
+                                             const InstalledOptions& options,
+                                             const std::string& initial_cluster,
+                                             std::string_view state) {
+  const auto by_hand = [&](const std::string& fault) {
+    return Status(Code::kFailedPrecondition,
+                  "the settings of " + etcd.source + " cannot be changed: " + fault + "; set " +
+                      ShellWord("--initial-cluster=" + initial_cluster) +
+                      " and --initial-cluster-state=" + std::string(state) + " by hand");
+  };
+  const auto has_members = [&](const InstalledEtcd& read) {
+    return PlacesIn(read.initial_cluster, etcd.name) == PlacesIn(initial_cluster, etcd.name);
+  };
+  const std::optional<InstalledEtcd> now = ReadAgain(files, etcd, options);
+  if (!now) return by_hand("they can no longer be read");
+  if (has_members(*now) && now->joins == (state == kJoin)) return std::optional<JoinEdit>();
+  if (!HasOnly(initial_cluster, "._-:/[]=,"))
+    return by_hand("a name or a URL has special characters");
+  InstalledOptions copy = options;
+  copy.ask_systemd = nullptr;  // systemd cannot read the copy
+  const std::optional<InstalledEtcd> before = ReadAgain(files, etcd, copy);
+  if (!before) return by_hand("only systemd understands them");
+  std::string fault = "--initial-cluster is missing";
+  for (const Files::Path& file : before->settings_files) {
+    const Result<std::string> text = SettingsFiles(files, options.edited).Read(file);
+    const auto changed =
+        text.ok() ? SetInitialCluster(*text, has_members(*now) ? "" : initial_cluster, state)
+                  : std::nullopt;
+    if (!changed) continue;
+    copy.edited = {{file, *changed}};
+    const std::optional<InstalledEtcd> after = ReadAgain(files, etcd, copy);
+    if (after && has_members(*after) && after->joins == (state == kJoin) &&
+        !HasBoth(after->settings, "initial-cluster-state") &&
+        OtherSettings(after->settings) == OtherSettings(before->settings)) {
+      return std::optional(JoinEdit{.file = file, .text = *changed});
+    }
+    fault = "etcd would not use a change in " + file.string();
+  }
+  return by_hand(fault);
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,88 @@
+#include "exporter/machine/manifests.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+
+#include "exporter/machine/describe.h"
+#include "exporter/machine/static_pod.h"
+
+namespace warden::machine {
+namespace {
+
+constexpr const char* kManifestName = "etcd.yaml";
+constexpr std::array<std::string_view, 6> kPlaceSettings = {
+    "config-file", "data-dir", "wal-dir", "name", "initial-cluster", "initial-advertise-peer-urls"};
+
+// The kubelet gives some variables their values, and puts variables into "$(NAME)".
+Status CheckIsLiteral(const StaticPod& pod) {
+  const bool has_shell = !pod.command.empty() && pod.command.front().ends_with("sh");
+  if (has_shell && !pod.computed.empty()) {
+    return NotUnderstood("a shell gets the variable " + pod.computed.front() + " from the kubelet");
+  }
+  for (const std::string_view flag : kPlaceSettings) {
+    const std::string* value = pod.EtcdSetting(flag);
+    if ((value != nullptr && value->find("$(") != std::string::npos) ||
+        std::ranges::count(pod.computed, EtcdVariable(flag)) > 0) {
+      return NotUnderstood("the kubelet computes --" + std::string(flag));
+    }
+  }
+  return {};
+}
+
+Result<InstalledEtcd> DescribePod(const SettingsFiles& files, const Files::Path& manifest) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string text, files.Read(manifest));
+  WARDEN_ASSIGN_OR_RETURN(const StaticPod pod, ParseStaticPod(text, "etcd", manifest));
+  WARDEN_RETURN_IF_ERROR(CheckIsLiteral(pod));
+  Launch launch{.command = pod.command, .environment = pod.environment};
+  // Without a program, the image starts etcd.
+  if (launch.command.empty() || launch.command.front().starts_with('-')) {
+    launch.command.insert(launch.command.begin(), "etcd");
+  }
+  WARDEN_ASSIGN_OR_RETURN(launch, Unwrap(launch));
+  if (!launch.Program().starts_with("etcd")) {
+    return NotUnderstood("the pod starts " + launch.Program() +
+                         ", which can give etcd any settings");
+  }
+  const auto to_host = [&](const Files::Path& path) { return pod.HostPath(path); };
+  WARDEN_ASSIGN_OR_RETURN(InstalledEtcd etcd, DescribeLaunch(files, launch, to_host));
+  etcd.source = manifest.string();
+  if (!etcd.settings.file) etcd.settings_files = {manifest};
+  etcd.image_version = ImageVersion(pod.image).value_or("");
+  etcd.is_in_container = !pod.host_network;
+  if (!pod.run_as_user.empty()) {
+    const std::string group = pod.run_as_group.empty() ? "0" : pod.run_as_group;
+    etcd.owner = FindAccount(files.files(), pod.run_as_user, group);
+  }
+  return etcd;
+}
+
+std::vector<Files::Path> FindManifests(const SettingsFiles& files, const Files::Path& directory,
+                                       const Files::Path& holding) {
+  const auto is_there = [&](const Files::Path& path) {
+    return files.files().Stat(path).status().code() != Code::kNotFound;
+  };
+  if (is_there(directory / kManifestName)) return {directory / kManifestName};
+  if (!holding.empty() && is_there(holding / kManifestName)) return {holding / kManifestName};
+  auto held = files.Match(directory.parent_path() / "etcd-warden-restore-*" / kManifestName);
+  if (!held.ok()) return {};
+  std::erase_if(*held, [&](const Files::Path& path) { return !is_there(path); });
+  return *std::move(held);
+}
+
+}  // namespace
+
+std::vector<InstalledEtcd> FindStaticPods(const SettingsFiles& files,
+                                          const InstalledOptions& options) {
+  std::vector<InstalledEtcd> found;
+  for (const Files::Path& directory : options.manifests) {
+    for (const Files::Path& manifest : FindManifests(files, directory, options.holding)) {
+      Result<InstalledEtcd> etcd = DescribePod(files, manifest);
+      found.push_back(etcd.ok() ? *std::move(etcd) : UnknownEtcd(manifest.string(), etcd.error()));
+    }
+  }
+  return found;
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,60 @@
+#include "exporter/machine/manual_node.h"
+
+#include <utility>
+
+#include "exporter/base/shell_word.h"
+
+namespace warden::machine {
+namespace {
+
+class ManualNode final : public MemberNode {
+ public:
+  ManualNode(std::string name, std::function<void(const std::string& line)> say)
+      : name_(std::move(name)), say_(std::move(say)) {}
+
+  Findings CheckStart(const StartConditions& /*conditions*/,
+                      const std::string& /*initial_cluster*/) override {
+    return {{.severity = Severity::kNotChecked,
+             .subject = "machine",
+             .found = "the disk, the settings and the version of the new etcd are out of reach"}};
+  }
+  Status Stop() override { return {}; }  // the removal ends the old etcd
+  Status SetJoin(const std::string& initial_cluster) override {
+    initial_cluster_ = initial_cluster;
+    return {};
+  }
+  Status Start() override {
+    say_("the cluster waits for the new " + name_ + ". Do this now, in another terminal:");
+    say_("  a. Give its etcd these settings. In a StatefulSet, they can be those of all pods.");
+    say_("       ETCD_INITIAL_CLUSTER_STATE=existing");
+    say_("       ETCD_INITIAL_CLUSTER=" + ShellWord(initial_cluster_));
+    say_("  b. Start it with an empty data directory.");
+    say_("       StatefulSet: kubectl delete pvc CLAIM --wait=false && kubectl delete pod POD");
+    say_(
+        "       compose:     docker compose rm --stop SERVICE && docker volume rm VOLUME && docker "
+        "compose up -d SERVICE");
+    return {};
+  }
+  Status SetJoined(const std::string& /*initial_cluster*/) override { return {}; }
+  std::vector<std::string> DescribeLog() override {
+    return {"read the log of the new etcd, with `kubectl logs` or `docker compose logs`"};
+  }
+  std::string StopCommand() const override { return ""; }
+  std::string StartCommand() const override {
+    return "the command prints the steps for its volume";
+  }
+
+ private:
+  const std::string name_;
+  const std::function<void(const std::string& line)> say_;
+  std::string initial_cluster_;
+};
+
+}  // namespace
+
+std::unique_ptr<MemberNode> MakeManualNode(std::string name,
+                                           std::function<void(const std::string& line)> say) {
+  return std::make_unique<ManualNode>(std::move(name), std::move(say));
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,16 @@
+// A member whose etcd the operator stops and starts, such as a pod of a StatefulSet or a service of
+// compose. The node only says what to do.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "exporter/machine/member_node.h"
+
+namespace warden::machine {
+
+std::unique_ptr<MemberNode> MakeManualNode(std::string name,
+                                           std::function<void(const std::string& line)> say);
+
+}  // namespace warden::machine

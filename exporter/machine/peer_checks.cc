@@ -1,0 +1,194 @@
+#include "exporter/machine/peer_checks.h"
+
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "exporter/base/socket.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/base/x509_chain.h"
+#include "exporter/machine/listens.h"
+
+namespace warden::machine {
+namespace {
+
+constexpr Seconds kPeerPatience{3};
+
+bool IsLoopbackUrl(const std::string& url) {
+  const Result<HostAndPort> address = ParseHostAndPort(url);
+  return address.ok() &&
+         (address->host == "localhost" || address->host == "::1" ||
+          (address->host.starts_with("127.") && ParseIpAddress(address->host).ok()));
+}
+
+// Only an address of this machine can be bound.
+bool IsForeignAddress(const IpAddress& address) {
+  sockaddr_in ipv4{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {}, .sin_zero = {}};
+  sockaddr_in6 ipv6{};
+  ipv6.sin6_family = AF_INET6;
+  std::memcpy(&ipv4.sin_addr, &address.at(kIpv4PrefixBits / 8), sizeof(ipv4.sin_addr));
+  std::memcpy(&ipv6.sin6_addr, address.data(), address.size());
+  const Socket socket(IsIpv4(address) ? AF_INET : AF_INET6, SOCK_DGRAM);
+  const int bound = IsIpv4(address)
+                        ? ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv4), sizeof(ipv4))
+                        : ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv6), sizeof(ipv6));
+  return bound < 0 && errno == EADDRNOTAVAIL;
+}
+
+Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const PreflightTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const HostAndPort address, ParseHostAndPort(url));
+  if (const Result<IpAddress> literal = ParseIpAddress(address.host); literal.ok()) {
+    return std::vector{*literal};
+  }
+  return tools.resolver.Resolve(address.host, tools.clock.Steady() + kPeerPatience);
+}
+
+bool IsOfAnotherMachine(const std::string& url, const PreflightTools& tools) {
+  const auto addresses = ResolveUrl(url, tools);
+  return addresses.ok() && std::ranges::all_of(*addresses, IsForeignAddress);
+}
+
+Finding AddressFinding(Severity severity, std::string found, std::string advice = "") {
+  return {.severity = severity,
+          .subject = kAddressCheck,
+          .found = std::move(found),
+          .advice = std::move(advice)};
+}
+
+std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const PreflightTools& tools) {
+  std::vector<std::string> listens = etcd.settings.GetList("listen-peer-urls");
+  if (listens.empty()) listens = {"http://localhost:2380"};
+  if (std::ranges::all_of(listens, IsLoopbackUrl) &&
+      std::ranges::none_of(etcd.peer_urls, IsLoopbackUrl)) {
+    return AddressFinding(Severity::kError,
+                          "etcd listens for the other members only at " + Join(listens, ", "),
+                          "set --listen-peer-urls to an address that they can reach");
+  }
+  for (const std::string& url : listens) {
+    if (etcd.is_in_container || !IsOfAnotherMachine(url, tools)) continue;
+    return AddressFinding(Severity::kError,
+                          "etcd cannot listen at " + url + ", which is no address of this machine",
+                          "correct the addresses in the settings, and tell the cluster a new peer "
+                          "URL with `etcd-warden member update`");
+  }
+  return std::nullopt;
+}
+
+Result<Certificates> ReadCertificates(Files& files, const Files::Path& path) {
+  constexpr std::size_t kBytesMax = std::size_t{1} << 20;
+  WARDEN_ASSIGN_OR_RETURN(const std::string text, files.ReadAll(path, kBytesMax));
+  return ParseCertificates(text, path.string());
+}
+
+// Says what is wrong with the first certificate; empty if nothing is.
+std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd& etcd,
+                                 const PreflightTools& tools) {
+  const Result<Validity> validity = ValidityOf(chain.front().get());
+  if (!validity.ok()) return "has no readable dates";
+  const WallTime now = tools.clock.Now();
+  if (validity->not_after <= now) return "expired on " + Absolute(validity->not_after) + " UTC";
+  if (validity->not_before > now) return "is valid from " + Absolute(validity->not_before) + " UTC";
+  for (const std::string& url : etcd.peer_urls) {
+    const Result<HostAndPort> address = ParseHostAndPort(url);
+    if (!url.starts_with("https://") || !address.ok()) continue;
+    if (!CoversHost(chain.front(), address->host)) return "is not made for " + address->host;
+  }
+  const Result<Certificates> trusted = ReadCertificates(tools.files, etcd.peer_ca_file);
+  const auto followed =
+      trusted.ok() ? FollowChain(chain.front(), chain, *trusted, now) : std::nullopt;
+  return followed && followed->fault ? followed->why : "";
+}
+
+}  // namespace
+
+std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::string>& other) {
+  const Result<HostAndPort> address = ParseHostAndPort(url);
+  if (url.starts_with("unix")) return "";
+  if (!address.ok() || (!url.starts_with("http://") && !url.starts_with("https://"))) {
+    return "is no peer URL such as https://10.0.0.14:2380";
+  }
+  if (address->host == "0.0.0.0" || address->host == "::") return "names no machine";
+  const bool is_alone = !other.empty() && std::ranges::none_of(other, IsLoopbackUrl);
+  return IsLoopbackUrl(url) && is_alone ? "leads each other machine to itself" : "";
+}
+
+Finding CheckPeerCertificate(const InstalledEtcd& etcd, const PreflightTools& tools) {
+  Finding finding{.subject = kCertificateCheck};
+  const auto has_tls = [](const std::string& url) { return url.starts_with("https://"); };
+  if (std::ranges::none_of(etcd.peer_urls, has_tls) || etcd.settings.IsOn("peer-auto-tls")) {
+    finding.found = "etcd needs no file with a peer certificate";
+    return finding;
+  }
+  const Result<Certificates> chain =
+      etcd.peer_cert_file.empty() ? NotUnderstood("the settings show no file on this machine")
+                                  : ReadCertificates(tools.files, etcd.peer_cert_file);
+  const Code code = chain.status().code();
+  if (code == Code::kUnknown || code == Code::kPermissionDenied) {
+    finding.severity = Severity::kNotChecked;
+    finding.found = chain.error().message();
+    return finding;
+  }
+  const std::string fault = chain.ok() ? FindCertificateFault(*chain, etcd, tools)
+                                       : "cannot be read (" + chain.error().message() + ")";
+  finding.found = "the peer certificate " + etcd.peer_cert_file.string() + " " +
+                  (fault.empty() ? "is valid for " + Join(etcd.peer_urls, ", ") : fault);
+  if (fault.empty()) return finding;
+  finding.severity = Severity::kError;
+  finding.advice = "make a new certificate; with kubeadm, run `kubeadm certs renew etcd-peer`";
+  return finding;
+}
+
+Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& conditions,
+                           const PreflightTools& tools) {
+  if (etcd.peer_urls.empty()) {
+    return AddressFinding(Severity::kNotChecked, "the settings have no peer URL");
+  }
+  for (const std::string& url : etcd.peer_urls) {
+    const std::string fault = FindFaultOfPeerUrl(url, conditions.other_peer_urls);
+    if (fault.empty()) continue;
+    return AddressFinding(Severity::kError, Join({"the peer URL", url, fault}, " "),
+                          "set --initial-advertise-peer-urls to an address of this machine");
+  }
+  if (std::optional<Finding> fault = FindListenFault(etcd, tools)) return *std::move(fault);
+  for (const std::string& url : conditions.live_peer_urls) {
+    const Deadline deadline{.at = tools.clock.Steady() + kPeerPatience, .stop = tools.stop};
+    const Result<TcpAnswer> answer = AskAddress(tools.resolver, url, deadline);
+    if (answer.ok() ? *answer == TcpAnswer::kAccepted : url.starts_with("unix")) continue;
+    return AddressFinding(Severity::kError, "this machine cannot connect to the member at " + url,
+                          "check the firewalls; if that member has a new address, tell the cluster "
+                          "with `etcd-warden member update`");
+  }
+  for (const std::string& url : etcd.peer_urls) {
+    if (url.starts_with("unix") || etcd.is_in_container) continue;
+    if (ResolveUrl(url, tools).ok() && !IsOfAnotherMachine(url, tools)) continue;
+    return AddressFinding(Severity::kWarning, url + " does not lead to an address of this machine",
+                          "correct the peer URL, unless a proxy or NAT passes it on");
+  }
+  return AddressFinding(Severity::kOk,
+                        "the peer URLs fit this machine; its firewall is not checked");
+}
+
+bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::string>& other,
+                    const PreflightTools& tools) {
+  if (std::ranges::find_first_of(one, other) != one.end()) return true;
+  const auto resolve = [&](const std::vector<std::string>& urls) {
+    std::set<std::pair<IpAddress, std::uint16_t>> places;
+    for (const std::string& url : urls) {
+      const auto addresses = ResolveUrl(url, tools);
+      if (!addresses.ok()) continue;
+      for (const IpAddress& each : *addresses) places.emplace(each, ParseHostAndPort(url)->port);
+    }
+    return places;
+  };
+  const auto places = resolve(one);
+  return std::ranges::any_of(resolve(other),
+                             [&](const auto& each) { return places.contains(each); });
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,151 @@
+#include "exporter/machine/preflight.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/base/environment.h"
+#include "exporter/base/text.h"
+#include "exporter/base/version.h"
+#include "exporter/datadir/target.h"
+#include "exporter/machine/peer_checks.h"
+
+namespace warden::machine {
+namespace {
+
+constexpr Seconds kVersionTimeout{20};
+
+Finding CheckConflicts(const EtcdSettings& settings) {
+  std::vector<std::string> conflicts;
+  for (const auto& [flag, value] : settings.flags) {
+    if (settings.file || !settings.environment.contains(EtcdVariable(flag))) continue;
+    conflicts.push_back("--" + flag + " and " + EtcdVariable(flag));
+  }
+  if (conflicts.empty()) {
+    return {.subject = kFlagsCheck, .found = "no setting is both a flag and a variable"};
+  }
+  return {.severity = Severity::kError,
+          .subject = kFlagsCheck,
+          .found = "etcd does not start with both " + Join(conflicts, ", nor with both "),
+          .advice = "remove the flag or the variable"};
+}
+
+Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& conditions) {
+  if (!etcd.settings.IsOn("force-new-cluster")) {
+    return {.subject = kForceNewClusterCheck, .found = "the setting is off"};
+  }
+  return {
+      .severity = conditions.other_peer_urls.empty() ? Severity::kWarning : Severity::kError,
+      .subject = kForceNewClusterCheck,
+      .found = etcd.source +
+               " has force-new-cluster, with which etcd removes all other members at each start",
+      .advice = "remove --force-new-cluster or ETCD_FORCE_NEW_CLUSTER from the settings"};
+}
+
+Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools) {
+  if (!etcd.image_version.empty()) return etcd.image_version;
+  if (etcd.program.empty()) return NotUnderstood("the settings do not show the version of etcd");
+  const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
+  const Result<FileOwner> self = tools.files.Owner("/proc/self");
+  // Another user must not choose what runs with the rights of the caller.
+  for (const Files::Path& path : {program, program.parent_path()}) {
+    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, tools.files.Owner(path));
+    if (owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
+    return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked");
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string output,
+                          ReadOutput({program.string(), "--version"}, kVersionTimeout, tools.stop));
+  constexpr std::string_view kLabel = "etcd Version: ";
+  if (!output.starts_with(kLabel)) return NotUnderstood(program.string() + " tells no version");
+  return output.substr(kLabel.size(), output.find('\n') - kLabel.size());
+}
+
+Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
+                            const PreflightTools& tools) {
+  Finding finding{.severity = Severity::kNotChecked, .subject = kVersionCheck};
+  const Result<std::string> version = FindProgramVersion(etcd, tools);
+  if (!version.ok()) {
+    finding.found = version.error().message();
+    return finding;
+  }
+  finding.found = etcd.source + " runs etcd " + ToSingleLine(*version, 32);
+  const Result<datadir::Target> needed = datadir::ParseTarget(conditions.version);
+  const Result<datadir::Target> own = datadir::ParseTarget(*version);
+  if (!needed.ok() || (!own.ok() && VersionAtLeast(*version, 3, 4))) {
+    finding.found += ", which cannot be compared with the version of the cluster";
+    return finding;
+  }
+  const int ahead = own.ok() ? static_cast<int>(*own) - static_cast<int>(*needed) : -1;
+  finding.severity = Severity::kOk;
+  if (ahead == 0) return finding;
+  const std::string wanted(datadir::TargetName(*needed));
+  finding.found += ", but the cluster has version " + wanted;
+  // Members talk only to the next minor version.
+  const bool fails = ahead < 0 || (ahead > 1 && !conditions.live_peer_urls.empty());
+  finding.severity = fails ? Severity::kError : Severity::kNote;
+  if (fails) finding.advice = "install etcd " + wanted + " on this machine";
+  return finding;
+}
+
+}  // namespace
+
+bool IsStartCheck(std::string_view name) {
+  return name == kFlagsCheck || name == kForceNewClusterCheck || name == kVersionCheck ||
+         name == kCertificateCheck || name == kAddressCheck;
+}
+
+Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions,
+                    const PreflightTools& tools) {
+  const EtcdSettings& settings = etcd.settings;
+  if (settings.flags.empty() && settings.environment.empty()) {
+    return {{.severity = Severity::kNotChecked,
+             .subject = kFlagsCheck,
+             .found = "the settings of the etcd in " + etcd.source + " are unknown"}};
+  }
+  Findings findings = {CheckConflicts(settings), CheckForceNewCluster(etcd, conditions),
+                       CheckProgramVersion(etcd, conditions, tools)};
+  if (conditions.other_peer_urls.empty()) return findings;
+  findings.push_back(CheckPeerCertificate(etcd, tools));
+  findings.push_back(CheckPeerAddresses(etcd, conditions, tools));
+  return findings;
+}
+
+Files::Path NearestDirectory(Files& files, Files::Path directory) {
+  while (directory.has_relative_path() &&
+         files.Stat(directory).status().code() == Code::kNotFound) {
+    directory = directory.parent_path();
+  }
+  return directory;
+}
+
+Result<std::string> CheckRoom(Files& files, const Files::Path& directory, std::uint64_t needed) {
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free,
+                          files.FreeBytes(NearestDirectory(files, directory)));
+  if (free < needed) {
+    return Status(Code::kResourceExhausted,
+                  "there is not enough free space in " + directory.string() + ": " +
+                      FormatBytes(needed) + " are needed next to the old data, but only " +
+                      FormatBytes(free) + " are free; delete or move other files");
+  }
+  return FormatBytes(free) + " are free in " + directory.string() + ", " + FormatBytes(needed) +
+         " are needed";
+}
+
+Status ReportPreflight(const Findings& findings, const std::vector<std::string>& ignored,
+                       const std::function<void(const std::string& line)>& say) {
+  std::vector<std::string> errors;
+  for (const Finding& each : findings) {
+    const bool has_failed = each.severity == Severity::kError;
+    const bool is_ignored = std::ranges::count(ignored, each.subject) > 0;
+    const std::string text = each.found + (each.advice.empty() ? "" : "; " + each.advice);
+    const std::string_view failure = is_ignored ? "FAILED, and ignored" : "FAILED";
+    say("preflight " + each.subject + ": " +
+        std::string(has_failed ? failure : SeverityName(each.severity)) + ": " + text);
+    if (!has_failed || is_ignored) continue;
+    const bool can_be_ignored = IsStartCheck(each.subject) || each.subject == kSpaceCheck;
+    errors.push_back(can_be_ignored ? text + " (--ignore " + each.subject + " skips this check)"
+                                    : text);
+  }
+  return errors.empty() ? Status() : Status(Code::kFailedPrecondition, Join(errors, "; "));
+}
+
+}  // namespace warden::machine

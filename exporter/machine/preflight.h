@@ -1,0 +1,59 @@
+// The checks of a machine that a restore, a replacement and a defragmentation make before their
+// first change. Their previews and `doctor` make the same checks.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/base/files.h"
+#include "exporter/base/finding.h"
+#include "exporter/base/resolver.h"
+#include "exporter/machine/installed.h"
+
+namespace warden::machine {
+
+// The names of the checks, which are the subjects of their findings and the values of --ignore.
+inline constexpr const char* kSpaceCheck = "space";
+inline constexpr const char* kFlagsCheck = "flags";
+inline constexpr const char* kForceNewClusterCheck = "force-new-cluster";
+inline constexpr const char* kVersionCheck = "version";
+inline constexpr const char* kCertificateCheck = "peer-certificate";
+inline constexpr const char* kAddressCheck = "address";
+// Whether CheckStart has a check with this name.
+bool IsStartCheck(std::string_view name);
+
+// The cluster in which the etcd is to start.
+struct StartConditions {
+  std::string version;                       // of the cluster or the data; empty: unknown
+  std::vector<std::string> other_peer_urls;  // empty: the member is alone
+  std::vector<std::string> live_peer_urls;   // those of them at which a member works now
+};
+
+// The references outlive the call.
+struct PreflightTools {
+  Files& files;
+  const Clock& clock;
+  Resolver& resolver;
+  std::stop_token stop;
+};
+
+// Checks whether etcd would start with its settings, and whether the other members would reach it.
+// Changes nothing. A check without evidence has the severity kNotChecked.
+Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions,
+                    const PreflightTools& tools);
+
+// Checks the disk of the directory, or of its nearest parent that exists. kResourceExhausted says
+// how much is needed. Otherwise the text has the free and the needed space.
+Result<std::string> CheckRoom(Files& files, const Files::Path& directory, std::uint64_t needed);
+// The directory itself, or else its nearest parent that exists.
+Files::Path NearestDirectory(Files& files, Files::Path directory);
+
+// Reports one line for each finding. Fails with all errors whose checks are not ignored.
+Status ReportPreflight(const Findings& findings, const std::vector<std::string>& ignored,
+                       const std::function<void(const std::string& line)>& say);
+
+}  // namespace warden::machine

@@ -1,0 +1,59 @@
+#include "exporter/machine/rancher.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+
+namespace warden::machine {
+namespace {
+
+// Flags count more than the configuration files, and later files more than earlier ones.
+Result<ProgramFlags> ReadRancherSettings(const SettingsFiles& files, const Launch& launch) {
+  ProgramFlags flags = ReadFlags(launch.command);
+  if (flags.contains("d")) flags["data-dir"] = flags["d"];
+  const std::string prefix = launch.Program() == "k3s" ? "K3S_" : "RKE2_";
+  std::string main = "/etc/rancher/" + launch.Program() + "/config.yaml";
+  if (flags.contains("config") || flags.contains("c")) main = flags["config"] + flags["c"];
+  WARDEN_ASSIGN_OR_RETURN(const std::string named, launch.Variable(prefix + "CONFIG_FILE"));
+  if (!named.empty()) main = named;
+  WARDEN_ASSIGN_OR_RETURN(std::vector<Files::Path> paths, files.Match(main + ".d/*.y*ml"));
+  std::ranges::reverse(paths);
+  paths.emplace_back(main);
+  for (const Files::Path& path : paths) {
+    const Result<std::string> text = files.Read(path);
+    if (text.status().code() == Code::kNotFound) continue;
+    if (!text.ok()) return text.error();
+    WARDEN_ASSIGN_OR_RETURN(ProgramFlags more, ParseEtcdFile(*text, path.string()));
+    flags.merge(more);
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string data, launch.Variable(prefix + "DATA_DIR"));
+  if (!data.empty()) flags.emplace("data-dir", data);
+  flags.emplace("data-dir", "/var/lib/rancher/" + launch.Program());
+  return flags;
+}
+
+}  // namespace
+
+bool IsRancherServer(const Launch& launch) {
+  return (launch.Program() == "k3s" || launch.Program() == "rke2") &&
+         std::ranges::count(launch.command, "server") > 0;
+}
+
+std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
+                                                     const Launch& launch) {
+  const Result<ProgramFlags> flags = ReadRancherSettings(files, launch);
+  if (!flags.ok()) return flags.error();
+  InstalledEtcd etcd;
+  etcd.data_dir = datadir::Shortest(launch.directory / flags->at("data-dir") / "server/db/etcd");
+  const bool has_etcd = launch.Program() == "rke2" || flags->contains("cluster-init") ||
+                        flags->contains("server") || files.files().Stat(etcd.data_dir).ok();
+  if (!has_etcd) return std::nullopt;
+  const Result<std::string> name = files.Read(etcd.data_dir / "name");
+  if (name.ok()) etcd.name = Trim(*name);
+  return etcd;
+}
+
+}  // namespace warden::machine

@@ -1,0 +1,15 @@
+// Finds the systemd services that start an etcd: directly, in a container, or inside K3s or RKE2.
+#pragma once
+
+#include <vector>
+
+#include "exporter/machine/installed.h"
+#include "exporter/machine/settings_files.h"
+
+namespace warden::machine {
+
+// A service that seems to start an etcd, but was not understood, is returned as unknown.
+std::vector<InstalledEtcd> FindServices(const SettingsFiles& files,
+                                        const InstalledOptions& options);
+
+}  // namespace warden::machine

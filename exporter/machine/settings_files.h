@@ -1,0 +1,44 @@
+// Reads the files that hold the settings of a machine. A file that cannot be read is a failure, and
+// never an empty text, because missing settings would look like the defaults.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/base/files.h"
+#include "exporter/base/result.h"
+
+namespace warden::machine {
+
+// Texts that take the place of files, so that an edit can be tried without writing it.
+using EditedTexts = std::map<Files::Path, std::string>;
+
+class SettingsFiles {
+ public:
+  // Both arguments outlive the object.
+  SettingsFiles(Files& files, const EditedTexts& edited) : files_(files), edited_(edited) {}
+
+  Files& files() const { return files_; }
+  // A link to /dev/null, with which systemd masks a file, gives an empty text.
+  Result<std::string> Read(const Files::Path& path) const;
+  // The sorted names that end with `suffix`. A missing directory has none.
+  Result<std::vector<std::string>> List(const Files::Path& directory,
+                                        std::string_view suffix = "") const;
+  // The sorted paths that match the wildcards of a shell. A part without wildcards always matches.
+  Result<std::vector<Files::Path>> Match(const Files::Path& pattern) const;
+  // The text of a program that begins with "#!"; empty for other programs and unreadable files.
+  std::string ReadScript(const Files::Path& program) const;
+
+ private:
+  Files& files_;
+  const EditedTexts& edited_;
+};
+
+// The failure for settings that were not understood completely.
+inline Status NotUnderstood(std::string reason) {
+  return {Code::kUnknown, std::move(reason)};
+}
+
+}  // namespace warden::machine
