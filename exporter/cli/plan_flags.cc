@@ -37,7 +37,8 @@ Result<std::string> ReadMembersFile(Files& files, const std::string& path) {
   WARDEN_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(files, path, kMembersFileMax));
   std::vector<std::string> entries;
   for (const std::string_view line : Split(text, '\n')) {
-    const std::string_view entry = Trim(line.substr(0, line.find('#')));
+    std::string_view entry = Trim(line.substr(0, line.find('#')));
+    if (entry.starts_with("- ")) entry = Trim(entry.substr(2));  // a list in YAML
     if (!entry.empty()) entries.emplace_back(entry);
   }
   if (entries.empty())

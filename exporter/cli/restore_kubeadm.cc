@@ -42,7 +42,9 @@ void KubeadmFlags::Declare(CLI::App& app) {
       ->type_name("DIR")
       ->capture_default_str();
   app.add_flag("--yes", yes_, "With --kubeadm: do not ask before each step");
-  app.add_flag("--dry-run", dry_run_, "With --kubeadm: only print the steps for every node");
+  app.add_flag(
+      "--dry-run", dry_run_,
+      "Check this machine and change nothing; with --kubeadm, also print the steps for every node");
   app.add_option("--until", until_, "With --kubeadm: stop after this step")
       ->type_name("stopped|swapped|etcd");
   app.add_flag("--peers-stopped", peers_stopped_,
@@ -73,8 +75,8 @@ void KubeadmFlags::DeclareForUndo(CLI::App& app) {
 Status KubeadmFlags::Check() const {
   if (kubeadm_) return Options().status();
   for (const CLI::Option* option : app_->parse_order()) {
-    for (const char* name : {"--manifests-dir", "--yes", "--dry-run", "--until", "--peers-stopped",
-                             "--timeout", "--cacert", "--cert", "--key"}) {
+    for (const char* name : {"--manifests-dir", "--yes", "--until", "--peers-stopped", "--timeout",
+                             "--cacert", "--cert", "--key"}) {
       if (option->get_name() == name)
         return BadFlag(std::string(name) + " can be used only together with --kubeadm");
     }

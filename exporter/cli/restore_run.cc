@@ -19,6 +19,10 @@
 namespace warden::cli {
 namespace {
 
+constexpr const char* kIgnoredChecks =
+    "cluster, data-dir, log, peers-down, space, flags, force-new-cluster, version, "
+    "peer-certificate, address";
+
 struct RestoreRunFlags {
   PlanFlags make;
   KubeadmFlags kubeadm;
@@ -75,19 +79,21 @@ Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags&
   for (const std::string& check : flags.ignored) {
     if (!restore::CanBeIgnored(check)) {
       return BadFlags("--ignore " + check +
-                      ": only cluster, data-dir, log and peers-down can be ignored");
+                      ": only these checks can be ignored: " + kIgnoredChecks);
     }
   }
   WARDEN_ASSIGN_OR_RETURN(options.owner, ParseOwner(flags.owner));
   WARDEN_ASSIGN_OR_RETURN(options.plan, ChoosePlan(console, flags, tools));
-  if (flags.kubeadm.dry_run()) return options;  // of all members
+  const bool is_of_all = flags.kubeadm.dry_run() && flags.kubeadm.chosen() && flags.member.empty();
+  if (is_of_all) return options;
   WARDEN_ASSIGN_OR_RETURN(options.member, restore::ChooseMember(options.plan, flags.member));
   options.snapshot = flags.snapshot;
   options.again = flags.again;
   options.tool = flags.tool;
   options.ignored = flags.ignored;
   restore::PlacementOptions placement{.manifests = flags.kubeadm.manifests_dir(),
-                                      .saves_plan = flags.plan.empty()};
+                                      .saves_plan = flags.plan.empty(),
+                                      .is_preview = flags.kubeadm.dry_run()};
   WARDEN_RETURN_IF_ERROR(flags.make.ParsePlaces(placement.data_dirs, placement.wal_dirs));
   WARDEN_RETURN_IF_ERROR(restore::PlaceMember(options, placement, tools));
   return options;
@@ -114,7 +120,11 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
   Result<restore::RunOptions> options = MakeOptions(console, flags, tools);
   if (!options.ok()) return FailOnFlags(console, options.error());
   if (flags.kubeadm.dry_run()) {
-    return DescribeRestoreKubeadm(console, flags.kubeadm, options->plan);
+    const Status ready =
+        options->member.empty() ? Status() : restore::PreviewMember(*options, tools);
+    if (!ready.ok()) return Fail(console, kFailed, ready);
+    return flags.kubeadm.chosen() ? DescribeRestoreKubeadm(console, flags.kubeadm, options->plan)
+                                  : kSuccess;
   }
   auto member =
       restore::MemberRestore::Prepare(*std::move(options), flags.make.identity().file(), tools);
@@ -151,7 +161,8 @@ Run DeclareRestoreRun(CLI::App& app) {
          "the old directory")
       ->type_name("UID:GID");
   app.add_option("--ignore", flags->ignored,
-                 "Continue although this check fails: cluster, data-dir, log, peers-down")
+                 std::string("Continue although this check fails: ") + kIgnoredChecks)
+      ->delimiter(',')
       ->type_name("CHECK");
   flags->kubeadm.Declare(app);
   flags->format.Declare(app);

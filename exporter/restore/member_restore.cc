@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/down.h"
@@ -30,6 +30,20 @@ Status KeepPlan(const Plan& plan, const RestoreTools& tools) {
   return {};
 }
 
+// Checks that this etcd would start on the restored data.
+Status CheckStartOf(const machine::InstalledEtcd& etcd, const RunOptions& options,
+                    const RestoreTools& tools) {
+  machine::StartConditions conditions{.version = std::string(TargetName(options.plan.target))};
+  for (const datadir::NewMember& member : options.plan.cluster.members) {
+    if (member.name == options.member) continue;
+    std::ranges::copy(member.peer_urls, std::back_inserter(conditions.other_peer_urls));
+  }
+  const Findings findings =
+      machine::CheckStart(etcd, conditions, {tools.files, tools.clock, tools.resolver, tools.stop});
+  return machine::ReportPreflight(findings, options.ignored, tools.ForSteps().say)
+      .WithContext("restore " + options.member);
+}
+
 // Chooses the data directory and its owner for the etcd of this machine.
 Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
                    const RestoreTools& tools) {
@@ -43,8 +57,9 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
   }
   if (!wal_dir.empty()) place->wal_dir = datadir::Shortest(wal_dir);
   WARDEN_RETURN_IF_ERROR(datadir::CheckPaths(place->data_dir, place->wal_dir));
-  const auto installed =
-      machine::FindInstalled(files, {.host = HostName(), .manifests = {placement.manifests}});
+  machine::InstalledOptions search = machine::ThisMachine();
+  search.manifests = {placement.manifests};
+  const auto installed = machine::FindInstalled(files, search);
   // With another data directory, the log directory of the old member must stay, too.
   const bool is_log_of_other = std::ranges::any_of(installed, [&](const auto& etcd) {
     return etcd.wal_dir && etcd.wal_dir == place->wal_dir && etcd.data_dir != place->data_dir;
@@ -56,15 +71,24 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
     if (!found->why.empty()) {
       tools.progress.Note("data directory: " + place->data_dir.string() + " (" + found->why + ")");
     }
+    if (!found->doubt.empty()) {
+      tools.progress.Note("RISK data directory " + place->data_dir.string() + ": " + found->doubt);
+    }
   } else if (options.plan.assumes_data_dirs ||
              std::ranges::count(options.ignored, kDataElsewhere) == 0) {
     return found.error();
   }
   WARDEN_ASSIGN_OR_RETURN(options.owner,
                           ChooseOwner(files, installed, place->data_dir, options.owner));
-  const bool is_read =
-      std::ranges::count(installed, place->data_dir, &machine::InstalledEtcd::data_dir) > 0;
-  return is_read ? MakeRoomFor(files, place->data_dir, options.owner) : Status();
+  const auto reader =
+      std::ranges::find(installed, place->data_dir, &machine::InstalledEtcd::data_dir);
+  if (reader == installed.end()) return {};
+  // An interrupted run must be able to finish.
+  const auto begun = FindBegun(files, options);
+  if (begun.ok() && !*begun && !reader->is_process) {
+    WARDEN_RETURN_IF_ERROR(CheckStartOf(*reader, options, tools));
+  }
+  return placement.is_preview ? Status() : MakeRoomFor(files, place->data_dir, options.owner);
 }
 
 // Whether old members are down: those that go on serve the old data, and clients may write to it.
@@ -173,7 +197,26 @@ Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Resto
   if (run.snapshot.empty()) run.snapshot = run.plan.snapshot.file;
   run.snapshot = std::filesystem::absolute(run.snapshot).lexically_normal();
   WARDEN_RETURN_IF_ERROR(ChoosePlace(run, options, tools));
-  return options.saves_plan ? KeepPlan(run.plan, tools) : Status();
+  return options.saves_plan && !options.is_preview ? KeepPlan(run.plan, tools) : Status();
+}
+
+Status PreviewMember(const RunOptions& run, const RestoreTools& tools) {
+  WARDEN_RETURN_IF_ERROR(FindBegun(tools.files, run).status());
+  MemberPlace place = *run.plan.PlaceOf(run.member);
+  const Files::Path parent = machine::NearestDirectory(tools.files, place.data_dir.parent_path());
+  // The run creates a missing parent, on the disk of the next directory.
+  if (parent == place.data_dir.parent_path().parent_path()) {
+    place.data_dir = place.data_dir.parent_path();
+  }
+  WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(tools.files, place));
+  const Preflight preflight =
+      CheckBeforeWriting(tools.files, run, place, old, run.owner.value_or(old.owner));
+  machine::ReportPreflight(preflight.checks, run.ignored, tools.ForSteps().say).ok();
+  // The members usually still run during a preview.
+  if (const Status down = CheckAllIsDown(run, tools.ForSteps()); !down.ok()) {
+    tools.progress.Step("preflight down: not yet: " + down.message());
+  }
+  return preflight.status;
 }
 
 Result<MemberRestore> MemberRestore::Prepare(RunOptions run, const Files::Path& identity_file,

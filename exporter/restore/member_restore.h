@@ -39,12 +39,17 @@ struct PlacementOptions {
   Files::Path manifests = "/etc/kubernetes/manifests";  // where static pods of etcd are found
   // Save the plan next to the data directory and note its risks, because no user has read it.
   bool saves_plan = false;
+  bool is_preview = false;  // nothing is created or saved
 };
 
 // Completes `run` for this machine: the directories of `run.member`, who must be in the plan, their
 // owner, and the path of the snapshot. May create the parent of the data directory. Fails as
-// FindPlace and ChooseOwner.
+// FindPlace and ChooseOwner, and if etcd would not start (machine/preflight.h).
 Status PlaceMember(RunOptions& run, const PlacementOptions& options, const RestoreTools& tools);
+
+// Reports the checks of the directories of a placed member, and changes nothing. etcd can still
+// run.
+Status PreviewMember(const RunOptions& run, const RestoreTools& tools);
 
 // Holds the unpacked snapshot and the lock of the data directory while it exists.
 class MemberRestore {

@@ -11,7 +11,6 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/backup/timeline.h"
-#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/facts.h"
@@ -246,7 +245,7 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   const bool assumes_data_dirs = wishes.data_dirs.usual.empty() && wishes.data_dirs.by_name.empty();
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
-  const auto installed = machine::FindInstalled(tools.files, {.host = HostName()});
+  const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
   options.source.is_for_restore = true;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, tools));

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/restore/run/place.h"
 
@@ -15,7 +14,7 @@ Result<Files::Path> FindDataDir(Files& files, const UndoOptions& options) {
   const Files::Path named =
       datadir::Shortest(std::filesystem::absolute(options.data_dir.value_or(kUsualDataDir)));
   const std::vector<Files::Path> restored =
-      FindRestored(files, named, machine::FindInstalled(files, {.host = HostName()}));
+      FindRestored(files, named, machine::FindInstalled(files, machine::ThisMachine()));
   if (std::ranges::count(restored, named) > 0 || restored.empty()) return named;
   if (restored.size() == 1 && !options.data_dir) return restored.front();
   std::vector<std::string> names;

@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/machine/etcd_log.h"
 #include "exporter/restore/run/moves.h"
 
 namespace warden::restore {
@@ -253,7 +254,13 @@ Status NodeRun::StartEtcd() {
   // Before it has a quorum, it serves its peers only.
   machine::Pod peer_side = procedure_.etcd();
   peer_side.addresses = {procedure_.peer_url};
-  return pods_.WaitUntilItListens(peer_side);
+  return WithLog(pods_.WaitUntilItListens(peer_side));
+}
+
+Status NodeRun::WithLog(const Status& start) {
+  if (start.code() != Code::kDeadlineExceeded) return start;
+  for (const std::string& line : machine::DescribePodLog(tools_.run.files)) Say(line);
+  return start;
 }
 
 Status NodeRun::WaitUntilHealthy(const Plan& plan) {
@@ -266,7 +273,7 @@ Status NodeRun::WaitUntilHealthy(const Plan& plan) {
     const std::string missing = WhoIsMissing(plan);
     return "etcd is not healthy" + (missing.empty() ? ": " + read.message() : missing);
   });
-  if (!healthy.ok()) return healthy.WithContext("start etcd");
+  if (!healthy.ok()) return WithLog(healthy.WithContext("start etcd"));
   return Record(std::string(kHealthy));
 }
 

@@ -72,6 +72,8 @@ class NodeRun {
   Status StartEtcd();
   Status WaitUntilHealthy(const Plan& plan);
   std::string WhoIsMissing(const Plan& plan) const;
+  // Reports the end of the log of etcd if its start has timed out.
+  Status WithLog(const Status& start);
   Status StartControlPlane();
 
   Journal& journal_;

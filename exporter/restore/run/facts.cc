@@ -131,6 +131,8 @@ Result<ReadFacts> GatherFacts(Files& files, const Files::Path& path,
     for (const std::string& note : manifest->notes) {
       read.remarks.push_back(backup::FromNote(note));
     }
+  } else if (origin.has_v2_keys) {
+    read.remarks.push_back(backup::FromNote(snapshot::NoteOnV2Keys()));
   }
   if (!verification.has_trailer) {
     read.remarks.push_back(

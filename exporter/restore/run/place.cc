@@ -105,12 +105,13 @@ std::string Describe(const Candidates& candidates) {
 // Chooses the directory for a plan that names none.
 Result<PlaceFound> ChooseDataDirectory(Files& files, const MemberPlace& planned,
                                        const std::vector<InstalledEtcd>& readers) {
-  const auto hidden = std::ranges::find(readers, Path(), &InstalledEtcd::data_dir);
+  const auto hidden = std::ranges::find_if(
+      readers, [](const InstalledEtcd& etcd) { return etcd.data_dir.empty(); });
   if (hidden != readers.end()) {
     return Status(Code::kFailedPrecondition,
-                  "data directory of " + planned.name + ": " + hidden->source +
-                      " runs etcd in a container, and no volume of the command shows the data "
-                      "directory; name the directory of this machine with --data-dir");
+                  "data directory of " + planned.name + ": " + "the settings of " + hidden->source +
+                      " are unknown: " + hidden->unknown +
+                      "; name the directory of this machine with --data-dir");
   }
   Candidates read;
   for (const InstalledEtcd& etcd : readers) read.emplace(etcd.data_dir, etcd.source + " uses it");
@@ -125,6 +126,8 @@ Result<PlaceFound> ChooseDataDirectory(Files& files, const MemberPlace& planned,
   // The plan can come from a machine with another installation.
   for (const Path& usual : {planned.data_dir, Path(kUsualDataDir)}) {
     if (HasData(files, usual)) others.emplace(usual, "it has data");
+    if (read.empty() && HasJournals(files, usual))
+      others.emplace(usual, "an earlier restore used it");
   }
   if (others.empty() && read.empty()) {
     others = FindBelow(files, planned.data_dir);
@@ -143,11 +146,15 @@ Result<PlaceFound> ChooseDataDirectory(Files& files, const MemberPlace& planned,
                   "data directory of " + planned.name + ": several directories are possible: " +
                       Describe(all) + "; give the right directory with --data-dir");
   }
-  PlaceFound found{.place = planned,
-                   .why = "no service, static pod or data on this machine names another directory"};
-  if (all.empty()) return found;
+  if (all.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  "data directory of " + planned.name +
+                      ": no service or static pod of this machine names it, and " +
+                      planned.data_dir.string() +
+                      " has no data of etcd; name the directory of this machine with --data-dir");
+  }
+  PlaceFound found{.place = planned, .why = all.begin()->second};
   found.place.data_dir = all.begin()->first;
-  found.why = all.begin()->second;
   return found;
 }
 
@@ -202,6 +209,20 @@ Status CheckIsNotOfTheSource(Files& files, const Plan& plan, const std::string& 
               "replace; give the new cluster another directory with --data-dir"};
 }
 
+// Says that the etcd of the member may not read the directory that the user has named.
+std::string DescribeOtherReader(const std::vector<InstalledEtcd>& readers, const Plan& plan,
+                                const std::string& member) {
+  for (const InstalledEtcd& etcd : readers) {
+    if (etcd.data_dir.empty()) {
+      return "it is unknown whether " + etcd.source + " reads this directory: " + etcd.unknown;
+    }
+    if (etcd.name != member && !Advertises(etcd, PeerUrlsOf(plan, member))) continue;
+    return etcd.source + " reads " + etcd.data_dir.string() +
+           "; change its data directory before you start it, or it serves the old data";
+  }
+  return "";
+}
+
 }  // namespace
 
 Result<PlaceFound> FindPlace(Files& files, const Plan& plan, const std::string& member,
@@ -219,9 +240,9 @@ Result<PlaceFound> FindPlace(Files& files, const Plan& plan, const std::string& 
   } else {
     WARDEN_RETURN_IF_ERROR(CheckNothingIsReadBelow(files, *planned, readers));
   }
-  if (found.place.wal_dir) return found;
   const auto reader = std::ranges::find(readers, found.place.data_dir, &InstalledEtcd::data_dir);
-  if (reader != readers.end()) found.place.wal_dir = reader->wal_dir;
+  if (reader != readers.end() && !found.place.wal_dir) found.place.wal_dir = reader->wal_dir;
+  if (reader == readers.end()) found.doubt = DescribeOtherReader(readers, plan, member);
   return found;
 }
 

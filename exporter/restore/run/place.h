@@ -17,16 +17,17 @@
 
 namespace warden::restore {
 
-// The data directory if nothing else is known.
+// The directory in which data is looked for if no settings name one.
 inline constexpr std::string_view kUsualDataDir = "/var/lib/etcd";
 
 struct PlaceFound {
   MemberPlace place;
   std::string why;  // "etcd.service reads it"; empty if the plan names the directory
+  std::string doubt = {};  // why etcd may not read the directory that the plan names
 };
 
-// Finds the directories of the member. kFailedPrecondition: several are possible, or etcd reads
-// another one than the plan names; the message has the names.
+// Finds the directories of the member. kFailedPrecondition: they are unknown, several are possible,
+// or etcd reads another one than the plan names; the message has the names.
 Result<PlaceFound> FindPlace(Files& files, const Plan& plan, const std::string& member,
                              const std::vector<machine::InstalledEtcd>& installed);
 

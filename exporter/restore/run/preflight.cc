@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/mvcc/key_space.h"
 
 namespace warden::restore {
@@ -68,17 +69,7 @@ bool HasLogApart(const MemberPlace& place, const OldData& old) {
 // Each check returns what it found, in a few words, or why the directory cannot be replaced.
 using Found = Result<std::string>;
 
-Found CheckRoom(Files& files, const Path& directory, std::uint64_t needed) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, files.FreeBytes(directory));
-  if (free < needed) {
-    return Status(Code::kResourceExhausted,
-                  "there is not enough free space in " + directory.string() + ": " +
-                      FormatBytes(needed) + " are needed next to the old data, but only " +
-                      FormatBytes(free) + " are free; delete or move other files");
-  }
-  return FormatBytes(free) + " are free in " + directory.string() + ", " + FormatBytes(needed) +
-         " are needed";
-}
+using machine::CheckRoom;
 
 Found CheckSpace(Files& files, const RunOptions& options, const MemberPlace& place,
                  const OldData& old) {
@@ -274,7 +265,7 @@ Result<bool> HasOthers(Files& files, const MemberPlace& place, bool is_there) {
 
 bool CanBeIgnored(std::string_view check) {
   return check == kOtherCluster || check == kDataElsewhere || check == kLogElsewhere ||
-         check == kPeersDown;
+         check == kPeersDown || check == machine::kSpaceCheck || machine::IsStartCheck(check);
 }
 
 Result<OldCluster> ReadOldCluster(Files& files, const Path& data_dir) {

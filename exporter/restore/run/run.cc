@@ -7,6 +7,7 @@
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/text.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/restore/run/foreign_tool.h"
 #include "exporter/restore/run/moves.h"
@@ -142,10 +143,8 @@ class Preparation {
 
   Status TellPreflight(const OldData& old, const FileOwner& owner) {
     const Preflight preflight = CheckBeforeWriting(files_, options_, place_, old, owner);
-    for (const Finding& check : preflight.checks) {
-      tools_.say("preflight " + check.subject + ": " + (check.ok() ? "ok" : "FAILED") + ": " +
-                 check.found);
-    }
+    // The status of the preflight has the code of the first failure.
+    machine::ReportPreflight(preflight.checks, options_.ignored, tools_.say).ok();
     return preflight.status;
   }
 

@@ -59,7 +59,7 @@ TEST_F(PlaceTest, IsWhereTheUnitReads) {
 }
 
 TEST_F(PlaceTest, IsWhereTheDataIsIfNothingIsInstalled) {
-  EXPECT_EQ(Find({}), kUsual) << "as ever";
+  EXPECT_TRUE(Find({}).ends_with("with --data-dir")) << "a guess is no target";
   AddData("/var/lib/etcd/default.etcd");
   AddData("/var/lib/etcd/default.etcd.pre-restore-20261123T101500042Z");
   EXPECT_EQ(Find({}), "/var/lib/etcd/default.etcd");
@@ -92,6 +92,7 @@ TEST_F(PlaceTest, IsTheMembersOwnWhereAMachineHasSeveral) {
   by_url.peer_urls = {"http://b:2380"};
   by_url.is_process = true;
   EXPECT_EQ(Find({a, b, by_url}), "/srv/c");
+  AddData(kUsual);
   EXPECT_EQ(Find({a}), kUsual) << "that is another member's";
   InstalledEtcd stranger = UnitAt("/srv/x");
   stranger.is_process = true;
@@ -118,6 +119,8 @@ TEST_F(PlaceTest, IsAsThePlanWasToldUnlessEtcdReadsBelowIt) {
   plan_.assumes_data_dirs = false;
   EXPECT_EQ(Find({}), kUsual);
   EXPECT_EQ(Find({UnitAt("/srv/x")}), kUsual);
+  EXPECT_TRUE(FindPlace(disk_, plan_, "b", {UnitAt("/srv/x", "b")})
+                  ->doubt.starts_with("etcd.service reads /srv/x"));
   EXPECT_EQ(Find({UnitAt(kDebian)}),
             "data directory /var/lib/etcd of the plan: it has no data, but there is "
             "/var/lib/etcd/default (etcd.service uses it); give the right directory with "
@@ -162,6 +165,7 @@ TEST_F(PlaceTest, IsAskedForWhereOnlyAProcessNamesIt) {
                          .is_hint = true};
   };
   EXPECT_TRUE(CheckHints(plan_, {process(kUsual)}).ok());
+  AddData(kUsual);
   EXPECT_EQ(Find({process("/home/x")}), kUsual) << "it decides nothing";
   for (const char* directory : {"/home/x", ""}) {
     const Status refused = CheckHints(plan_, {process(directory)});
@@ -187,7 +191,7 @@ TEST_F(PlaceTest, IsNoDirectoryInsideOfAnother) {
 TEST_F(PlaceTest, IsAskedForWhereAContainerHidesIt) {
   AddData(kUsual);
   const std::string refusal = Find({UnitAt("")});
-  EXPECT_NE(refusal.find("etcd.service runs etcd in a container"), std::string::npos) << refusal;
+  EXPECT_NE(refusal.find("the settings of etcd.service are unknown"), std::string::npos) << refusal;
   AssumePlaces(plan_, {UnitAt("")});
   EXPECT_EQ(plan_.PlaceOf("b")->data_dir, kUsual);
   plan_.assumes_data_dirs = false;
