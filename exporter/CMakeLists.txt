@@ -73,7 +73,7 @@ warden_module(datadir
   LAYER formats
   USES base bbolt config mvcc
   SOURCES buckets.cc data_directory.cc database.cc edits.cc encode.cc entries.cc expectation.cc
-          kept.cc membership.cc snap_file.cc target.cc verify_directory.cc wal.cc)
+          kept.cc membership.cc snap_file.cc startup_check.cc target.cc verify_directory.cc wal.cc)
 
 # proto: the slice of etcd's API that is called, generated without our warnings.
 set(proto_out ${CMAKE_CURRENT_BINARY_DIR}/proto_out)
@@ -106,8 +106,8 @@ warden_module(etcd
   SOURCES any_member.cc auth_evidence.cc calls.cc certificate.cc channel.cc cluster.cc connections.cc
           convert.cc discovery.cc edits.cc errors.cc fan_out.cc fan_out_failures.cc handshake.cc hash_kv.cc
           lock.cc lock_calls.cc member_metrics.cc membership.cc memory.cc metrics_reader.cc observe_all.cc
-          polled_call.cc quota.cc reads.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc view.cc
-          watch.cc
+          polled_call.cc quota.cc reads.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc
+          v2_keys.cc view.cc watch.cc
   LIBRARIES $<TARGET_NAME_IF_EXISTS:absl::log_globals>)
 
 warden_module(diagnosis
@@ -119,8 +119,10 @@ warden_module(diagnosis
 warden_module(machine
   LAYER observation
   USES base config datadir etcd
-  SOURCES addresses.cc container.cc etcd_settings.cc installed.cc join_settings.cc listens.cc member_node.cc
-          pods.cc probes.cc service_unit.cc static_pod.cc)
+  SOURCES addresses.cc container.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
+          join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
+          pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
+          services.cc settings_files.cc shell_command.cc static_pod.cc systemd.cc unit_files.cc unit_syntax.cc)
 
 warden_module(metrics
   LAYER observation
@@ -195,8 +197,10 @@ warden_module(keys
 warden_module(upkeep
   LAYER procedures
   USES backup base collector config datadir diagnosis etcd machine metrics mvcc restore snapshot
-  SOURCES claim.cc defragment.cc founders.cc guard.cc look.cc occupancy.cc old_data.cc reclaim.cc render.cc
-          replace.cc replace_journal.cc replace_member.cc replace_plan.cc replace_text.cc rescue.cc space.cc
+  SOURCES claim.cc data_fault.cc defragment.cc disk_room.cc founders.cc guard.cc join.cc look.cc
+          member_change.cc member_guard.cc membership.cc occupancy.cc old_data.cc readiness.cc reclaim.cc
+          render.cc replace.cc replace_journal.cc replace_member.cc replace_plan.cc replace_target.cc
+          replace_text.cc rescue.cc space.cc
           space_plan.cc)
 
 warden_module(health
@@ -263,7 +267,8 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base collector config diagnosis drill etcd health http http_client mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis drill etcd health http http_client machine mvcc offsite
+       snapshot upkeep
   SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc setup.cc snippets.cc)
 # `doctor` prints the example for Alertmanager.
 set(alertmanager_example ${PROJECT_SOURCE_DIR}/alerts/alertmanager.yml)
@@ -298,9 +303,9 @@ warden_module(cli
        offsite recovery_point restore snapshot upkeep
   SOURCES backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc backup_prune.cc
           backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc backup_verify.cc
-          check_config.cc complete.cc completion.cc connection.cc defragment.cc doctor.cc drill.cc
+          check_config.cc complete.cc completion.cc confirm.cc connection.cc defragment.cc doctor.cc drill.cc
           health.cc help.cc help_text.cc keys_report.cc keys_restore.cc keys_undo.cc
-          man_page.cc member_replace.cc members.cc output.cc ping.cc
+          man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
           plan_flags.cc program.cc progress.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
           serve.cc snapshot_diff.cc snapshot_get.cc

@@ -215,7 +215,8 @@ warden_test(datadir_test
 
 warden_test(machine_test
   SOURCES machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
-          machine/probes_test.cc machine/service_unit_test.cc machine/static_pod_test.cc
+          machine/preflight_test.cc machine/probes_test.cc machine/service_unit_test.cc
+          machine/static_pod_test.cc machine/unknown_test.cc
   DEPENDS warden_machine warden_test_databases)
 
 warden_test(recovery_point_test
@@ -244,8 +245,8 @@ warden_test(drill_test
 
 warden_test(upkeep_test
   SOURCES upkeep/defragment_test.cc upkeep/fake_upkeep.cc upkeep/founders_test.cc upkeep/guard_test.cc
-          upkeep/occupancy_test.cc upkeep/reclaim_test.cc upkeep/render_test.cc upkeep/replace_plan_test.cc
-          upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
+          upkeep/member_change_test.cc upkeep/occupancy_test.cc upkeep/reclaim_test.cc upkeep/render_test.cc
+          upkeep/replace_plan_test.cc upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
   DEPENDS warden_upkeep warden_test_databases)
 
 warden_test(health_test

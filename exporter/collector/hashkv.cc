@@ -68,6 +68,7 @@ void Compare(const std::vector<etcd::ReachableVoter>& voters,
   }
   check.outcome = Outcome::kCompared;
   check.has_majority = comparison.has_majority;
+  check.agreeing = comparison.agreeing;
   for (const etcd::ReachableVoter& voter : voters) {
     if (std::count(comparison.mismatched.begin(), comparison.mismatched.end(), voter.member.id)) {
       check.mismatched.push_back(voter.member);
@@ -122,7 +123,7 @@ HashCheck CheckOnce(const std::string& name, const HashTools& tools, const std::
   if (stop.stop_requested()) return {.outcome = Outcome::kCancelled};
   // The only voter of a cluster cannot differ from others.
   if (voters.size() == 1 && std::ranges::count(members, false, &etcd::Member::is_learner) == 1) {
-    return {.outcome = Outcome::kCompared, .compared = 1, .has_majority = true};
+    return {.outcome = Outcome::kCompared, .compared = 1, .agreeing = {voters.front().member.id}};
   }
   if (voters.size() < 2) {
     return {.outcome = Outcome::kTooFew, .detail = WhyTooFew(view)};
@@ -155,6 +156,7 @@ HashComparison CompareHashes(std::span<const etcd::KvHash> answers) {
     const auto votes = std::ranges::count(largest, answer.hash, &etcd::KvHash::hash);
     if (2 * votes > std::ssize(largest)) {
       comparison.has_majority = true;
+      comparison.agreeing.push_back(answer.member_id);
     } else {
       comparison.mismatched.push_back(answer.member_id);
     }

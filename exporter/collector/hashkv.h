@@ -41,6 +41,7 @@ struct HashComparison {
   // Those whose hash is not that one; without a majority all of them, since nobody can tell which
   // is right. In the order of the answers. Who was not compared does not differ.
   std::vector<std::uint64_t> mismatched;
+  std::vector<std::uint64_t> agreeing;  // the other compared members
 };
 // Pure; the answers are of different members.
 HashComparison CompareHashes(std::span<const etcd::KvHash> answers);
@@ -69,6 +70,7 @@ struct HashCheck {
   std::vector<etcd::Member> mismatched;
   std::int64_t revision = 0;
   HashCalls calls;
+  std::vector<std::uint64_t> agreeing;  // the members with the hash of most compared members
 };
 
 // What a check needs; all outlive the call.

@@ -9,6 +9,9 @@
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/metrics_reader.h"
+#include "exporter/machine/preflight.h"
+#include "exporter/upkeep/join.h"
+#include "exporter/upkeep/membership.h"
 
 namespace warden::upkeep {
 namespace {
@@ -29,10 +32,6 @@ bool IsBeforeTheStart(const etcd::RpcError& error) {
     default:
       return false;
   }
-}
-
-bool IsNamed(const etcd::Member& member, const std::string& name) {
-  return member.name == name || FormatId(member.id) == name;
 }
 
 const MemberSpace* Find(const SpaceLook& look, std::uint64_t id) {
@@ -62,8 +61,11 @@ class Work {
       left.erase(next);
       WARDEN_RETURN_IF_ERROR(CheckMayBeAway(look, member, wishes_));
       if (Find(look, member.id) == nullptr) return IsSilent(member);
-      if (Find(look, member.id)->is_leader && look.spaces.size() > 1) {
-        WARDEN_ASSIGN_OR_RETURN(look, GiveAwayLeadership(look, member));
+      const auto say = [this](const std::string& line) { tools_.progress.Step(line); };
+      WARDEN_RETURN_IF_ERROR(CheckDisk(*Find(look, member.id), wishes_, tools_, say));
+      if (Find(look, member.id)->is_leader && look.Diagnose().voters_working > 1) {
+        WARDEN_RETURN_IF_ERROR(Members().GiveAwayLeadership(member.id));
+        WARDEN_ASSIGN_OR_RETURN(look, LookAtSpace(tools_));
         WARDEN_RETURN_IF_ERROR(CheckMayBeAway(look, member, wishes_));
         if (Find(look, member.id) == nullptr) return IsSilent(member);
       }
@@ -83,38 +85,15 @@ class Work {
                                     ": the member does not answer; start it first"};
   }
 
-  Result<SpaceLook> GiveAwayLeadership(const SpaceLook& look, const etcd::Member& leader) {
-    const MemberSpace* heir = nullptr;
-    const diagnosis::Verdict verdict = look.Diagnose();
-    for (const MemberSpace& each : look.spaces) {
-      const bool can_lead = !each.member.is_learner && verdict.Works(each.member.id);
-      if (can_lead && each.member.id != leader.id) heir = &each;
-    }
-    const std::string what = "move the leadership away from " + etcd::Describe(leader);
-    if (heir == nullptr) {
-      return Status(Code::kFailedPrecondition, what + ": no other voter works");
-    }
-    tools_.progress.Step("move the leadership from " + etcd::Describe(leader) + " to " +
-                         etcd::Describe(heir->member));
-    const auto error = tools_.upkeep.MoveLeader(Find(look, leader.id)->endpoint, heir->member.id,
-                                                Within(kElectionMax));
-    if (error) return ToStatus(*error).WithContext(what);
-    const SteadyTime end = tools_.clock.Steady() + kElectionMax;
-    while (true) {
-      WARDEN_ASSIGN_OR_RETURN(SpaceLook now, LookAtSpace(tools_));
-      const bool has_leader = std::ranges::any_of(now.spaces, [&](const auto& each) {
-        return each.is_leader && each.member.id != leader.id;
-      });
-      const MemberSpace* old = Find(now, leader.id);
-      if (has_leader && old != nullptr && !old->is_leader) return now;
-      if (tools_.stop.stop_requested()) return Status(Code::kCancelled, what + ": interrupted");
-      if (tools_.clock.Steady() >= end) {
-        return Status(Code::kUnavailable, what + ": no other member leads after " +
-                                              FormatDuration(kElectionMax) +
-                                              "; look at the cluster with `status`");
-      }
-      Pause(tools_.pause, tools_.stop);
-    }
+  Membership Members() const {
+    return Membership({.cluster = tools_.cluster,
+                       .upkeep = tools_.upkeep,
+                       .clock = tools_.clock,
+                       .say = [this](const std::string& line) { tools_.progress.Step(line); },
+                       .stop = tools_.stop,
+                       .look_timeout = tools_.look_timeout,
+                       .timeout = kElectionMax,
+                       .pause = tools_.pause});
   }
 
   Result<Defragmented> DefragmentOne(const MemberSpace& space) {
@@ -198,28 +177,21 @@ Result<SpaceLook> LookAtSpace(const DefragmentTools& tools) {
 
 Result<std::vector<MemberSpace>> ChooseMembers(const SpaceLook& look,
                                                const DefragmentWishes& wishes) {
+  std::set<std::uint64_t> named;
   for (const std::string& name : wishes.members) {
-    const auto member = std::ranges::find_if(
-        look.members, [&](const etcd::Member& each) { return IsNamed(each, name); });
-    if (member == look.members.end()) {
-      std::vector<std::string> known;
-      for (const etcd::Member& each : look.members) known.push_back(etcd::Describe(each));
-      return Status(Code::kInvalidArgument,
-                    "member " + name + ": the cluster has no such member; its members are " +
-                        Join(known, ", "));
-    }
+    WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, look.FindNamed(name));
     if (Find(look, member->id) == nullptr) {
       return Status(Code::kUnavailable, "member " + name + ": it does not answer; start it first");
     }
+    named.insert(member->id);
   }
   // etcd counts the pages that a compaction freed only after later writes, which it refuses now.
   const int free_percent = FindNoSpace(look.view).empty() ? wishes.free_percent : 0;
   std::vector<MemberSpace> chosen;
   for (const MemberSpace& space : look.spaces) {
+    // etcd does not defragment a learner.
     const bool is_wanted =
-        wishes.members.empty() || std::ranges::any_of(wishes.members, [&](const std::string& name) {
-          return IsNamed(space.member, name);
-        });
+        !space.member.is_learner && (named.empty() || named.contains(space.member.id));
     if (is_wanted && space.FreePercent() >= free_percent) chosen.push_back(space);
   }
   return chosen;
@@ -227,21 +199,32 @@ Result<std::vector<MemberSpace>> ChooseMembers(const SpaceLook& look,
 
 Status CheckMayBeAway(const SpaceLook& look, const etcd::Member& member,
                       const DefragmentWishes& wishes) {
-  // One or two voters can never spare a member, so a full cluster of this size may pause. It must
-  // have its quorum now, or the member would never catch up afterwards.
-  const diagnosis::Verdict verdict = look.Diagnose();
-  const bool needs_quorum = verdict.voters > 2 || FindNoSpace(look.view).empty() ||
-                            verdict.voters_working < verdict.voters;
-  std::vector<std::string> reasons;
-  for (const Obstacle& obstacle : FindObstacles(look.view, look.members, member.id)) {
-    if (wishes.ignored.contains(obstacle.check)) continue;
-    if (obstacle.check == kQuorumCheck && !needs_quorum) continue;
-    reasons.push_back(obstacle.text + " (" + std::string(obstacle.check) + ")");
+  std::vector<Obstacle> obstacles = FindObstacles(look.view, look.members, member.id);
+  if (MayPause(look)) {
+    std::erase_if(obstacles, [](const Obstacle& each) {
+      return each.check == kQuorumCheck || each.is_down || each.is_joining;
+    });
   }
-  if (reasons.empty()) return {};
-  return {Code::kFailedPrecondition,
-          "defragment " + etcd::Describe(member) +
-              ": the member must not be away now: " + Join(reasons, "; ") + "; repair this first"};
+  for (Obstacle& each : obstacles) {
+    each.text += " (" + std::string(each.check) + ")";
+    if (each.check == kQuorumCheck && look.Diagnose().has_quorum == true) {
+      each.advice = "if the cluster may pause meanwhile, add --ignore quorum";
+    }
+  }
+  return Refuse("defragment " + etcd::Describe(member) + ": the member must not be away now",
+                obstacles, wishes.ignored);
+}
+
+bool MayPause(const SpaceLook& look) {
+  return !FindNoSpace(look.view).empty() && !FindLostQuorum(look.Diagnose());
+}
+
+Status CheckDisk(const MemberSpace& space, const DefragmentWishes& wishes,
+                 const DefragmentTools& tools, const std::function<void(const std::string&)>& say) {
+  if (!tools.check_room) return {};
+  return machine::ReportPreflight({tools.check_room(space)},
+                                  {wishes.ignored.begin(), wishes.ignored.end()}, say)
+      .WithContext("defragment " + etcd::Describe(space.member));
 }
 
 Status Defragment(const DefragmentWishes& wishes, const DefragmentTools& tools,
@@ -275,7 +258,7 @@ Status CompactTo(std::int64_t revision, const DefragmentTools& tools) {
   const std::string what = "compact to revision " + std::to_string(revision);
   if (look.spaces.empty()) return {Code::kUnavailable, what + ": no member answers"};
   const auto error =
-      tools.upkeep.Compact(look.spaces.front().endpoint, revision,
+      tools.upkeep.Compact(look.spaces.back().endpoint, revision,
                            {.at = tools.clock.Steady() + tools.call_timeout, .stop = tools.stop});
   // Another client can have compacted the cluster meanwhile.
   if (error && !etcd::SaysCompacted(*error)) return ToStatus(*error).WithContext(what);
@@ -288,8 +271,15 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTool
   const std::vector<std::uint64_t> raised_by = FindNoSpace(look.view);
   if (raised_by.empty()) return {};
   const std::string what = "end the alarm NOSPACE";
-  if (look.spaces.size() < look.members.size()) {
-    return {Code::kUnavailable, what + ": not every member answers; try again when all do"};
+  if (const auto lost = FindLostQuorum(look.Diagnose())) return Refuse(what, {*lost});
+  for (const MemberSpace& each : look.spaces) {
+    const std::string full = each.member.is_learner ? WhyNoSpaceStays({each}) : "";
+    if (full.empty()) continue;
+    // The learner would raise the alarm again with the next write.
+    return Refuse(what,
+                  {{kMembersCheck, full + ", and etcd does not defragment a learner",
+                    "run `etcd-warden member promote " + NameInCommand(look.members, each.member) +
+                        "` or `member remove`, and then this command again"}});
   }
   const std::string why = WhyNoSpaceStays(look.spaces);
   if (!why.empty()) {
@@ -299,7 +289,7 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTool
   }
   for (const std::uint64_t id : raised_by) {
     const auto error = tools.upkeep.EndAlarm(
-        look.spaces.front().endpoint, etcd::AlarmType::kNoSpace, id,
+        look.spaces.back().endpoint, etcd::AlarmType::kNoSpace, id,
         {.at = tools.clock.Steady() + tools.look_timeout, .stop = tools.stop});
     if (error) return ToStatus(*error).WithContext(what);
   }
@@ -318,6 +308,11 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTool
     }
   }
   tools.progress.Step("the alarm NOSPACE has ended: the cluster takes writes again");
+  if (look.spaces.size() < look.members.size()) {
+    tools.progress.Step(
+        "a member did not answer. If it comes back with a full database, the alarm returns: then "
+        "run `defragment` again");
+  }
   if (!is_quota_known) {
     tools.progress.Step(
         "etcd does not tell the quota of these members. If their databases are almost as "

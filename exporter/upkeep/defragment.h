@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/finding.h"
 #include "exporter/base/progress.h"
 #include "exporter/base/result.h"
 #include "exporter/etcd/cluster.h"
@@ -43,6 +44,7 @@ struct DefragmentTools {
   Seconds return_max{3'600};           // for a member to answer again
   // The quota of members that do not tell theirs; nullopt: unknown.
   std::optional<std::uint64_t> quota_bytes = std::nullopt;
+  std::function<Finding(const MemberSpace&)> check_room = {};  // as CheckRoomToDefragment
 };
 
 // One look at the cluster and at the databases of its members.
@@ -57,10 +59,18 @@ Result<SpaceLook> LookAtSpace(const DefragmentTools& tools);
 Result<std::vector<MemberSpace>> ChooseMembers(const SpaceLook& look,
                                                const DefragmentWishes& wishes);
 
-// Fails with all reasons if the member must not be away, apart from the ignored ones. The quorum
-// of one or two voters does not count while the alarm NOSPACE stops all writes.
+// Whether the alarm NOSPACE stops all writes anyway, so that the cluster may lose its quorum for a
+// while. It must have the quorum now, or the member would never catch up afterwards.
+bool MayPause(const SpaceLook& look);
+
+// Fails with all reasons if the member must not be away, apart from the ignored ones. If the
+// cluster may pause, its quorum, learners and voters that are down do not count.
 Status CheckMayBeAway(const SpaceLook& look, const etcd::Member& member,
                       const DefragmentWishes& wishes);
+
+// Reports the free space on the disk of the member, and fails if it is too small.
+Status CheckDisk(const MemberSpace& space, const DefragmentWishes& wishes,
+                 const DefragmentTools& tools, const std::function<void(const std::string&)>& say);
 
 // One member whose database was written anew.
 struct Defragmented {

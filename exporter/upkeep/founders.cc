@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/metrics/labels.h"
+#include "exporter/upkeep/join.h"
 
 namespace warden::upkeep {
 
@@ -11,10 +13,6 @@ std::vector<LocalMember> FindLocalMembers(const etcd::MemberList& members,
                                           const std::vector<machine::InstalledEtcd>& installed) {
   std::vector<LocalMember> found;
   if (members.size() < 2) return found;
-  std::vector<std::string> places;
-  for (const etcd::Member& member : members) {
-    for (const std::string& url : member.peer_urls) places.push_back(member.name + "=" + url);
-  }
   for (const machine::InstalledEtcd& etcd : installed) {
     const auto member = std::ranges::find_if(members, [&](const etcd::Member& each) {
       return std::ranges::find_first_of(each.peer_urls, etcd.peer_urls) != each.peer_urls.end();
@@ -29,9 +27,11 @@ std::vector<LocalMember> FindLocalMembers(const etcd::MemberList& members,
                      .founds_cluster = !etcd.joins && !names_others});
     if (!found.back().founds_cluster) continue;
     // The state "new" is right: see MemberNode::SetJoined.
-    found.back().advice = "set --initial-cluster=" + Join(places, ",") + " in " + etcd.source +
-                          ", and leave --initial-cluster-state as it is; etcd reads both settings "
-                          "only if it has no data";
+    found.back().advice =
+        "set " + ShellWord("--initial-cluster=" + InitialCluster(members, nullptr, "", {})) +
+        " in " + etcd.source +
+        ", and leave --initial-cluster-state as it is; etcd reads both settings "
+        "only if it has no data";
   }
   return found;
 }

@@ -8,6 +8,7 @@
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/upkeep/join.h"
 
 namespace warden::upkeep {
 namespace {
@@ -27,6 +28,18 @@ std::string FaultOf(const diagnosis::MemberVerdict& member) {
                                          : "";
 }
 
+// `name` is that of the member in a command.
+std::string AdviseOn(const diagnosis::MemberVerdict& member, const std::string& name) {
+  const std::string remove = "remove it with `etcd-warden member remove " + name + "`";
+  if (member.listed->name.empty()) return "start the new member, or " + remove;
+  if (!member.is_voter()) return "run `etcd-warden member promote " + name + "`, or " + remove;
+  if (member.works()) return "wait until " + name + " has caught up";
+  if (member.state == diagnosis::MemberState::kUnreachable) {
+    return "start " + name + "; if it is lost for good, " + remove;
+  }
+  return "`etcd-warden status` says what is wrong with " + name;
+}
+
 // "3.5" for "3.5.12".
 std::string MinorOf(const std::string& version) {
   return version.substr(0, version.find('.', version.find('.') + 1));
@@ -41,10 +54,13 @@ void CheckVersions(const StatusMap& answers, std::vector<Obstacle>& obstacles) {
     is_downgrade = is_downgrade || (downgrade && downgrade->enabled);
   }
   if (is_downgrade) {
-    obstacles.push_back({kVersionsCheck, "a downgrade of the cluster is in progress"});
+    obstacles.push_back({kVersionsCheck, "a downgrade of the cluster is in progress",
+                         "finish it, or run `etcdctl downgrade cancel`"});
   } else if (minors.size() > 1) {
-    obstacles.push_back({kVersionsCheck, "an upgrade is in progress: the members run etcd " +
-                                             Join({minors.begin(), minors.end()}, " and ")});
+    obstacles.push_back({kVersionsCheck,
+                         "an upgrade is in progress: the members run etcd " +
+                             Join({minors.begin(), minors.end()}, " and "),
+                         "finish the upgrade first"});
   }
 }
 
@@ -55,7 +71,40 @@ bool IsCorrupt(const StatusMap& answers) {
   });
 }
 
+bool Hangs(const diagnosis::Verdict& verdict, std::uint64_t id) {
+  return std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& each) {
+    return each.member_id == id && each.cause == diagnosis::Cause::kCallHangs;
+  });
+}
+
 }  // namespace
+
+Status Refuse(const std::string& what, const std::vector<Obstacle>& obstacles,
+              const std::set<std::string, std::less<>>& ignored) {
+  std::vector<std::string> reasons;
+  std::vector<std::string> steps;
+  for (const Obstacle& each : obstacles) {
+    if (ignored.contains(each.check)) continue;
+    reasons.push_back(each.text);
+    if (!each.advice.empty() && std::ranges::count(steps, each.advice) == 0)
+      steps.push_back(each.advice);
+  }
+  if (reasons.empty()) return {};
+  reasons.insert(reasons.end(), steps.begin(), steps.end());
+  return {Code::kFailedPrecondition, what + ": " + Join(reasons, "; ")};
+}
+
+std::optional<Obstacle> FindLostQuorum(const diagnosis::Verdict& verdict) {
+  if (verdict.has_quorum == true && verdict.FailureTolerance() >= 0) return std::nullopt;
+  const std::string count = std::to_string(verdict.voters_working) + " of " +
+                            std::to_string(verdict.voters) + " voters are known to work";
+  if (verdict.has_quorum == true) {
+    return Obstacle{kQuorumCheck, "only " + count, "give --endpoints that reach all members"};
+  }
+  return Obstacle{kQuorumCheck, "the cluster has no quorum: " + count,
+                  "start the members that still have their data; only if these are too few for a "
+                  "quorum, restore a backup with `restore plan`"};
+}
 
 std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::MemberList& members,
                                     std::uint64_t member_id) {
@@ -63,17 +112,28 @@ std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::M
   const StatusMap answers = etcd::StatusByMember(view);
   if (IsCorrupt(answers)) {
     obstacles.push_back(
-        {kCorruptCheck, "the alarm CORRUPT is raised: a member has different data"});
+        {kCorruptCheck, "the alarm CORRUPT is raised: a member has different data",
+         "`etcd-warden member replace NAME --plan` compares the members and names the bad one"});
   }
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .members = &members});
   const int voters = verdict.voters;
+  const std::optional<Obstacle> lost = FindLostQuorum(verdict);
   int healthy = 0;
   for (const diagnosis::MemberVerdict& each : verdict.members) {
     if (!each.listed || each.id == member_id) continue;
     const etcd::Member& member = *each.listed;
     const std::string fault = FaultOf(each);
     if (!fault.empty()) {
-      obstacles.push_back({kMembersCheck, "member " + etcd::Describe(member) + " " + fault});
+      // A member that hangs can be in the middle of a defragmentation.
+      const bool is_down = each.is_voter() && each.state == diagnosis::MemberState::kUnreachable &&
+                           !Hangs(verdict, each.id);
+      obstacles.push_back(
+          {.check = kMembersCheck,
+           .text = "member " + etcd::Describe(member) + " " + fault,
+           .advice = lost ? lost->advice : AdviseOn(each, NameInCommand(members, member)),
+           .member_id = each.id,
+           .is_down = is_down,
+           .is_joining = member.is_learner});
     } else if (!member.is_learner) {
       ++healthy;
     }
@@ -81,9 +141,13 @@ std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::M
   const int quorum = voters / 2 + 1;
   if (healthy < quorum) {
     obstacles.push_back(
-        {kQuorumCheck, "the cluster takes no writes without this member: " +
-                           std::to_string(healthy) + " of " + std::to_string(voters) +
-                           " voters would remain, and a quorum is " + std::to_string(quorum)});
+        {kQuorumCheck,
+         "the cluster takes no writes without this member: " + std::to_string(healthy) + " of " +
+             std::to_string(voters) + " voters would remain, and a quorum is " +
+             std::to_string(quorum),
+         lost          ? lost->advice
+         : voters <= 2 ? "grow the cluster to three members with `etcd-warden member add`"
+                       : ""});
   }
   CheckVersions(answers, obstacles);
   return obstacles;

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "exporter/diagnosis/verdict.h"
 #include "exporter/etcd/view.h"
 
 namespace warden::upkeep {
@@ -21,7 +24,18 @@ inline constexpr std::string_view kCorruptCheck = "corrupt";
 struct Obstacle {
   std::string_view check;  // its name
   std::string text;        // for people
+  std::string advice = {};      // the next step that helps
+  std::uint64_t member_id = 0;  // of the other member that is in the way
+  bool is_down = false;         // that member is a voter that takes no connections
+  bool is_joining = false;      // that member is a learner
 };
+
+// Fails with the obstacles whose checks are not ignored, and with what helps.
+Status Refuse(const std::string& what, const std::vector<Obstacle>& obstacles,
+              const std::set<std::string, std::less<>>& ignored = {});
+
+// The obstacle to every change of the members; nullopt if enough voters work.
+std::optional<Obstacle> FindLostQuorum(const diagnosis::Verdict& verdict);
 
 // Returns the reasons why this member must not be away now; none: it may. The others must be in
 // sync and have a quorum without the member. No member may be joining, and no upgrade in progress.

@@ -1,11 +1,67 @@
 #include "exporter/upkeep/look.h"
 
+#include <algorithm>
 #include <string>
 
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/observe_all.h"
 
 namespace warden::upkeep {
+
+const etcd::Member* Look::Find(std::uint64_t id) const {
+  const auto found = std::ranges::find(members, id, &etcd::Member::id);
+  return found == members.end() ? nullptr : &*found;
+}
+
+const etcd::Member* Look::FindAt(const std::vector<std::string>& peer_urls) const {
+  const auto found = std::ranges::find_if(members, [&](const etcd::Member& each) {
+    return std::ranges::find_first_of(peer_urls, each.peer_urls) != peer_urls.end();
+  });
+  return found == members.end() ? nullptr : &*found;
+}
+
+Result<const etcd::Member*> Look::FindNamed(const std::string& name) const {
+  const auto count = name.empty() ? 0 : std::ranges::count(members, name, &etcd::Member::name);
+  if (count == 1) return &*std::ranges::find(members, name, &etcd::Member::name);
+  const Result<std::uint64_t> id = ParseId(name);
+  if (count == 0 && id.ok() && Find(*id) != nullptr) return Find(*id);
+  std::vector<std::string> known;
+  for (const etcd::Member& each : members) known.push_back(etcd::Describe(each));
+  return Status(Code::kInvalidArgument,
+                "member " + name +
+                    (count == 0 ? ": the cluster has no such member; its members are "
+                                : ": several members have this name; give one of the ids of ") +
+                    Join(known, ", "));
+}
+
+std::vector<std::string> Look::PeerUrlsBeside(std::uint64_t id) const {
+  std::vector<std::string> urls;
+  for (const etcd::Member& each : members) {
+    if (each.id != id) urls.insert(urls.end(), each.peer_urls.begin(), each.peer_urls.end());
+  }
+  return urls;
+}
+
+std::vector<etcd::Alarm> Look::Alarms(etcd::AlarmType type) const {
+  std::vector<etcd::Alarm> alarms;
+  for (const auto& [id, endpoint] : etcd::StatusByMember(view)) {
+    for (const etcd::Alarm& alarm : endpoint->status.value->alarms) {
+      if (alarm.type == type && std::ranges::count(alarms, alarm) == 0) alarms.push_back(alarm);
+    }
+  }
+  return alarms;
+}
+
+std::string Look::OldestVersion() const {
+  std::string oldest;
+  for (const auto& [id, endpoint] : etcd::StatusByMember(view)) {
+    const std::string& version = endpoint->status.value->version;
+    if (oldest.empty() || ComesBefore(version, oldest)) oldest = version;
+  }
+  return oldest;
+}
 
 Result<Look> LookAtMembers(etcd::Cluster& cluster, const Clock& clock, Milliseconds timeout,
                            const std::stop_token& stop) {

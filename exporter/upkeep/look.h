@@ -1,7 +1,10 @@
 // One look at all members of a cluster, before and after each step that takes a member away.
 #pragma once
 
+#include <cstdint>
 #include <stop_token>
+#include <string>
+#include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
@@ -17,6 +20,16 @@ struct Look {
   diagnosis::Verdict Diagnose() const {
     return diagnosis::Diagnose({.view = view, .members = &members});
   }
+
+  // Both return nullptr if the cluster has no such member.
+  const etcd::Member* Find(std::uint64_t id) const;
+  const etcd::Member* FindAt(const std::vector<std::string>& peer_urls) const;
+  // By its name or its id. kInvalidArgument lists the members; two members can share a name.
+  Result<const etcd::Member*> FindNamed(const std::string& name) const;
+
+  std::vector<std::string> PeerUrlsBeside(std::uint64_t id) const;  // of all other members
+  std::vector<etcd::Alarm> Alarms(etcd::AlarmType type) const;
+  std::string OldestVersion() const;  // of the members that answer; empty if none does
 };
 
 // Blocks for `timeout` at most. kUnavailable: no member told the member list.

@@ -74,8 +74,15 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentT
     MemberAction& action = plan.actions.emplace_back(MemberAction{
         .space = space, .reason = std::to_string(space.FreePercent()) + " % of the file is free"});
     const auto is_this = [&](const MemberSpace& each) { return each.member.id == space.member.id; };
+    if (space.member.is_learner) action.reason += "; etcd does not defragment a learner";
     if (std::ranges::none_of(chosen, is_this)) continue;
-    if (const Status allowed = CheckMayBeAway(look, space.member, selection); !allowed.ok()) {
+    Status allowed = CheckMayBeAway(look, space.member, selection);
+    // A compaction makes the new file smaller, so the check before the work decides.
+    if (allowed.ok() && !options.compact_after) {
+      allowed = CheckDisk(space, selection, tools,
+                          [&](const std::string& line) { plan.checks.push_back(line); });
+    }
+    if (!allowed.ok()) {
       action.kind = MemberAction::Kind::kRefuse;
       action.reason = allowed.message();
       if (plan.refusal.ok()) plan.refusal = allowed;
@@ -86,7 +93,8 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentT
       action.reason += "; the leadership moves away first";
   }
   plan.readiness = plan.refusal;
-  const bool needs_all = selection.members.empty() && !selection.ignored.contains(kMembersCheck);
+  const bool needs_all =
+      selection.members.empty() && !selection.ignored.contains(kMembersCheck) && !MayPause(look);
   if (plan.readiness.ok() && needs_all && look.spaces.size() != look.members.size()) {
     plan.readiness = {
         Code::kUnavailable,

@@ -1,5 +1,5 @@
-// Replaces a member whose data is lost, damaged or different by a new member on the same machine,
-// while the other members go on.
+// Replaces a member whose data is lost, damaged or different by a new member, while the other
+// members go on.
 //
 //   1. save      a verified snapshot of the cluster, in case a second member fails meanwhile
 //   2. stop      the leadership moves away, and etcd stops
@@ -14,7 +14,9 @@
 //   9. compare   the data of all members
 //
 // A failure or a stop before step 4 starts the old etcd again, unless its data is lost. After a
-// failure, a stop or a crash from step 4 on, the next run continues.
+// failure, a stop or a crash from step 4 on, the next run continues. The living cluster outranks
+// the journal: each run looks at the cluster again before it stops etcd, moves data or removes a
+// member.
 #pragma once
 
 #include <functional>
@@ -44,14 +46,16 @@ struct ReplaceTools {
   Milliseconds look_timeout{5'000};
   Milliseconds timeout{600'000};  // of each step that waits for the cluster
   Milliseconds pause{500};        // between two looks
+  Files::Path snapshot_dir = {};  // empty: next to the data directory
 };
 
 // Whether the next run continues with this journal. A replacement that changed nothing for the
-// cluster is planned anew, unless it has just been interrupted with the old etcd stopped.
+// cluster is planned anew, unless it has just been interrupted with the old etcd stopped. So is one
+// whose place another member has taken.
 bool IsContinued(const ReplaceJournal& journal, const Look& look, WallTime now);
 
 // A journal for a replacement that has not begun. `random` makes its id unique.
-ReplaceJournal BeginJournal(const Replacement& replacement, const machine::InstalledEtcd& etcd,
+ReplaceJournal BeginJournal(const Replacement& replacement, const ReplaceTarget& target,
                             WallTime now, std::uint32_t random);
 
 // Makes all steps that the journal does not have yet. `journal` is up to date after a failure, too.

@@ -32,6 +32,9 @@ void ReplaceJournal::ListFields(RecordFields& fields) {
   fields("snapshot", snapshot);
   fields("started", started);
   fields("ended", ended);
+  fields("replaces", replaces, Presence::kOptional);
+  fields("cluster_id", HexId{cluster_id}, Presence::kAdded);
+  fields("is_manual", is_manual, Presence::kAdded);
 }
 
 Files::Path ReplaceJournalPath(const Files::Path& data_dir) {

@@ -42,6 +42,9 @@ struct ReplaceJournal {
   Files::Path snapshot;  // empty before kSaved
   WallTime started{};
   std::optional<WallTime> ended;
+  std::string replaces = {};     // see ReplaceTarget
+  std::uint64_t cluster_id = 0;  // 0: unknown
+  bool is_manual = false;        // there is no data in `data_dir`
 
   bool is_over() const { return step == ReplaceStep::kDone; }
   void ListFields(RecordFields& fields);

@@ -1,14 +1,21 @@
 #include "exporter/upkeep/replace_member.h"
 
+#include <algorithm>
 #include <random>
 #include <utility>
 #include <vector>
 
+#include "exporter/backup/manifest.h"
 #include "exporter/backup/save.h"
 #include "exporter/base/text.h"
-#include "exporter/metrics/instruments.h"
+#include "exporter/etcd/membership.h"
+#include "exporter/machine/peer_checks.h"
 #include "exporter/restore/run/journal.h"
+#include "exporter/restore/run/place.h"
 #include "exporter/upkeep/claim.h"
+#include "exporter/upkeep/disk_room.h"
+#include "exporter/upkeep/membership.h"
+#include "exporter/upkeep/readiness.h"
 #include "exporter/upkeep/replace.h"
 #include "exporter/upkeep/replace_text.h"
 
@@ -20,34 +27,77 @@ constexpr Seconds kSnapshotTimeout{3'600};
 constexpr Seconds kEtcdEndsWithin{10};
 constexpr Milliseconds kBetweenLooks{100};
 
-collector::HashCheck CompareMemberHashes(const ReplaceContext& context) {
-  metrics::Instruments instruments;
-  return collector::CheckHashes("",
-                                {.cluster = context.cluster,
-                                 .clock = context.clock,
-                                 .instruments = instruments,
-                                 .known = [] { return std::nullopt; }},
-                                context.stop);
+snapshot::Tools SnapshotTools(const ReplaceContext& context) {
+  return {.cluster = context.cluster,
+          .files = context.files,
+          .clock = context.clock,
+          .log = context.log};
+}
+
+Deadline SnapshotDeadline(const ReplaceContext& context) {
+  return {.at = context.clock.Steady() + kSnapshotTimeout, .stop = context.stop};
+}
+
+Files::Path SnapshotDirectory(const ReplaceOptions& options) {
+  return options.snapshot_dir.empty() ? options.target.etcd.data_dir.parent_path()
+                                      : options.snapshot_dir;
 }
 
 Status SaveSafetySnapshot(const Files::Path& path, const ReplaceContext& context) {
-  const backup::SaveResult saved =
-      backup::SaveSnapshot({.path = path, .is_exclusive = true},
-                           {.cluster = context.cluster,
-                            .files = context.files,
-                            .clock = context.clock,
-                            .log = context.log},
-                           {.at = context.clock.Steady() + kSnapshotTimeout, .stop = context.stop});
+  const backup::SaveResult saved = backup::SaveSnapshot(
+      {.path = path, .is_exclusive = true}, SnapshotTools(context), SnapshotDeadline(context));
   if (saved.file && !saved.file->has_member_list)
     context.progress.Note(saved.file->taken.notes.back());
   return saved.status;
 }
 
-void ReportSteps(const Replacement& replacement, const ReplaceJournal& journal,
-                 const ReplaceContext& context) {
-  for (const std::string& line : DescribeReplacement(replacement, journal, context.node)) {
-    context.progress.Step(line);
+// Without a majority, any member can have the right data.
+Status SaveEveryMember(const ReplaceOptions& options, const ReplaceContext& context) {
+  const Files::Path path =
+      SnapshotDirectory(options) / ("disputed-" + backup::MakeId(context.clock.Now(), 0) + ".db");
+  snapshot::Tools tools = SnapshotTools(context);
+  tools.attest = config::AttestPolicy::kOff;
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SaveAllResult saved,
+      backup::SaveAllMembers(path, tools, SnapshotDeadline(context), context.progress));
+  for (const backup::SavedFile& file : saved.files)
+    context.progress.Step("saved " + file.path.string());
+  return {};
+}
+
+Status CheckHashesOfOthers(const Look& look, const Replacement& replacement,
+                           const collector::HashCheck& hashes, const ReplaceOptions& options,
+                           const ReplaceContext& context) {
+  if (IsDisputed(look, hashes) && !options.is_preview) {
+    const Status saved = SaveEveryMember(options, context);
+    if (!saved.ok()) context.progress.Note(saved.message());
   }
+  return CheckOthersAgree(look, replacement.old_id, hashes)
+      .WithContext("replace " + replacement.member);
+}
+
+// Reports the preflight and the steps that the journal does not have yet.
+Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replacement& replacement,
+                                                 const ReplaceJournal& journal,
+                                                 const ReplaceOptions& options,
+                                                 const ReplaceContext& context) {
+  Findings checks;
+  const etcd::Member* added = look.Find(journal.new_id);
+  if (added == nullptr || added->name.empty()) {
+    const std::uint64_t own = added == nullptr ? replacement.old_id : added->id;
+    checks = context.node.CheckStart(StartConditionsFor(look, own), replacement.initial_cluster);
+  }
+  if (journal.step < ReplaceStep::kRemoving) {
+    const machine::InstalledEtcd& etcd = options.target.etcd;
+    checks.push_back(CheckRoomToReplace(context.files,
+                                        journal.is_manual ? machine::InstalledEtcd() : etcd,
+                                        SnapshotDirectory(options), look));
+  }
+  const auto say = [&](const std::string& line) { context.progress.Step(line); };
+  WARDEN_RETURN_IF_ERROR(machine::ReportPreflight(checks, options.ignored, say)
+                             .WithContext("replace " + journal.member));
+  for (const std::string& line : DescribeReplacement(replacement, journal, context.node)) say(line);
+  return options.is_preview ? std::nullopt : std::optional(journal);
 }
 
 Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& begun,
@@ -57,104 +107,148 @@ Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& b
   context.progress.Step("continue the replacement of " + begun.member + " that began at " +
                         FormatTime(begun.started) + ", after the step \"" +
                         std::string(StepName(begun.step)) + "\"");
-  WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindPlace(look, options.etcd));
+  WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindPlace(look, options.target));
+  if (replacement.peer_urls != begun.peer_urls) {
+    return Status(Code::kFailedPrecondition, "replace " + begun.member +
+                                                 ": the replacement began with the peer URL " +
+                                                 Join(begun.peer_urls, ",") +
+                                                 "; to use another URL, remove the learner with "
+                                                 "`etcd-warden member remove`, and delete " +
+                                                 ReplaceJournalPath(begun.data_dir).string());
+  }
   replacement.old_id = begun.old_id;
-  ReportSteps(replacement, begun, context);
-  return options.is_preview ? std::nullopt : std::optional(begun);
+  return ReportPlan(look, replacement, begun, options, context);
 }
 
-Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const ReplaceOptions& options,
-                                                   const ReplaceContext& context) {
+Status RefuseGoodData(const Replacement& replacement, const ReplaceTarget& target) {
+  const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
+  const std::string elsewhere =
+      target.remark.empty()
+          ? ""
+          : "if it is a service or a static pod, run the command as root on its machine; ";
+  return {Code::kFailedPrecondition, "replace " + name +
+                                         ": the data of this member is not known to be bad; " +
+                                         elsewhere + "to replace it nevertheless, add --force"};
+}
+
+Result<Replacement> JudgeMember(const Look& look,
+                                const std::function<collector::HashCheck()>& compare_hashes,
+                                const ReplaceOptions& options, const ReplaceContext& context) {
   const auto wait = [&, end = context.clock.Steady() + kEtcdEndsWithin] {
     Pause(kBetweenLooks, context.stop);
     return context.clock.Steady() < end && !context.stop.stop_requested();
   };
-  WARDEN_ASSIGN_OR_RETURN(
-      const Replacement replacement,
-      FindReplacement(look, options.etcd,
-                      {.files = context.files,
-                       .stop = context.stop,
-                       .compare_hashes = [&] { return CompareMemberHashes(context); },
-                       .wait = wait}));
-  context.progress.Step("member " + replacement.member + ": " + replacement.found);
-  if (!NeedsReplacement(replacement.fault) && !options.replaces_good_data) {
-    if (options.is_preview) return std::optional<ReplaceJournal>();
-    return Status(
-        Code::kFailedPrecondition,
-        "replace " + replacement.member +
-            ": the data of this member is not known to be bad; to replace it nevertheless, "
-            "add --force");
+  const auto attest = [&](const mvcc::KeySpace& keys, std::int64_t revision) {
+    return snapshot::Attest({.cluster = context.cluster,
+                             .clock = context.clock,
+                             .policy = config::AttestPolicy::kAll,
+                             .cluster_id = etcd::MainClusterId(look.view).value_or(0)},
+                            keys, revision, SnapshotDeadline(context));
+  };
+  const auto is_same_place = [&](const auto& one, const auto& other) {
+    return machine::ShareAnAddress(one, other,
+                                   {context.files, context.clock, context.resolver, context.stop});
+  };
+  return FindReplacement(
+      look, options.target, std::ranges::count(options.ignored, kClusterCheck) > 0,
+      {context.files, context.stop, compare_hashes, wait, attest, is_same_place});
+}
+
+Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const ReplaceOptions& options,
+                                                   const ReplaceContext& context) {
+  const ReplaceTarget& target = options.target;
+  std::optional<collector::HashCheck> hashes;
+  const auto compare_hashes = [&] {
+    if (!hashes) hashes = CompareMemberHashes(context.cluster, context.clock, context.stop);
+    return *hashes;
+  };
+  WARDEN_ASSIGN_OR_RETURN(const Replacement replacement,
+                          JudgeMember(look, compare_hashes, options, context));
+  const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
+  context.progress.Step("member " + name + ": " + replacement.found);
+  // Whoever names a member that is gone on its successor, or with --manual, knows that it is lost.
+  const bool is_given_up = replacement.fault == Fault::kAway && target.remark.empty();
+  const bool is_wanted =
+      NeedsReplacement(replacement.fault) || is_given_up || options.replaces_good_data;
+  if (is_wanted || (hashes && !hashes->mismatched.empty())) {
+    WARDEN_RETURN_IF_ERROR(
+        CheckHashesOfOthers(look, replacement, compare_hashes(), options, context));
   }
-  WARDEN_RETURN_IF_ERROR(CheckOthers(look, replacement.member, replacement.old_id));
-  std::random_device random;
-  const ReplaceJournal journal =
-      BeginJournal(replacement, options.etcd, context.clock.Now(), random());
-  ReportSteps(replacement, journal, context);
-  return options.is_preview ? std::nullopt : std::optional(journal);
+  if (!is_wanted && !options.is_preview) return RefuseGoodData(replacement, target);
+  if (!is_wanted && replacement.fault != Fault::kAway) return std::optional<ReplaceJournal>();
+  if (!is_wanted) context.progress.Step(RefuseGoodData(replacement, target).message());
+  WARDEN_RETURN_IF_ERROR(CheckOthers(look, name, replacement.old_id, compare_hashes));
+  if (!target.replaces.empty() && !target.is_manual) {
+    context.progress.Step(target.etcd.source + " on this machine takes its place, as " +
+                          replacement.member + " at " + Join(replacement.peer_urls, ","));
+  }
+  ReplaceJournal journal =
+      BeginJournal(replacement, target, context.clock.Now(), std::random_device()());
+  journal.cluster_id = etcd::MainClusterId(look.view).value_or(0);
+  return ReportPlan(look, replacement, journal, options, context);
 }
 
 }  // namespace
 
-Result<machine::InstalledEtcd> FindLocalEtcd(Files& files, const machine::InstalledOptions& options,
-                                             const std::string& name) {
-  std::vector<std::string> names;
-  for (machine::InstalledEtcd& etcd : machine::FindInstalled(files, options)) {
-    if (etcd.is_process) continue;
-    if (etcd.name.empty()) etcd.name = "default";  // etcd's default name
-    if (etcd.name == name) return std::move(etcd);
-    names.push_back(etcd.name);
-  }
-  const std::string has = names.empty() ? "this machine has no static pod and no service of etcd"
-                                        : "the etcd of this machine is " + Join(names, ", ");
-  return Status(
-      Code::kFailedPrecondition,
-      "replace " + name + ": " + has + "; run the command as root on the machine of " + name);
-}
-
 Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& options,
                                                          const ReplaceContext& context) {
+  const ReplaceTarget& target = options.target;
   WARDEN_ASSIGN_OR_RETURN(const auto begun,
-                          LoadReplaceJournal(context.files, options.etcd.data_dir));
+                          LoadReplaceJournal(context.files, target.etcd.data_dir));
   WARDEN_ASSIGN_OR_RETURN(const Look look, LookAtMembers(context.cluster, context.clock,
                                                          options.look_timeout, context.stop));
+  if (!target.remark.empty()) {
+    context.progress.Step(target.remark + ", so the steps on the machine of the member are yours");
+  }
   if (begun && IsContinued(*begun, look, context.clock.Now())) {
-    return PlanRemainingSteps(*begun, look, options, context);
+    // The journal of one cluster must not be continued with the endpoints of another.
+    const bool is_same_cluster =
+        begun->cluster_id == 0 || begun->cluster_id == etcd::MainClusterId(look.view);
+    if (is_same_cluster) return PlanRemainingSteps(*begun, look, options, context);
   }
   if (begun && !begun->is_over()) {
     context.progress.Step(
-        "an earlier replacement ended before it changed the cluster, so the work begins again" +
-        (begun->snapshot.empty() ? "" : "; delete " + begun->snapshot.string()));
+        "an earlier replacement was not finished, but the cluster no longer needs its next step, "
+        "so the member is judged anew" +
+        (begun->snapshot.empty() ? "" : "; its snapshot is " + begun->snapshot.string()));
   }
   return PlanAllSteps(look, options, context);
 }
 
 Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options,
                           const ReplaceContext& context, etcd::WorkLock& lock) {
+  WARDEN_RETURN_IF_ERROR(
+      restore::MakeRoomFor(context.files, journal.data_dir, options.target.etcd.owner));
   WARDEN_ASSIGN_OR_RETURN(const auto directory_lock,
                           restore::LockRuns(context.files, journal.data_dir, journal.wal_dir));
   WARDEN_ASSIGN_OR_RETURN(
       etcd::Claim claim,
       ClaimMembers(lock, "member replace",
                    {.clock = context.clock, .progress = context.progress, .stop = context.stop}));
-  const Status replaced =
-      Replace(journal,
-              {.cluster = context.cluster,
-               .upkeep = context.upkeep,
-               .files = context.files,
-               .clock = context.clock,
-               .node = context.node,
-               .owner = options.etcd.owner,
-               .save_snapshot = [&](const auto& path) { return SaveSafetySnapshot(path, context); },
-               .compare_hashes = [&] { return CompareMemberHashes(context); },
-               .say = [&](const std::string& line) { context.progress.Step(line); },
-               .stop = context.stop,
-               .look_timeout = options.look_timeout,
-               .timeout = options.timeout});
+  const Status replaced = Replace(
+      journal,
+      {.cluster = context.cluster,
+       .upkeep = context.upkeep,
+       .files = context.files,
+       .clock = context.clock,
+       .node = context.node,
+       .owner = options.target.etcd.owner,
+       .save_snapshot = [&](const auto& path) { return SaveSafetySnapshot(path, context); },
+       .compare_hashes =
+           [&] { return CompareMemberHashes(context.cluster, context.clock, context.stop); },
+       .say = [&](const std::string& line) { context.progress.Step(line); },
+       .stop = context.stop,
+       .look_timeout = options.look_timeout,
+       .timeout = options.timeout,
+       .snapshot_dir = options.snapshot_dir});
   lock.GiveUp(claim, {.at = context.clock.Steady() + options.look_timeout, .stop = {}}).ok();
   WARDEN_RETURN_IF_ERROR(replaced);
   context.progress.Step(
       "member " + journal.member + " is replaced. When you no longer need them, delete " +
-      journal.snapshot.string() + " and the old data in " + journal.data_dir.string());
+      journal.snapshot.string() +
+      (journal.is_manual ? ""
+                         : " and the old data, which has \".replaced-\" in its name, in " +
+                               journal.data_dir.string()));
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "exporter/base/log.h"
 #include "exporter/base/progress.h"
@@ -12,19 +13,21 @@
 #include "exporter/etcd/upkeep.h"
 #include "exporter/machine/member_node.h"
 #include "exporter/upkeep/replace_journal.h"
+#include "exporter/upkeep/replace_target.h"
 
 namespace warden::upkeep {
 
-// Finds the static pod or the service of the member `name`. kFailedPrecondition: there is none.
-Result<machine::InstalledEtcd> FindLocalEtcd(Files& files, const machine::InstalledOptions& options,
-                                             const std::string& name);
+// The check that the etcd of this machine belongs to the cluster.
+inline constexpr const char* kClusterCheck = "cluster";
 
 struct ReplaceOptions {
-  machine::InstalledEtcd etcd;
+  ReplaceTarget target;
   bool is_preview = false;          // only report the fault and the steps
   bool replaces_good_data = false;  // also replace a member whose data is not known to be bad
   Milliseconds look_timeout{5'000};
-  Milliseconds timeout{600'000};  // of each step that waits for the cluster
+  Milliseconds timeout{600'000};          // of each step that waits for the cluster
+  Files::Path snapshot_dir = {};          // empty: next to the data directory
+  std::vector<std::string> ignored = {};  // names of the checks of the preflight, and "cluster"
 };
 
 // All references outlive the call.
@@ -36,11 +39,14 @@ struct ReplaceContext {
   Logger& log;
   machine::MemberNode& node;
   ProgressSink& progress;
+  Resolver& resolver;
   std::stop_token stop;
 };
 
-// Reports the fault and the steps, and changes nothing. Returns the journal of a new replacement or
-// of an unfinished one; nullopt for a preview. Fails if the member must not be replaced.
+// Reports the fault, the preflight and the steps, and changes nothing in the cluster or in etcd's
+// files. Returns the journal of a new replacement or of an unfinished one; nullopt for a preview.
+// Fails if the member must not be replaced. If no majority has the same data, a snapshot of each
+// member is saved first.
 Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& options,
                                                          const ReplaceContext& context);
 

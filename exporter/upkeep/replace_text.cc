@@ -9,7 +9,7 @@ namespace {
 // What happens if another voter fails before the new member has its vote.
 std::string DescribeRisk(const Replacement& replacement) {
   const int others = replacement.voters - (replacement.has_vote ? 1 : 0);
-  const int spare = others - (others / 2 + 1);
+  const int spare = replacement.tolerance;
   const std::string until = "Until the new member has its vote, the cluster has " +
                             std::to_string(others) + (others == 1 ? " voter" : " voters");
   if (spare > 0) {
@@ -30,7 +30,7 @@ std::vector<std::string> DescribeReplacement(const Replacement& replacement,
   int number = 0;
   // Leaves out what the journal has.
   const auto add = [&](ReplaceStep done_with, const std::string& step, const std::string& command) {
-    if (journal.step >= done_with) return;
+    if (journal.step >= done_with || command.empty()) return;
     lines.push_back(std::to_string(++number) + ". " + step);
     lines.push_back("     " + command);
   };
@@ -41,16 +41,21 @@ std::vector<std::string> DescribeReplacement(const Replacement& replacement,
   }
   add(ReplaceStep::kRemoving, "Stop etcd on this machine.", node.StopCommand());
   add(ReplaceStep::kRemoving, "Tell etcd to join the cluster when it starts without data.",
-      "--initial-cluster-state=existing --initial-cluster=" + replacement.initial_cluster);
+      "--initial-cluster-state=existing " +
+          ShellWord("--initial-cluster=" + replacement.initial_cluster));
   if (replacement.old_id != 0) {
     add(ReplaceStep::kRemoved, "Remove the member. The cluster never accepts its old data again.",
         "etcdctl member remove " + FormatId(replacement.old_id));
   }
-  add(ReplaceStep::kMoved, "Move the old data aside.", "mv " + data + " " + data + ".replaced");
+  add(ReplaceStep::kMoved, "Move the old data aside.",
+      journal.is_manual ? "" : "mv " + data + " " + data + ".replaced");
   add(ReplaceStep::kAdded, "Add the new member as a learner, which has no vote.",
       "etcdctl member add " + ShellWord(replacement.member) +
-          " --learner --peer-urls=" + Join(replacement.peer_urls, ","));
-  add(ReplaceStep::kPromoted, "Start etcd. It fetches all data from the leader.",
+          " --learner --peer-urls=" + ShellWord(Join(replacement.peer_urls, ",")));
+  add(ReplaceStep::kPromoted,
+      journal.is_manual
+          ? "Wait until you start etcd without data. It fetches all data from the leader."
+          : "Start etcd. It fetches all data from the leader.",
       node.StartCommand());
   add(ReplaceStep::kPromoted, "Give the new member its vote when it has all data.",
       "etcdctl member promote ID");

@@ -4,8 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/upkeep/disk_room.h"
 #include "exporter/upkeep/occupancy.h"
 #include "exporter/upkeep/reclaim.h"
 #include "exporter/upkeep/space_plan.h"
@@ -85,7 +87,11 @@ class Rescue final : public backup::SpaceWork {
             .progress = progress,
             .stop = stop,
             .pause = tools_.pause,
-            .quota_bytes = options_.quota_bytes};
+            .quota_bytes = options_.quota_bytes,
+            .check_room = [this](const MemberSpace& space) {
+              const auto installed = machine::FindInstalled(tools_.files, {.host = HostName()});
+              return CheckRoomToDefragment(tools_.files, installed, space);
+            }};
   }
 
   // The ids of the members with enough free pages.

@@ -47,6 +47,12 @@ std::optional<etcd::RpcError> FakeUpkeep::EndAlarm(const config::Endpoint& /*mem
   MutexLock lock(mutex_);
   calls_.push_back("end " + std::string(etcd::AlarmName(type)) + " of " +
                    std::to_string(raised_by));
+  if (type != etcd::AlarmType::kCorrupt) return std::nullopt;
+  for (etcd::EndpointView& endpoint : view_.endpoints) {
+    if (endpoint.status.value)
+      std::erase(endpoint.status.value->alarms, etcd::Alarm{raised_by, type});
+  }
+  cluster_.SetView(view_);
   return std::nullopt;
 }
 
@@ -69,6 +75,16 @@ std::optional<etcd::RpcError> FakeUpkeep::Promote(const config::Endpoint& /*lead
   MutexLock lock(mutex_);
   calls_.push_back("promote " + std::to_string(learner));
   std::ranges::find(members_, learner, &etcd::Member::id)->is_learner = false;
+  return End();
+}
+
+std::optional<etcd::RpcError> FakeUpkeep::Update(const config::Endpoint& /*member*/,
+                                                 std::uint64_t updated,
+                                                 const std::vector<std::string>& peer_urls,
+                                                 const Deadline& /*deadline*/) {
+  MutexLock lock(mutex_);
+  calls_.push_back("update " + etcd::MemberName(members_, updated));
+  std::ranges::find(members_, updated, &etcd::Member::id)->peer_urls = peer_urls;
   return End();
 }
 

@@ -64,6 +64,9 @@ class FakeUpkeep final : public etcd::Upkeep {
                                              const Deadline& deadline) override;
   std::optional<etcd::RpcError> Promote(const config::Endpoint& leader, std::uint64_t learner,
                                         const Deadline& deadline) override;
+  std::optional<etcd::RpcError> Update(const config::Endpoint& member, std::uint64_t updated,
+                                       const std::vector<std::string>& peer_urls,
+                                       const Deadline& deadline) override;
   std::optional<etcd::RpcError> Remove(const config::Endpoint& member, std::uint64_t removed,
                                        const Deadline& deadline) override;
 

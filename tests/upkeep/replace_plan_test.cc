@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "exporter/datadir/wal.h"
 #include "tests/support/bolt_builder.h"
 #include "tests/support/memory_files.h"
 #include "tests/support/view_builder.h"
@@ -16,7 +17,7 @@ namespace {
 
 const Files::Path kLostData = "/var/lib/etcd";
 const Files::Path kLostDatabase = kLostData / "member" / "snap" / "db";
-const Files::Path kLostLog = kLostData / "member" / "wal" / "0.wal";
+const Files::Path kLostLog = kLostData / "member" / "wal" / datadir::kWalFileName;
 
 // Member 2 does not answer, and its database has the revision 6.
 class ReplacePlanTest : public ::testing::Test {
@@ -25,7 +26,13 @@ class ReplacePlanTest : public ::testing::Test {
     testing::FailStatus(view_.endpoints[1], etcd::Reason::kConnect);
     SetRevision(8);
     Put(kLostDatabase, testing::BoltFile(testing::EtcdBuckets()).bytes());
-    Put(kLostLog, "log");
+    Put(kLostLog, MakeLog());
+  }
+  // A log that has reached the raft entry of the database, and has no snapshot.
+  static std::string MakeLog() {
+    datadir::NewCluster cluster;
+    cluster.members.resize(100);
+    return datadir::WalBytes(cluster, cluster.members.front(), datadir::Target::k34);
   }
   void Put(const Files::Path& path, const std::string& text) {
     ASSERT_TRUE(files_.MakeDirectories(path.parent_path()).ok());
@@ -38,11 +45,14 @@ class ReplacePlanTest : public ::testing::Test {
   }
   Result<Replacement> Find() {
     const Look look{.view = view_, .members = members_};
-    return FindReplacement(look, etcd_,
-                           {.files = files_,
-                            .stop = {},
-                            .compare_hashes = [] { return collector::HashCheck(); },
-                            .wait = wait_});
+    return FindReplacement(
+        look, {etcd_}, trusts_machine_,
+        {.files = files_,
+         .stop = {},
+         .compare_hashes = [this] { return hashes_; },
+         .wait = wait_,
+         .attest = [](const auto& /*keys*/, auto /*revision*/) { return snapshot::Attestation(); },
+         .is_same_place = std::equal_to<>()});
   }
   Fault FaultNow() {
     const Result<Replacement> found = Find();
@@ -51,6 +61,8 @@ class ReplacePlanTest : public ::testing::Test {
   }
 
   testing::MemoryFiles files_;
+  bool trusts_machine_ = false;
+  collector::HashCheck hashes_;
   std::function<bool()> wait_ = [] { return false; };
   etcd::ClusterView view_ = testing::MakeView(3);
   etcd::MemberList members_ = testing::MakeList(3);
@@ -68,7 +80,7 @@ TEST_F(ReplacePlanTest, AStoppedMemberWithGoodDataIsStarted) {
 TEST_F(ReplacePlanTest, DataIsLostWithoutDatabaseOrLog) {
   ASSERT_TRUE(files_.Remove(kLostLog).ok());
   EXPECT_EQ(FaultNow(), Fault::kDataLost);
-  Put(kLostLog, "log");
+  Put(kLostLog, MakeLog());
   ASSERT_TRUE(files_.Remove(kLostDatabase).ok());
   EXPECT_EQ(FaultNow(), Fault::kDataLost);
 }
@@ -104,7 +116,8 @@ TEST_F(ReplacePlanTest, TheAddressCountsAndNotTheName) {
   ASSERT_TRUE(renamed.ok());
   EXPECT_EQ(renamed->old_id, testing::MakeMember(2).id);
   EXPECT_EQ(renamed->fault, Fault::kStopped);
-  etcd_ = {.name = "m2", .peer_urls = {"https://10.9.9.9:2380"}, .data_dir = kLostData};
+  etcd_ = {.name = "m2", .peer_urls = {"https://10.9.9.9:2380"}, .data_dir = "/new"};
+  trusts_machine_ = true;
   EXPECT_EQ(FaultNow(), Fault::kElsewhere);
   EXPECT_FALSE(NeedsReplacement(Fault::kElsewhere));
 }
@@ -117,7 +130,33 @@ TEST_F(ReplacePlanTest, AnEtcdOfAnotherClusterIsNoRemovedMember) {
   EXPECT_NE(foreign.status().message().find("belongs to another cluster"), std::string::npos)
       << foreign.status().message();
   ASSERT_TRUE(files_.Remove(kLostDatabase).ok());
+  EXPECT_TRUE(Find().status().message().ends_with("add --ignore cluster"));
+  etcd_.initial_cluster = "m1=" + testing::MakeMember(1).peer_urls.front();
   EXPECT_EQ(FaultNow(), Fault::kRemoved);
+}
+
+TEST_F(ReplacePlanTest, ALogIsDamagedUnlessOnlyItsLastRecordIsTorn) {
+  std::string log = MakeLog();
+  Put(kLostLog, log.substr(0, log.size() - 10));
+  EXPECT_EQ(FaultNow(), Fault::kStopped);
+  log[log.size() / 2] ^= 1;
+  Put(kLostLog, log);
+  EXPECT_EQ(FaultNow(), Fault::kDamaged);
+}
+
+TEST_F(ReplacePlanTest, OnlyHashesSayThatDataIsDifferentOrTheSame) {
+  view_ = testing::MakeView(3);
+  testing::ReportError(view_,
+                       "memberID:" + std::to_string(testing::kMemberIds[2]) + " alarm:CORRUPT ");
+  EXPECT_EQ(FaultNow(), Fault::kUnknown);
+  hashes_.mismatched = {testing::MakeMember(1)};
+  hashes_.agreeing = {testing::kMemberIds[2], testing::kMemberIds[3]};
+  EXPECT_EQ(FaultNow(), Fault::kNone);
+  hashes_.mismatched = {testing::MakeMember(2)};
+  hashes_.agreeing = {testing::kMemberIds[1], testing::kMemberIds[3]};
+  EXPECT_EQ(FaultNow(), Fault::kDifferent);
+  members_ = testing::MakeList(4);
+  EXPECT_EQ(FaultNow(), Fault::kUnknown) << "two of four voters are no majority";
 }
 
 }  // namespace

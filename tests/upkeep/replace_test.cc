@@ -11,6 +11,7 @@
 #include "exporter/restore/run/journal.h"
 #include "exporter/upkeep/replace_member.h"
 #include "tests/support/memory_files.h"
+#include "tests/support/no_resolver.h"
 #include "tests/support/recorded_progress.h"
 #include "tests/support/recording_logger.h"
 #include "tests/upkeep/fake_lock.h"
@@ -30,6 +31,11 @@ class FakeMachine final : public machine::MemberNode {
  public:
   explicit FakeMachine(FakeUpkeep& upkeep) : upkeep_(upkeep) {}
 
+  Findings CheckStart(const machine::StartConditions& /*conditions*/,
+                      const std::string& /*initial_cluster*/) override {
+    return {};
+  }
+  std::vector<std::string> DescribeLog() override { return {}; }
   Status Stop() override {
     if (std::exchange(runs_, false)) events.emplace_back("stop");
     upkeep_.Change([](etcd::ClusterView& view) {
@@ -49,7 +55,8 @@ class FakeMachine final : public machine::MemberNode {
     return {};
   }
   Status SetJoin(const std::string& initial_cluster) override {
-    events.push_back("join " + initial_cluster);
+    const std::string event = "join " + initial_cluster;
+    if (events.empty() || events.back() != event) events.push_back(event);
     return join;
   }
   Status SetJoined(const std::string& initial_cluster) override {
@@ -82,7 +89,10 @@ class ReplaceTest : public ::testing::Test {
   FakeUpkeep upkeep_{cluster_};
   FakeMachine machine_{upkeep_};
   const SystemClock clock_;
-  collector::HashCheck hashes_{.outcome = collector::HashCheck::Outcome::kCompared, .compared = 3};
+  collector::HashCheck hashes_{
+      .outcome = collector::HashCheck::Outcome::kCompared,
+      .compared = 3,
+      .agreeing = {testing::kMemberIds[1], testing::kMemberIds[3], FakeUpkeep::kAddedId}};
   int saved_ = 0;
   ReplaceTools tools_{.cluster = cluster_,
                       .upkeep = upkeep_,
@@ -101,7 +111,7 @@ class ReplaceTest : public ::testing::Test {
                       .pause = Milliseconds(1)};
   ReplaceJournal journal_ = BeginJournal(
       {.member = "m2", .old_id = testing::MakeMember(kLost).id, .peer_urls = {UrlOf(kLost)}},
-      {.name = "m2", .data_dir = kData}, clock_.Now(), 7);
+      {{.name = "m2", .data_dir = kData}}, clock_.Now(), 7);
 };
 
 TEST_F(ReplaceTest, RemovesOnlyAfterTheSettingsAreRight) {
@@ -172,7 +182,8 @@ TEST_F(ReplaceTest, TakesNoVoterForItsLearner) {
   journal_.step = ReplaceStep::kMoved;
   journal_.old_id = 98;
   const Status done = Run();
-  EXPECT_EQ(done.code(), Code::kFailedPrecondition);
+  EXPECT_EQ(done.code(), Code::kAborted);
+  EXPECT_EQ(machine_.events, Calls()) << "its etcd keeps running";
   EXPECT_NE(done.message().find("which another user has added"), std::string::npos)
       << done.message();
 }
@@ -188,7 +199,11 @@ TEST_F(ReplaceTest, ContinuesOnlyWorkThatHasChangedTheCluster) {
   EXPECT_TRUE(continues(Seconds(3600))) << "the run ended after it had stopped the member";
   EXPECT_FALSE(continues(Seconds(90'000))) << "the member can be stopped for another reason";
   journal_.step = ReplaceStep::kRemoving;
+  EXPECT_TRUE(continues(Seconds(3600)));
+  upkeep_.Remove({.url = {}}, journal_.old_id, {});
   EXPECT_TRUE(continues(Seconds(90'000)));
+  upkeep_.AddLearner({.url = {}}, {UrlOf(kLost)}, {});
+  EXPECT_FALSE(continues(Seconds(0))) << "another user has added a member at this address";
   journal_.step = ReplaceStep::kDone;
   EXPECT_FALSE(continues(Seconds(0)));
 }
@@ -198,7 +213,7 @@ TEST_F(ReplaceTest, RemovesNothingIfAnotherMemberHasFailedMeanwhile) {
   const Status done = Run();
   EXPECT_EQ(done.code(), Code::kFailedPrecondition) << done.message();
   EXPECT_EQ(upkeep_.calls(), Calls());
-  EXPECT_EQ(machine_.events.back(), "start");
+  EXPECT_EQ(machine_.events, Calls());
 }
 
 TEST_F(ReplaceTest, AContinuedRunLooksAtTheOthersBeforeTheRemoval) {
@@ -222,7 +237,7 @@ TEST_F(ReplaceTest, KeepsTheAlarmIfTheOthersHaveDifferentData) {
   hashes_.mismatched = {testing::MakeMember(1), testing::MakeMember(3)};
   const Status done = Run();
   EXPECT_EQ(done.code(), Code::kDataLoss);
-  EXPECT_EQ(upkeep_.calls(), Calls{"remove m2"});
+  EXPECT_EQ(upkeep_.calls(), Calls());
   hashes_.mismatched.clear();
   const Status again = Run();
   ASSERT_TRUE(again.ok()) << again.message();
@@ -256,8 +271,11 @@ class ReplaceMemberTest : public ReplaceTest {
   testing::RecordingLogger log_;
   testing::RecordedProgress progress_;
   testing::FakeLock lock_;
-  ReplaceOptions options_{.etcd = {.name = "m2", .peer_urls = {UrlOf(kLost)}, .data_dir = kData}};
-  const ReplaceContext context_{cluster_, upkeep_, files_, clock_, log_, machine_, progress_, {}};
+  ReplaceOptions options_{
+      .target = {{.name = "m2", .peer_urls = {UrlOf(kLost)}, .data_dir = kData}}};
+  testing::NoResolver resolver_;
+  const ReplaceContext context_{cluster_, upkeep_,   files_,    clock_, log_,
+                                machine_, progress_, resolver_, {}};
 };
 
 TEST_F(ReplaceMemberTest, RefusesAMemberThatWorksUnlessForced) {

@@ -1,0 +1,69 @@
+// Judges the data of a member: by the hashes of the voters if it answers, and else by its files.
+//
+// Only hashes decide who is corrupt. The id in the alarm CORRUPT proves nothing: etcd 3.4 and 3.5
+// raise it with the id 0, and newer versions name a good follower if the leader is corrupt.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <stop_token>
+#include <string>
+
+#include "exporter/base/files.h"
+#include "exporter/collector/hashkv.h"
+#include "exporter/machine/installed.h"
+#include "exporter/snapshot/attest.h"
+#include "exporter/upkeep/look.h"
+
+namespace warden::upkeep {
+
+enum class Fault {
+  kNone,          // the member answers and has the data of the others
+  kUnknown,       // its data could not be read or compared
+  kStopped,       // its etcd does not run, and its files pass the checks of a start
+  kSilent,        // its etcd runs and does not answer
+  kAway,          // it does not answer, and its machine is another one
+  kDataLost,      // there is no database or no log, or etcd has begun an empty database
+  kDamaged,       // the database, the log or a .snap file is not whole
+  kDifferent,     // the member has other data than the majority
+  kLearner,       // it never got a vote
+  kNeverStarted,  // it was added and has not started
+  kRemoved,       // the cluster does not have it any more
+  kElsewhere,     // the cluster has the member at another address than this machine
+};
+// Whether a new member is the remedy. For the others, a start or a look at the log may be enough.
+bool NeedsReplacement(Fault fault);
+
+struct FoundFault {
+  Fault fault = Fault::kNone;
+  std::string text;  // for people
+};
+
+// What decides about the fault besides the answers of the members. All outlive the call.
+struct FaultTools {
+  Files& files;
+  std::stop_token stop;
+  std::function<collector::HashCheck()> compare_hashes;
+  // Asked while etcd runs and does not answer: waits for a moment, and says whether to look again.
+  std::function<bool()> wait;
+  // Compares the keys in the database of a stopped member with the voters.
+  std::function<snapshot::Attestation(const mvcc::KeySpace& keys, std::int64_t revision)> attest;
+  // Whether two lists of peer URLs lead to the same place, also if one has a host name.
+  std::function<bool(const std::vector<std::string>&, const std::vector<std::string>&)>
+      is_same_place;
+};
+
+// Whether members differ, and no hash is that of more than half of all voters.
+bool IsDisputed(const Look& look, const collector::HashCheck& check);
+
+// The fault of a voter that answers.
+FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::HashCheck& check);
+
+// The fault of a member of this machine that does not answer. Fails if its files cannot be read.
+Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
+                              const machine::InstalledEtcd& etcd, const FaultTools& tools);
+
+// Whether `members` has another member of the cluster than `id`.
+bool KnowsOthers(const etcd::MemberList& members, const Look& look, std::uint64_t id);
+
+}  // namespace warden::upkeep

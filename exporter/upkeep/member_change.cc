@@ -1,0 +1,166 @@
+#include "exporter/upkeep/member_change.h"
+
+#include <algorithm>
+#include <array>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/etcd/membership.h"
+#include "exporter/upkeep/claim.h"
+#include "exporter/upkeep/join.h"
+#include "exporter/upkeep/member_guard.h"
+
+namespace warden::upkeep {
+namespace {
+
+using Kind = MemberChange::Kind;
+
+constexpr std::array kCommandNames = {"member remove", "member add", "member promote",
+                                      "member update", "move-leader"};
+
+Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& look) {
+  const std::string urls = Join(change.peer_urls, ",");
+  WARDEN_RETURN_IF_ERROR(Refuse("add " + change.member,
+                                FindObstaclesToAdd(look, change.member, change.peer_urls),
+                                change.ignored));
+  const etcd::Member* added = look.FindAt(change.peer_urls);
+  const std::string cluster = InitialCluster(look.members, added, change.member, change.peer_urls);
+  return ChangePlan{
+      .member = {.id = added == nullptr ? 0 : added->id,
+                 .name = change.member,
+                 .peer_urls = change.peer_urls,
+                 .client_urls = {},
+                 .is_learner = added == nullptr || added->is_learner},
+      .summary = added != nullptr
+                     ? "the cluster waits for a new member at " + urls + " already"
+                     : "add " + change.member + " at " + urls + " as a learner, which has no vote",
+      .is_needed = added == nullptr,
+      .settings = {"ETCD_NAME=" + change.member, "ETCD_INITIAL_CLUSTER=" + ShellWord(cluster),
+                   "ETCD_INITIAL_ADVERTISE_PEER_URLS=" + ShellWord(urls),
+                   "ETCD_INITIAL_CLUSTER_STATE=existing"},
+      .next_steps = {"Start etcd on the new machine with these settings and an empty data "
+                     "directory. Then run `etcd-warden member promote " +
+                     change.member + "`."}};
+}
+
+Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& look,
+                              const etcd::Member& member) {
+  const std::string what = "remove " + etcd::Describe(member);
+  WARDEN_RETURN_IF_ERROR(Refuse(what, FindObstaclesToRemove(look, member), change.ignored));
+  const diagnosis::Verdict verdict = look.Diagnose();
+  const bool works = verdict.Works(member.id);
+  const int voters = verdict.voters - (member.is_learner ? 0 : 1);
+  const int working = verdict.voters_working - (works && !member.is_learner ? 1 : 0);
+  return ChangePlan{
+      .member = member,
+      .summary = what + (works ? ", which works" : ", which does not work") + ". Afterwards " +
+                 std::to_string(working) + " of " + std::to_string(voters) +
+                 " voters work, and the cluster never accepts the data of this member again",
+      .next_steps = {"Disable the etcd of the removed member, and take its address out of the "
+                     "endpoints of the clients."}};
+}
+
+Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& look, etcd::Member member) {
+  const std::string urls = Join(change.peer_urls, ",");
+  const std::string who = etcd::Describe(member);
+  if (std::ranges::is_permutation(member.peer_urls, change.peer_urls)) {
+    return ChangePlan{
+        .member = member, .summary = who + " has " + urls + " already", .is_needed = false};
+  }
+  WARDEN_RETURN_IF_ERROR(
+      Refuse("update " + who, FindObstaclesToUpdate(look, *look.Find(member.id), change.peer_urls),
+             change.ignored));
+  const std::string old = Join(std::exchange(member.peer_urls, change.peer_urls), ",");
+  return ChangePlan{
+      .member = member,
+      .summary = "change the peer URL of " + who + " from " + old + " to " + urls,
+      .next_steps = {"Check that --listen-peer-urls, --initial-advertise-peer-urls "
+                     "and the peer certificate of this member have the new address."}};
+}
+
+// A learner gets its vote only from the leader's data. The comparison shows that it has the same.
+Status ConfirmPromotion(const Membership& membership, const MemberTools& tools, std::uint64_t id) {
+  return membership.Await(
+      "the member has its vote, but its data", [&](const Look& /*look*/) -> Status {
+        const collector::HashCheck check =
+            CompareMemberHashes(tools.cluster, tools.clock, tools.stop);
+        if (!check.mismatched.empty()) {
+          return {Code::kAborted, "the members differ; `etcd-warden member replace " +
+                                      FormatId(check.mismatched.front().id) +
+                                      " --plan` shows the way"};
+        }
+        if (std::ranges::count(check.agreeing, id) > 0) return {};
+        return {Code::kUnavailable, "it could not be compared with the other members"};
+      });
+}
+
+Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& planned,
+                                    const MemberTools& tools) {
+  const Membership membership(tools);
+  const std::uint64_t id = planned.member.id;
+  if (change.kind != Kind::kAdd) change.member = FormatId(id);
+  const auto guard = [&](const Look& look) { return PlanChange(change, look).status(); };
+  WARDEN_ASSIGN_OR_RETURN(const Look look, membership.LookNow());
+  WARDEN_ASSIGN_OR_RETURN(ChangePlan plan, PlanChange(change, look));
+  switch (change.kind) {
+    case Kind::kRemove:
+      WARDEN_RETURN_IF_ERROR(membership.GiveAwayLeadership(id));
+      WARDEN_RETURN_IF_ERROR(membership.Remove(id, guard));
+      break;
+    case Kind::kAdd: {
+      WARDEN_ASSIGN_OR_RETURN(plan.member.id, membership.AddLearner(change.peer_urls));
+      break;
+    }
+    case Kind::kPromote:
+      WARDEN_RETURN_IF_ERROR(membership.Promote(id));
+      WARDEN_RETURN_IF_ERROR(ConfirmPromotion(membership, tools, id));
+      break;
+    case Kind::kUpdate:
+      WARDEN_RETURN_IF_ERROR(membership.Update(id, change.peer_urls));
+      break;
+    case Kind::kMoveLeader:
+      WARDEN_RETURN_IF_ERROR(membership.MoveLeader(id));
+      break;
+  }
+  return plan;
+}
+
+}  // namespace
+
+Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
+  if (change.kind == Kind::kAdd) return PlanAdd(change, look);
+  WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, look.FindNamed(change.member));
+  if (change.kind == Kind::kRemove) return PlanRemove(change, look, *member);
+  if (change.kind == Kind::kUpdate) return PlanUpdate(change, look, *member);
+  const std::string who = etcd::Describe(*member);
+  ChangePlan plan{.member = *member, .summary = ""};
+  if (change.kind == Kind::kPromote) {
+    plan.member.is_learner = false;
+    plan.is_needed = member->is_learner;
+    plan.summary = plan.is_needed ? "give " + who + " its vote as soon as it has all data"
+                                  : who + " has its vote already";
+    if (!plan.is_needed) return plan;
+    WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindObstaclesToPromote(look, *member)));
+    return plan;
+  }
+  WARDEN_RETURN_IF_ERROR(
+      Refuse("move the leadership to " + who, FindObstaclesToLead(look, *member)));
+  plan.is_needed = look.Diagnose().leader_id != member->id;
+  plan.summary = plan.is_needed ? "move the leadership to " + who : who + " is the leader already";
+  return plan;
+}
+
+Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
+                                 const MemberTools& tools, etcd::WorkLock& lock,
+                                 ProgressSink& progress) {
+  if (!planned.is_needed) return planned;
+  WARDEN_ASSIGN_OR_RETURN(
+      etcd::Claim claim,
+      ClaimMembers(lock, kCommandNames.at(static_cast<std::size_t>(change.kind)),
+                   {.clock = tools.clock, .progress = progress, .stop = tools.stop}));
+  Result<ChangePlan> done = ExecuteUnderLock(change, planned, tools);
+  lock.GiveUp(claim, {.at = tools.clock.Steady() + tools.look_timeout, .stop = {}}).ok();
+  return done;
+}
+
+}  // namespace warden::upkeep

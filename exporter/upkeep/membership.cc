@@ -1,0 +1,210 @@
+#include "exporter/upkeep/membership.h"
+
+#include <algorithm>
+
+#include "exporter/base/text.h"
+#include "exporter/base/version.h"
+#include "exporter/etcd/membership.h"
+#include "exporter/metrics/instruments.h"
+
+namespace warden::upkeep {
+namespace {
+
+// etcd promotes a learner that has 90 % of the log. A member that is really in sync is only a
+// moment behind.
+constexpr std::uint64_t kLearnerLagMax = 100;
+constexpr Seconds kNewsAfter{30};
+
+Status NotYet(std::string missing) {
+  return {Code::kUnavailable, std::move(missing)};
+}
+
+// After a call without an error, only the next look tells whether the change has happened.
+Status AfterCall(const std::optional<etcd::RpcError>& error) {
+  return error ? ToStatus(*error) : NotYet("the members do not show the change");
+}
+
+// The endpoint of the leader or, without one, of a voter that works, or else answers.
+Result<config::Endpoint> ChooseContact(const Look& look, std::uint64_t except) {
+  const diagnosis::Verdict verdict = look.Diagnose();
+  const config::Endpoint* found = nullptr;
+  int best = 0;
+  for (const auto& [id, endpoint] : etcd::StatusByMember(look.view)) {
+    const etcd::Member* member = look.Find(id);
+    const int rank = !verdict.Works(id) ? 1 : verdict.leader_id == id ? 3 : 2;
+    if (id == except || member == nullptr || member->is_learner || rank <= best) continue;
+    found = &endpoint->endpoint;
+    best = rank;
+  }
+  if (found == nullptr) return NotYet("no other member answers");
+  return *found;
+}
+
+Status CheckHasCaughtUp(const Look& look, std::uint64_t id) {
+  const auto answers = etcd::StatusByMember(look.view);
+  const auto own = answers.find(id);
+  if (own == answers.end()) {
+    // A learner cannot check a password. The leader knows how much data the learner has, too.
+    const bool refuses = etcd::ReachedMembers(look.view, look.members).contains(id);
+    return refuses ? Status() : NotYet("the new member does not answer; look at its log");
+  }
+  std::uint64_t newest = 0;
+  for (const auto& [each, endpoint] : answers) {
+    newest = std::max(newest, endpoint->status.value->raft_index);
+  }
+  const std::uint64_t behind =
+      newest - std::min(newest, own->second->status.value->raft_applied_index);
+  if (behind <= kLearnerLagMax) return {};
+  return NotYet("the new member is " + std::to_string(behind) + " raft entries behind");
+}
+
+}  // namespace
+
+Deadline Membership::Soon() const {
+  return {.at = tools_.clock.Steady() + tools_.look_timeout, .stop = tools_.stop};
+}
+
+Result<Look> Membership::LookNow() const {
+  return LookAtMembers(tools_.cluster, tools_.clock, tools_.look_timeout, tools_.stop);
+}
+
+Status Membership::Await(const std::string& goal, const Guard& check) const {
+  const SteadyTime end = tools_.clock.Steady() + tools_.timeout;
+  SteadyTime news = tools_.clock.Steady() + kNewsAfter;
+  while (true) {
+    const Result<Look> look = LookNow();
+    const Status status = look.ok() ? check(*look) : look.error();
+    const Code code = status.code();
+    if (code == Code::kPermissionDenied) {
+      return {code, goal + ": " + status.message() + "; use a user with the role root"};
+    }
+    if (status.ok() || code == Code::kInvalidArgument || code == Code::kAborted) {
+      return status.WithContext(goal);
+    }
+    if (tools_.stop.stop_requested()) return {Code::kCancelled, goal + ": interrupted"};
+    if (tools_.clock.Steady() >= end) {
+      return {Code::kDeadlineExceeded,
+              goal + ": after " + FormatDuration(tools_.timeout) + ", " + status.message()};
+    }
+    if (tools_.clock.Steady() >= news) {
+      news += kNewsAfter;
+      tools_.say(goal + ": " + status.message());
+    }
+    Pause(tools_.pause, tools_.stop);
+  }
+}
+
+Status Membership::MoveLeader(std::uint64_t to) const {
+  return Await("move the leadership", [&](const Look& look) {
+    const std::uint64_t leader = look.Diagnose().leader_id;
+    const auto answers = etcd::StatusByMember(look.view);
+    const auto follows = [&](const auto& answer) {
+      return answer.second->status.value->leader_id == to;
+    };
+    if (leader == to) {
+      return std::ranges::all_of(answers, follows) ? Status()
+                                                   : NotYet("a member names another leader");
+    }
+    if (!answers.contains(leader)) return NotYet("the leader does not answer");
+    return AfterCall(tools_.upkeep.MoveLeader(answers.at(leader)->endpoint, to, Soon()));
+  });
+}
+
+Status Membership::GiveAwayLeadership(std::uint64_t from) const {
+  WARDEN_ASSIGN_OR_RETURN(const Look look, LookNow());
+  const diagnosis::Verdict verdict = look.Diagnose();
+  const etcd::Member* leader = look.Find(from);
+  if (leader == nullptr || verdict.leader_id != from) return {};
+  if (!etcd::StatusByMember(look.view).contains(from)) return {};
+  const auto heir = std::ranges::find_if(look.members, [&](const etcd::Member& each) {
+    return each.id != from && !each.is_learner && verdict.Works(each.id);
+  });
+  if (heir == look.members.end()) {
+    return {Code::kFailedPrecondition,
+            "move the leadership away from " + etcd::Describe(*leader) + ": no other voter works"};
+  }
+  tools_.say("move the leadership from " + etcd::Describe(*leader) + " to " +
+             etcd::Describe(*heir));
+  return MoveLeader(heir->id);
+}
+
+Status Membership::Remove(std::uint64_t id, const Guard& guard) const {
+  bool is_told = false;
+  return Await("remove the member", [&](const Look& look) -> Status {
+    const etcd::Member* member = look.Find(id);
+    if (member == nullptr) return {};
+    WARDEN_RETURN_IF_ERROR(guard(look));
+    if (!std::exchange(is_told, true)) {
+      tools_.say("remove the member " + etcd::Describe(*member) + " from the cluster");
+    }
+    WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, id));
+    return AfterCall(tools_.upkeep.Remove(contact, id, Soon()));
+  });
+}
+
+Result<std::uint64_t> Membership::AddLearner(const std::vector<std::string>& peer_urls) const {
+  tools_.say("add the new member as a learner");
+  std::uint64_t id = 0;
+  const Status has_added = Await("add the new member", [&](const Look& look) -> Status {
+    if (const etcd::Member* added = look.FindAt(peer_urls)) {
+      id = added->id;
+      if (added->is_learner || added->name.empty()) return {};
+      return {Code::kAborted, "the cluster has the member " + etcd::Describe(*added) +
+                                  " already, which another user has added"};
+    }
+    WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
+    return AfterCall(tools_.upkeep.AddLearner(contact, peer_urls, Soon()).error);
+  });
+  WARDEN_RETURN_IF_ERROR(has_added);
+  return id;
+}
+
+Status Membership::Promote(std::uint64_t id) const {
+  tools_.say("wait until the new member has all data");
+  std::string version;
+  const Status promoted = Await("promote the new member", [&](const Look& look) -> Status {
+    const etcd::Member* member = look.Find(id);
+    if (member == nullptr) return {Code::kAborted, "another user has removed the new member"};
+    WARDEN_RETURN_IF_ERROR(CheckHasCaughtUp(look, id));
+    version = look.OldestVersion();
+    if (!member->is_learner) return {};
+    WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, id));
+    return AfterCall(tools_.upkeep.Promote(contact, id, Soon()));
+  });
+  WARDEN_RETURN_IF_ERROR(promoted);
+  tools_.say("gave the new member its vote");
+  if (VersionAtLeast(version, 3, 5, 1) && !VersionAtLeast(version, 3, 5, 20)) {
+    tools_.say("etcd " + version +
+               " does not store this in its database, so etcd 3.6 would not start; before an "
+               "upgrade to 3.6, run etcd 3.5.26 or newer on all members");
+  }
+  return {};
+}
+
+Status Membership::Update(std::uint64_t id, const std::vector<std::string>& peer_urls) const {
+  return Await("update the member", [&](const Look& look) -> Status {
+    const etcd::Member* member = look.Find(id);
+    if (member == nullptr) return {Code::kAborted, "another user has removed the member"};
+    if (std::ranges::is_permutation(member->peer_urls, peer_urls)) return {};
+    WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
+    return AfterCall(tools_.upkeep.Update(contact, id, peer_urls, Soon()));
+  });
+}
+
+Status Membership::EndAlarm(const Look& look, const etcd::Alarm& alarm) const {
+  WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
+  const auto error = tools_.upkeep.EndAlarm(contact, alarm.type, alarm.member_id, Soon());
+  return error ? ToStatus(*error) : Status();
+}
+
+collector::HashCheck CompareMemberHashes(etcd::Cluster& cluster, const Clock& clock,
+                                         const std::stop_token& stop) {
+  metrics::Instruments instruments;
+  const collector::HashTools tools{
+      .cluster = cluster, .clock = clock, .instruments = instruments, .known = [] {
+        return std::nullopt;
+      }};
+  return collector::CheckHashes("", tools, stop);
+}
+
+}  // namespace warden::upkeep

@@ -1,0 +1,146 @@
+#include "exporter/upkeep/readiness.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/etcd/membership.h"
+#include "exporter/machine/join_edit.h"
+#include "exporter/machine/join_settings.h"
+#include "exporter/machine/listens.h"
+#include "exporter/machine/peer_checks.h"
+#include "exporter/upkeep/disk_room.h"
+#include "exporter/upkeep/join.h"
+
+namespace warden::upkeep {
+namespace {
+
+Finding DescribeInstalled(const machine::InstalledEtcd& etcd) {
+  Finding finding{.subject = "etcd of " + etcd.source};
+  if (!etcd.data_dir.empty()) {
+    finding.found = "name " + (etcd.name.empty() ? "default" : etcd.name) + ", data in " +
+                    etcd.data_dir.string() +
+                    (etcd.wal_dir ? ", log in " + etcd.wal_dir->string() : "") +
+                    (etcd.peer_urls.empty() ? "" : ", peer URL " + Join(etcd.peer_urls, ","));
+  }
+  if (etcd.unknown.empty()) return finding;
+  finding.severity = Severity::kNotChecked;
+  finding.found +=
+      etcd.data_dir.empty() ? "its settings are unknown: " : "; only the running etcd shows this: ";
+  finding.found += etcd.unknown;
+  finding.advice = "`restore run` will need --data-dir, and `member replace` will need --manual";
+  return finding;
+}
+
+Finding ReportNewAddress(const Look& look, const etcd::Member& member, const std::string& urls,
+                         const std::string& evidence) {
+  return {.severity = Severity::kWarning,
+          .subject = "address of " + etcd::Describe(member),
+          .found =
+              "the cluster has this member at " + Join(member.peer_urls, ",") + ", but " + evidence,
+          .advice = "if its address has changed, run `etcd-warden member update " +
+                    NameInCommand(look.members, member) + " --peer-urls " + ShellWord(urls) + "`"};
+}
+
+// A member tells the cluster its client URL at each start, but its peer URL only once.
+std::optional<Finding> FindMovedMember(const Look& look, const etcd::Member& member,
+                                       const machine::PreflightTools& tools) {
+  const auto answers = etcd::StatusByMember(look.view);
+  if (member.peer_urls.empty() || !answers.contains(member.id)) return std::nullopt;
+  const std::string& url = member.peer_urls.front();
+  const auto peer = machine::ParseHostAndPort(url);
+  const auto client = config::AddressOf(answers.at(member.id)->endpoint);
+  if (!peer.ok() || !client || client->host == peer->host) return std::nullopt;
+  const auto accepts = [&](const std::string& each) {
+    const auto answer = machine::AskAddress(
+        tools.resolver, each, {.at = tools.clock.Steady() + Seconds(2), .stop = tools.stop});
+    return answer.ok() && *answer == TcpAnswer::kAccepted;
+  };
+  const std::string moved =
+      url.substr(0, url.find("://") + 3) + config::Format({client->host, peer->port});
+  if (accepts(url) || !accepts(moved)) return std::nullopt;
+  return ReportNewAddress(look, member, moved, "it accepts connections only at " + moved);
+}
+
+Findings CheckLocalMember(const Look& look, const etcd::Member& member,
+                          const machine::InstalledEtcd& etcd,
+                          const machine::PreflightTools& tools) {
+  Findings all = machine::CheckStart(etcd, StartConditionsFor(look, member.id), tools);
+  all.push_back(CheckRoomToReplace(tools.files, etcd, etcd.data_dir.parent_path(), look));
+  if (!etcd.settings_files.empty() && look.members.size() > 1) {
+    const std::string cluster = InitialCluster(look.members, &member, etcd.name, etcd.peer_urls);
+    const Status edit =
+        machine::FindJoinEdit(tools.files, etcd, machine::ThisMachine(), cluster, machine::kJoin)
+            .status();
+    if (!edit.ok()) {
+      all.push_back({.severity = Severity::kNote,
+                     .subject = "settings",
+                     .found = "`member replace` would say: " + edit.message()});
+    }
+  }
+  const std::string subject = "repair of " + etcd.name;
+  Findings shown;
+  std::vector<std::string> passed;
+  for (Finding& each : all) {
+    if (each.severity == Severity::kOk) {
+      passed.push_back(each.subject);
+      continue;
+    }
+    each.subject = subject + ": " + each.subject;
+    if (each.severity == Severity::kError) each.severity = Severity::kWarning;  // it works today
+    shown.push_back(std::move(each));
+  }
+  if (!passed.empty())
+    shown.push_back({.subject = subject, .found = "these checks pass: " + Join(passed, ", ")});
+  return shown;
+}
+
+}  // namespace
+
+machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id) {
+  machine::StartConditions conditions{.version = look.OldestVersion(),
+                                      .other_peer_urls = look.PeerUrlsBeside(id),
+                                      .live_peer_urls = {}};
+  const diagnosis::Verdict verdict = look.Diagnose();
+  for (const etcd::Member& each : look.members) {
+    if (each.id == id || each.peer_urls.empty() || !verdict.Works(each.id)) continue;
+    conditions.live_peer_urls.push_back(each.peer_urls.front());
+  }
+  return conditions;
+}
+
+Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEtcd>& installed,
+                        const machine::PreflightTools& tools) {
+  Findings findings;
+  std::vector<std::uint64_t> reported;
+  for (const machine::InstalledEtcd& etcd : installed) {
+    if (etcd.is_process) continue;
+    const auto named = look.FindNamed(etcd.name);
+    const etcd::Member* member = look.FindAt(etcd.peer_urls);
+    if (member == nullptr && named.ok() && !etcd.peer_urls.empty()) {
+      if (machine::ShareAnAddress((*named)->peer_urls, etcd.peer_urls, tools)) {
+        member = *named;
+      } else if (look.members.size() == 1 || NamesAMember(etcd.initial_cluster, look.members)) {
+        const std::string urls = Join(etcd.peer_urls, ",");
+        findings.push_back(
+            ReportNewAddress(look, **named, urls, etcd.source + " advertises " + urls));
+        reported.push_back((*named)->id);
+      }
+    }
+    if (member != nullptr || look.members.empty() || etcd.data_dir.empty()) {
+      findings.push_back(DescribeInstalled(etcd));
+    }
+    if (member == nullptr) continue;
+    std::ranges::move(CheckLocalMember(look, *member, etcd, tools), std::back_inserter(findings));
+  }
+  for (const etcd::Member& member : look.members) {
+    if (look.members.size() < 2 || std::ranges::count(reported, member.id) > 0) continue;
+    if (auto moved = FindMovedMember(look, member, tools)) findings.push_back(*std::move(moved));
+  }
+  return findings;
+}
+
+}  // namespace warden::upkeep

@@ -1,0 +1,106 @@
+#include "exporter/upkeep/replace_target.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/upkeep/join.h"
+#include "exporter/upkeep/replace_journal.h"
+
+namespace warden::upkeep {
+namespace {
+
+using machine::InstalledEtcd;
+
+// The journal of an unfinished replacement of this member by another etcd; nullopt if there is
+// none.
+std::optional<ReplaceJournal> FindUnfinished(Files& files, const Files::Path& data_dir,
+                                             const std::string& member) {
+  auto journal = LoadReplaceJournal(files, data_dir);
+  if (!journal.ok() || !*journal || (*journal)->is_over()) return std::nullopt;
+  return (*journal)->replaces == member ? *std::move(journal) : std::nullopt;
+}
+
+Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look& look,
+                                       Files& files, std::string remark) {
+  const std::string& named = request.member;
+  if (named.empty() || named.starts_with('.') || !HasOnly(named, "._-")) {
+    return Status(Code::kInvalidArgument, "the name has special characters; give the member's id");
+  }
+  ReplaceTarget target{.etcd = {.source = "the new member", .name = named},
+                       .replaces = named,
+                       .is_manual = true,
+                       .remark = std::move(remark)};
+  InstalledEtcd& etcd = target.etcd;
+  etcd.data_dir = request.directory / named;
+  etcd.peer_urls = request.peer_urls;
+  const auto begun = FindUnfinished(files, etcd.data_dir, named);
+  const Result<const etcd::Member*> old = look.FindNamed(named);
+  if (begun && begun->is_manual) {
+    etcd.name = begun->member;
+    if (etcd.peer_urls.empty()) etcd.peer_urls = begun->peer_urls;
+  } else if (old.ok()) {
+    if (!(*old)->name.empty()) etcd.name = (*old)->name;
+    if (etcd.peer_urls.empty()) etcd.peer_urls = (*old)->peer_urls;
+  } else if (etcd.peer_urls.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  old.error().message() +
+                      "; to bring back a member that was removed, run the "
+                      "command on its machine, or add --peer-urls");
+  }
+  return target;
+}
+
+// Finds the etcds that are not in the cluster, but are set up to join it.
+std::vector<InstalledEtcd> FindSuccessors(const ReplaceRequest& request, const Look& look,
+                                          const std::vector<InstalledEtcd>& known) {
+  std::vector<InstalledEtcd> found;
+  std::ranges::copy_if(known, std::back_inserter(found), [&](const InstalledEtcd& etcd) {
+    const bool is_member = look.FindAt(etcd.peer_urls) != nullptr || look.FindNamed(etcd.name).ok();
+    return !is_member &&
+           (request.trusts_machine || NamesAMember(etcd.initial_cluster, look.members));
+  });
+  return found;
+}
+
+}  // namespace
+
+Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Look& look,
+                                        const std::vector<InstalledEtcd>& installed, Files& files) {
+  if (request.is_manual) return MakeManualTarget(request, look, files, "");
+  std::vector<InstalledEtcd> known;
+  const InstalledEtcd* unknown = nullptr;
+  for (const InstalledEtcd& etcd : installed) {
+    if (etcd.is_process) continue;
+    if (etcd.data_dir.empty()) {
+      unknown = &etcd;
+      continue;
+    }
+    known.push_back(etcd);
+    if (etcd.name.empty()) known.back().name = "default";  // etcd's default name
+  }
+  const Result<const etcd::Member*> old = look.FindNamed(request.member);
+  for (const InstalledEtcd& etcd : known) {
+    if (FindUnfinished(files, etcd.data_dir, request.member))
+      return ReplaceTarget{etcd, request.member};
+    if (old.ok() && look.FindAt(etcd.peer_urls) == *old) return ReplaceTarget{etcd};
+  }
+  const std::string name = old.ok() && !(*old)->name.empty() ? (*old)->name : request.member;
+  const auto named = std::ranges::find(known, name, &InstalledEtcd::name);
+  if (named != known.end()) return ReplaceTarget{*named};
+  const std::vector<InstalledEtcd> successors = FindSuccessors(request, look, known);
+  if (old.ok() && successors.size() == 1) return ReplaceTarget{successors.front(), request.member};
+  if (unknown == nullptr) {
+    return MakeManualTarget(request, look, files,
+                            "no service or static pod of this machine is " + request.member +
+                                " or is set up to join its cluster");
+  }
+  const std::string reason =
+      "the settings of " + unknown->source + " are unknown: " + unknown->unknown;
+  if (request.is_preview) return MakeManualTarget(request, look, files, reason);
+  return Status(Code::kFailedPrecondition, "replace " + request.member + ": " + reason +
+                                               "; add --manual to stop and start etcd yourself");
+}
+
+}  // namespace warden::upkeep
