@@ -12,7 +12,9 @@
 #include "exporter/cli/source_flags.h"
 #include "exporter/etcd/lock.h"
 #include "exporter/etcd/upkeep.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/upkeep/claim.h"
+#include "exporter/upkeep/disk_room.h"
 #include "exporter/upkeep/reclaim.h"
 
 namespace warden::cli {
@@ -33,11 +35,12 @@ struct DefragmentFlags {
 Result<upkeep::ReclaimOptions> ReadReclaimOptions(const DefragmentFlags& flags) {
   for (const std::string& check : flags.ignored) {
     if (check == upkeep::kQuorumCheck || check == upkeep::kMembersCheck ||
-        check == upkeep::kVersionsCheck) {
+        check == upkeep::kVersionsCheck || check == machine::kSpaceCheck) {
       continue;
     }
-    return Status(Code::kInvalidArgument,
-                  "--ignore " + check + ": only quorum, members and versions can be ignored");
+    return Status(
+        Code::kInvalidArgument,
+        "--ignore " + check + ": only quorum, members, versions and space can be ignored");
   }
   if (flags.free_percent < 0 || flags.free_percent > 100) {
     return Status(Code::kInvalidArgument, "--min-free: give a share from 0 to 100 percent");
@@ -72,6 +75,7 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
                     {"reason", reason}});
   }
   Print(console, flags.format.format(), kDefragmentHeader, rows, json);
+  for (const std::string& line : plan.checks) console.err << line << "\n";
   return plan.refusal.ok() ? kSuccess : kFailed;
 }
 
@@ -95,13 +99,19 @@ int RunDefragment(Console& console, const DefragmentFlags& flags, const Clock& c
   const auto upkeep = etcd::MakeUpkeep(target.options, clock);
   const bool is_json = flags.format.format() == Format::kJson;
   ConsoleProgress progress(console, is_json ? console.err : console.out);
+  PosixFiles files;
+  const auto installed = machine::FindInstalled(files, machine::ThisMachine());
+  const auto check_room = [&](const upkeep::MemberSpace& space) {
+    return upkeep::CheckRoomToDefragment(files, installed, space);
+  };
   const upkeep::DefragmentTools tools{.cluster = *cluster,
                                       .upkeep = *upkeep,
                                       .clock = clock,
                                       .progress = progress,
                                       .stop = interruption.token(),
                                       .look_timeout = target.timeout,
-                                      .quota_bytes = target.cluster.quota_backend_bytes};
+                                      .quota_bytes = target.cluster.quota_backend_bytes,
+                                      .check_room = check_room};
   const auto plan = upkeep::PlanReclaim(*options, tools);
   if (!plan.ok()) return Fail(console, kFailed, plan.error());
   if (flags.plan) return PrintPlan(console, flags, *plan);
@@ -121,7 +131,7 @@ Run DeclareDefragment(CLI::App& app) {
   app.add_option("--member", flags->members, "Name or id of a member. Default: all members")
       ->delimiter(',')
       ->type_name("NAME");
-  app.add_flag("--plan", flags->plan,
+  app.add_flag("--plan,--dry-run", flags->plan,
                "Print the size of each database and the planned steps; change nothing");
   app.add_option("--min-free", flags->free_percent,
                  "Leave members alone whose database has a smaller share of free space, in "
@@ -133,7 +143,7 @@ Run DeclareDefragment(CLI::App& app) {
                  "The command waits for so long")
       ->type_name("DURATION");
   app.add_option("--ignore", flags->ignored,
-                 "Continue although this check fails: quorum, members, versions")
+                 "Continue although this check fails: quorum, members, versions, space")
       ->delimiter(',')
       ->type_name("CHECK");
   flags->format.Declare(app);

@@ -1,4 +1,5 @@
 // `member replace`: a new member in the place of one whose data is lost, damaged or different.
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <ostream>
@@ -6,14 +7,14 @@
 #include <utility>
 
 #include "exporter/base/files.h"
-#include "exporter/base/host.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/log.h"
-#include "exporter/base/prompt.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/confirm.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
+#include "exporter/machine/manual_node.h"
 #include "exporter/machine/probes.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/replace_member.h"
@@ -29,23 +30,26 @@ struct ReplaceFlags {
   std::string name;
   std::string manifests = "/etc/kubernetes/manifests";
   std::string timeout = "10m";
+  std::string snapshot_dir;
+  std::vector<std::string> peer_urls;
+  std::vector<std::string> ignored;
+  bool manual = false;
   bool plan = false;
   bool yes = false;
   bool force = false;
 };
 
-Status ConfirmReplacement(Console& console, const std::stop_token& stop) {
-  if (!InputIsTerminal()) {
-    return {Code::kInvalidArgument,
-            "the command asks before it begins, but standard input is not a terminal; add --yes"};
-  }
-  while (true) {
-    console.err << "Continue? [y]es, [n]o: " << std::flush;
-    WARDEN_ASSIGN_OR_RETURN(const std::string line, ReadInputLine(stop));
-    const std::string answer = ToLower(Trim(line));
-    if (answer == "y" || answer == "yes") return {};
-    if (answer == "n" || answer == "no") return {Code::kAborted, "nothing was changed"};
-  }
+Result<upkeep::ReplaceTarget> FindTarget(const ReplaceFlags& flags, const upkeep::Look& look,
+                                         const machine::InstalledOptions& search, Files& files) {
+  const upkeep::ReplaceRequest request{
+      .member = flags.name,
+      .is_manual = flags.manual || !flags.peer_urls.empty(),
+      .is_preview = flags.plan,
+      .trusts_machine = std::ranges::count(flags.ignored, upkeep::kClusterCheck) > 0,
+      .peer_urls = flags.peer_urls,
+      .directory = std::filesystem::absolute(flags.snapshot_dir.empty() ? "." : flags.snapshot_dir)
+                       .lexically_normal()};
+  return upkeep::FindReplaceTarget(request, look, machine::FindInstalled(files, search), files);
 }
 
 Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& clock,
@@ -58,21 +62,27 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& c
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto upkeep = etcd::MakeUpkeep(target.options, clock);
   const auto probes = machine::MakeNodeProbes({}, "crictl", clock);
-  const auto search =
-      machine::MachineOptions(HostName(), std::filesystem::absolute(flags.manifests));
-  WARDEN_ASSIGN_OR_RETURN(const auto etcd, upkeep::FindLocalEtcd(files, search, flags.name));
-  const machine::NodeTools node_tools{.files = files,
-                                      .clock = clock,
-                                      .probes = *probes,
-                                      .say = [&](const std::string& line) { progress.Step(line); },
-                                      .stop = interruption.token(),
-                                      .timeout = timeout};
-  WARDEN_ASSIGN_OR_RETURN(const auto node, machine::OpenNode(etcd, search, node_tools));
-  const upkeep::ReplaceOptions options{.etcd = etcd,
-                                       .is_preview = flags.plan,
-                                       .replaces_good_data = flags.force,
-                                       .look_timeout = target.timeout,
-                                       .timeout = timeout};
+  SystemResolver resolver(clock);
+  const auto search = machine::MachineOptions(std::filesystem::absolute(flags.manifests));
+  WARDEN_ASSIGN_OR_RETURN(
+      const upkeep::Look look,
+      upkeep::LookAtMembers(*cluster, clock, target.timeout, interruption.token()));
+  WARDEN_ASSIGN_OR_RETURN(const upkeep::ReplaceTarget found,
+                          FindTarget(flags, look, search, files));
+  const auto say = [&](const std::string& line) { progress.Step(line); };
+  const machine::NodeTools node_tools{files,  clock, *probes, resolver, say, interruption.token(),
+                                      timeout};
+  WARDEN_ASSIGN_OR_RETURN(const auto node, found.is_manual
+                                               ? machine::MakeManualNode(found.etcd.name, say)
+                                               : machine::OpenNode(found.etcd, search, node_tools));
+  upkeep::ReplaceOptions options{.target = found,
+                                 .is_preview = flags.plan,
+                                 .replaces_good_data = flags.force,
+                                 .look_timeout = target.timeout,
+                                 .timeout = timeout,
+                                 .ignored = flags.ignored};
+  if (!flags.snapshot_dir.empty())
+    options.snapshot_dir = std::filesystem::absolute(flags.snapshot_dir);
   const upkeep::ReplaceContext context{.cluster = *cluster,
                                        .upkeep = *upkeep,
                                        .files = files,
@@ -80,10 +90,11 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& c
                                        .log = *log,
                                        .node = *node,
                                        .progress = progress,
+                                       .resolver = resolver,
                                        .stop = interruption.token()};
   WARDEN_ASSIGN_OR_RETURN(auto journal, upkeep::PrepareReplacement(options, context));
   if (!journal) return {};
-  if (!flags.yes) WARDEN_RETURN_IF_ERROR(ConfirmReplacement(console, interruption.token()));
+  if (!flags.yes) WARDEN_RETURN_IF_ERROR(Confirm(console, interruption.token()));
   const auto lock = upkeep::MakeMemberLock(target.options, clock);
   WARDEN_RETURN_IF_ERROR(upkeep::ExecuteReplacement(*journal, options, context, *lock));
   if (is_json) console.out << DumpJson(upkeep::ToJson(*journal), kJsonIndent) << "\n";
@@ -102,14 +113,37 @@ int RunMemberReplace(Console& console, const ReplaceFlags& flags, const Clock& c
 
 Run DeclareMemberReplace(CLI::App& app) {
   auto flags = std::make_shared<ReplaceFlags>();
-  app.add_option("name", flags->name, "Name of the member; run the command on its machine")
+  app.add_option("name", flags->name, "Name or id of the old member")
       ->required()
       ->type_name("NAME");
   flags->connection.Declare(app, "5s");
   app.get_option("--endpoints")->allow_extra_args(false);  // NAME can follow
-  app.add_flag("--plan", flags->plan, "Print the fault and all steps; change nothing");
+  app.add_flag("--plan,--dry-run", flags->plan,
+               "Print the fault, the checks and all steps; change nothing");
   app.add_flag("--yes", flags->yes, "Do not ask before the work begins");
   app.add_flag("--force", flags->force, "Replace the member although its data may be good");
+  app.add_flag(
+      "--manual", flags->manual,
+      "Only change the cluster, and print how to start the new etcd, as for a StatefulSet");
+  app.add_option("--peer-urls", flags->peer_urls,
+                 "Peer URLs of the new member, if they differ from the old ones; implies --manual")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->type_name("URL");
+  app.add_option("--snapshot-dir", flags->snapshot_dir,
+                 "Directory for the snapshot of the first step. Default: next to the data "
+                 "directory, or with --manual the current directory")
+      ->type_name("DIR");
+  const std::vector<std::string> checks = {upkeep::kClusterCheck,  machine::kSpaceCheck,
+                                           machine::kFlagsCheck,   machine::kForceNewClusterCheck,
+                                           machine::kVersionCheck, machine::kCertificateCheck,
+                                           machine::kAddressCheck};
+  app.add_option("--ignore", flags->ignored,
+                 "Continue although this check fails: " + Join(checks, ", "))
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(OneOf(checks))
+      ->type_name("CHECK");
   app.add_option("--manifests-dir", flags->manifests,
                  "Directory in which the kubelet finds its static pods")
       ->type_name("DIR")
@@ -121,8 +155,9 @@ Run DeclareMemberReplace(CLI::App& app) {
       ->capture_default_str();
   flags->format.Declare(app);
   app.footer(
-      "Run the command as root on the machine of the member, with the endpoints of other members.\n"
-      "etcd can be a static pod of kubeadm or a systemd service. The user needs the role root.\n"
+      "Run the command as root on the machine of the member, or on a new machine that takes its\n"
+      "place. etcd can be a static pod of kubeadm or a systemd service. On any other machine, the\n"
+      "command changes the cluster and prints the other steps. The user needs the role root.\n"
       "The old data stays in the data directory as member.replaced-TIME. After a failure or a\n"
       "crash, run the same command again: it continues.\n"
       "  etcd-warden member replace node-2 --plan --endpoints https://10.0.0.11:2379");

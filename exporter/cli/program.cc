@@ -15,7 +15,7 @@
 namespace warden::cli {
 namespace {
 
-constexpr std::array<Command, 41> kCommands = {{
+constexpr std::array<Command, 46> kCommands = {{
     {"serve", "Run the daemon: exporter, scheduled backups and backups for alerts", DeclareServe},
     {"check-config", "Check a configuration file and every file that it names", DeclareCheckConfig},
     {"doctor", "Find faults and gaps, from endpoints to destinations, and print what to do",
@@ -29,6 +29,12 @@ constexpr std::array<Command, 41> kCommands = {{
     {"member replace",
      "Replace a member whose data is lost, damaged or different, while the others work",
      DeclareMemberReplace},
+    {"member remove", "Remove a member for good, if the cluster stays as safe as it is",
+     DeclareMemberRemove},
+    {"member add", "Add a learner, and print the settings for its machine", DeclareMemberAdd},
+    {"member promote", "Give a learner its vote as soon as it has all data", DeclareMemberPromote},
+    {"member update", "Tell the cluster the new peer URL of a member", DeclareMemberUpdate},
+    {"move-leader", "Give the leadership to another voter", DeclareMoveLeader},
     {"keys restore", "Bring deleted keys back into a living cluster, from a backup",
      DeclareKeysRestore},
     {"keys undo", "Take a restore of keys back", DeclareKeysUndo},

@@ -70,7 +70,7 @@ function(warden_version_tests subject versions)
     string(REPLACE . _ suffix ${version})
     warden_integration_test(${subject}_${suffix} ${subject}_test.py --verbose -k "*_${suffix}.*")
     # In the words of support.py.
-    warden_skips(integration.${subject}_${suffix} "etcd ${version} is not here")
+    warden_skips(integration.${subject}_${suffix} "etcd ${version} is not here" "only root can mount")
     set_property(TEST integration.${subject}_${suffix} APPEND PROPERTY ENVIRONMENT ${ARGN})
     if(NOT version IN_LIST chosen)
       set_property(TEST integration.${subject}_${suffix} APPEND PROPERTY LABELS thorough)
@@ -117,6 +117,8 @@ warden_version_tests(space "3.4;3.7")
 warden_version_tests(slow_backup "${every_minor}")
 warden_version_tests(keys_restore "3.4;3.6")
 warden_version_tests(member_replace "3.4;3.7")
+warden_version_tests(member_changes "3.4;3.7")
+warden_version_tests(repairs "${every_minor}")
 # The large ones for two versions, each of which is started with the next one as well; by themselves
 # restore_test.py and restore_check_test.py run for every version there is.
 warden_version_tests(restore "3.4;3.6")
@@ -167,7 +169,8 @@ warden_set_for_subjects(ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:
                         quickstart restore_places snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore kill_campaign lock
-                        member_service restore_kill_campaign space)
+                        member_changes member_service restore_kill_campaign space)
+warden_set_for_subjects(COST 100 repairs)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)

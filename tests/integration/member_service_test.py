@@ -63,9 +63,12 @@ class Machine(Namespace):
         assert done.returncode == 0, done.stderr
 
     def replace(self, *flags: str) -> subprocess.CompletedProcess[str]:
+        return self.warden("member", "replace", self.member.name, *flags)
+
+    def warden(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         path = f"{HARNESS}:{os.environ['PATH']}"
         return subprocess.run(
-            [*self.entry, str(BINARY), "member", "replace", self.member.name, *flags],
+            [*self.entry, str(BINARY), *arguments],
             env=environment() | {"PATH": path},
             stdin=subprocess.DEVNULL,
             capture_output=True,

@@ -1,0 +1,122 @@
+#!/usr/bin/env -S python3 -B
+"""Do the commands on members leave a cluster at least as safe as it was? etcdctl judges."""
+
+import json
+import unittest
+from collections.abc import Sequence
+from contextlib import closing
+from typing import Any
+
+from harness.versions import VersionTest, for_every_minor
+
+# isort: split
+from lab import ports
+from lab.etcd import EtcdMember, Ports
+from lab.keys import Gateway
+from lab.waiting import LabError, wait_until
+from lab.web import request
+
+
+class MemberChanges(VersionTest):
+    def start(self, name: str, count: int, flags: Sequence[str] = ()) -> None:
+        pairs = Ports.pairs(ports.claim(2 * count))
+        self.etcd = self.enterContext(self.make_cluster(name, pairs, flags=flags))
+        self.contact = self.etcd.members[0]
+
+    def warden_says(self, code: int, *words: str) -> str:
+        flags = self.etcd.client_flags([self.contact.client_url])
+        done = self.command.run(*words, *flags, timeout=120)
+        self.assertEqual(code, done.returncode, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def etcdctl(self, *words: str) -> str:
+        return self.etcd.etcdctl(*words, endpoints=[self.contact.client_url])
+
+    def members(self) -> dict[str, Any]:
+        listed = json.loads(self.etcdctl("member", "list", "-w", "json"))["members"]
+        return {each.get("name", ""): each for each in listed}
+
+    def await_write(self) -> None:
+        wait_until(lambda: self.etcdctl("put", "a", "b"), 30, "the cluster takes a write")
+
+    def grow(self, name: str) -> EtcdMember:
+        """Starts the new member with the settings that the command prints."""
+        member = EtcdMember(self.etcd, name, Ports.pairs(ports.claim(2))[0], [])
+        self.etcd.added.append(member)
+        add = ("member", "add", name, f"--peer-urls={member.peer_url}")
+        before = self.members()
+        self.warden_says(0, *add, "--dry-run")
+        self.assertEqual(before, self.members())
+        for line in self.warden_says(0, *add).splitlines():
+            variable, _, value = line.partition("=")
+            if variable.startswith("ETCD_INITIAL_CLUSTER"):
+                flag = variable.removeprefix("ETCD_").lower().replace("_", "-")
+                member.argv.append(f"--{flag}={value}")
+        self.assertTrue(self.members()[""]["isLearner"])
+        self.assertIn("waits for a new member", self.warden_says(0, *add))
+        learner = f"{self.members()['']['ID']:x}"
+        self.assertIn("does not answer", self.warden_says(1, "member", "promote", learner))
+        member.start()
+        wait_until(lambda: name in self.members(), 60, "the learner joins", [member])
+        self.warden_says(0, "member", "promote", name)
+        self.assertNotIn("isLearner", self.members()[name])
+        return member
+
+    def test_a_cluster_grows_from_one_member_to_three_and_shrinks(self) -> None:
+        self.start("grown", 1)
+        self.assertIn("quorum needs", self.warden_says(1, "member", "remove", "etcd-1"))
+        second, third = self.grow("second"), self.grow("third")
+        self.warden_says(0, "move-leader", f"{self.members()['third']['ID']:x}")
+        self.assertIs(third, self.etcd.leader())
+        self.assertIn("--ignore tolerance", self.warden_says(1, "member", "remove", "third"))
+        second.kill()
+        self.assertIn("quorum needs", self.warden_says(1, "member", "remove", "third"))
+        self.warden_says(1, "move-leader", "second")
+        moved = f"http://127.0.0.1:{ports.claim(1)[0]}"
+        second.argv = [each.replace(second.peer_url, moved) for each in second.argv]
+        self.warden_says(0, "member", "update", "second", f"--peer-urls={moved}")
+        self.assertEqual([moved], self.members()["second"]["peerURLs"])
+        second.start()
+        self.etcd.members += self.etcd.added
+        self.etcd.wait_healthy()
+        self.warden_says(0, "member", "remove", "third", "--ignore=tolerance")
+        self.assertEqual({"etcd-1", "second"}, set(self.members()))
+        self.await_write()
+
+    def test_nospace_ends_with_a_dead_member_and_with_a_learner(self) -> None:
+        self.start("full", 3, ["--quota-backend-bytes=6000000"])
+        self.etcd.add_member("never-started", Ports.pairs(ports.claim(2))[0], learner=True)
+        self.etcd.members[2].kill()
+        self.await_write()
+        with (
+            closing(Gateway(self.etcd, self.contact)) as gateway,
+            self.assertRaisesRegex(LabError, "space exceeded"),
+        ):
+            for _ in range(200):
+                gateway.put("large", b"x" * 200_000)
+        self.warden_says(0, "defragment", "--compact-after=1s")
+        self.assertEqual("", self.etcdctl("alarm", "list").strip())
+        self.etcdctl("put", "a", "b")
+
+    def test_keys_of_the_api_v2_are_named_by_doctor_snapshots_and_plans(self) -> None:
+        self.start("v2", 1, [] if self.since("3.6") else ["--enable-v2"])
+        self.assertNotIn("API v2", self.command.run("doctor", *self.etcd.client_flags()).stdout)
+        if self.since("3.6"):
+            return
+        request(f"{self.contact.client_url}/v2/keys/service/pg?value=precious", "PUT")
+        self.assertIn("API v2", self.warden_says(3, "doctor"))
+        snapshot = self.etcd.directory / "snapshot.db"
+        self.assertIn("API v2", self.warden_says(0, "snapshot", "save", str(snapshot)))
+        data = f"--data-dir={self.etcd.directory / 'restored'}"
+        plan = self.command.output("restore", "plan", snapshot, data, "-o", f"{snapshot}.json")
+        self.assertRegex(plan, "RISK.*API v2")
+
+
+def load_tests(
+    loader: unittest.TestLoader, _tests: unittest.TestSuite, _pattern: str | None
+) -> unittest.TestSuite:
+    return for_every_minor(loader, [MemberChanges])
+
+
+if __name__ == "__main__":
+    unittest.main()
