@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "exporter/base/act_as_owner.h"
-#include "exporter/base/host.h"
 #include "exporter/base/log.h"
 #include "exporter/collector/checkup.h"
 #include "exporter/doctor/backups.h"
@@ -18,7 +17,9 @@
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/observe_all.h"
 #include "exporter/health/assess.h"
+#include "exporter/machine/installed.h"
 #include "exporter/snapshot/source.h"
+#include "exporter/upkeep/readiness.h"
 
 namespace warden::doctor {
 namespace {
@@ -92,8 +93,8 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
                                 .clock = tools.clock,
                                 .log = *log,
                                 .certificates = certificates};
-  health::EtcdFacts gathered =
-      health::GatherEtcd(sources, view, machine::FindInstalled(tools.files, {.host = HostName()}));
+  const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
+  health::EtcdFacts gathered = health::GatherEtcd(sources, view, installed);
   gathered.subject.verdict = checkup.Finish(view);
   const ClusterFacts facts{
       .config = cluster, .view = view, .health = health::AssessEtcd(gathered), .now = gathered.now};
@@ -106,6 +107,12 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckRights(facts, TrySnapshot(*etcd, view, in_time(), timeout)));
   Append(checks, CheckClocks(facts));
   Append(checks, CheckSettings(gathered.local_members));
+  SystemResolver resolver(tools.clock);
+  const upkeep::Look look{.view = view,
+                          .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
+  Append(checks,
+         upkeep::CheckReadiness(look, installed, {tools.files, tools.clock, resolver, tools.stop}));
+  Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
   const Database database = FindDatabase(view);
   // Root could do what the daemon cannot.

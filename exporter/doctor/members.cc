@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/v2_keys.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/snapshot/verify.h"
 
@@ -44,6 +45,27 @@ Findings CheckSettings(const std::vector<upkeep::LocalMember>& members) {
       check.advice = member.advice;
     }
     checks.push_back(std::move(check));
+  }
+  return checks;
+}
+
+Findings CheckV2Keys(etcd::Cluster& cluster, const etcd::ClusterView& view,
+                     const Deadline& deadline) {
+  Findings checks;
+  // Each member decides for itself whether it serves this API.
+  for (const auto& [id, member] : etcd::StatusByMember(view)) {
+    const auto has_keys =
+        etcd::HasV2Keys(cluster, member->endpoint, member->status.value->version, deadline);
+    Finding check{.severity = Severity::kWarning,
+                  .subject = std::string(etcd::kV2Subject),
+                  .found = std::string(etcd::kV2Loss),
+                  .advice = std::string(etcd::kV2Advice)};
+    if (has_keys.ok() && *has_keys) return {check};
+    if (has_keys.ok()) continue;
+    checks = {{.severity = Severity::kNotChecked,
+               .subject = check.subject,
+               .found = "it is unknown whether the cluster has keys of this API: " +
+                        has_keys.error().message()}};
   }
   return checks;
 }

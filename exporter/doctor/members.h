@@ -8,6 +8,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
 #include "exporter/config/config.h"
+#include "exporter/etcd/cluster.h"
 #include "exporter/etcd/view.h"
 #include "exporter/upkeep/founders.h"
 
@@ -16,6 +17,10 @@ namespace warden::doctor {
 // Warns if an etcd of this machine would found a new, empty cluster after the loss of its data.
 // Pure.
 Findings CheckSettings(const std::vector<upkeep::LocalMember>& members);
+
+// Warns if the cluster has keys of the API v2, which no backup has.
+Findings CheckV2Keys(etcd::Cluster& cluster, const etcd::ClusterView& view,
+                     const Deadline& deadline);
 
 // Warns before an upgrade from etcd 3.5 to 3.6 if the database has other members than the cluster.
 // etcd 3.6 uses the list in the database, and does not start with a wrong one. The newest backup
