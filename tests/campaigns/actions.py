@@ -201,6 +201,41 @@ class ReplaceMember(Action):
             member.is_damaged = found[0] is not None
 
 
+@dataclass(frozen=True)
+class AbandonReplacement(Action):
+    """A replacement is killed. The operator finishes it by hand, and later runs it again."""
+
+    member: int
+    after_seconds: float
+    is_command = False
+
+    @classmethod
+    def choose(
+        cls, random: Random, installation: Installation, faults: Sequence[Fault]
+    ) -> Self | None:
+        if installation.members == 1 or any(each.affects_members for each in faults):
+            return None
+        return cls(random.randrange(installation.members), random.choice((1.0, 2.0, 3.5, 6.0)))
+
+    def perform(self, world: World, execute: Execute) -> None:
+        member = world.ranks[self.member]
+        others = [each for each in world.ranks if each is not member]
+        argv = ["etcd-warden", "member", "replace", member.name, "--yes", "--timeout=30s"]
+        argv += world.cluster.client_flags(others)
+        job = member.machine.begin(*argv, "--force")
+        job.ends_within(self.after_seconds)
+        job.kill()
+        job.finish()
+        world.repair()
+        wait_until(world.cluster.listed, LIMIT, "etcd lists its members")
+        before = (member.id, member.pid())
+        result = execute(lambda: member.machine.begin(*argv))
+        wait_until(world.cluster.listed, LIMIT, "etcd lists its members")
+        is_kept = before == (member.id, member.pid())
+        evidence = f"{self} has stopped or removed the good {member.name}, and ends with {result}"
+        world.report.judge("no-harm", None if is_kept else evidence, world.tags())
+
+
 def _difference(world: World, member: Member) -> list[str | None]:
     """How the keys of the member differ from the log, as a list that is never empty."""
     history = world.witness.history
@@ -424,6 +459,6 @@ class Compaction(Load):
 
 
 ACTIONS: tuple[type[Action], ...] = (
-    *(TakeBackup, SaveSnapshot, Defragment, ReplaceMember, RestoreKeys),
+    *(TakeBackup, SaveSnapshot, Defragment, ReplaceMember, AbandonReplacement, RestoreKeys),
     *(RestoreWithEtcdutl, RestoreCluster, MassDeletion, ManyLeases, Compaction),
 )
