@@ -8,8 +8,9 @@
 #include <string_view>
 
 #include "exporter/machine/join_settings.h"
-#include "exporter/machine/service_unit.h"
+#include "exporter/machine/shell_command.h"
 #include "exporter/machine/static_pod.h"
+#include "exporter/machine/unit_syntax.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace machine = warden::machine;
@@ -17,8 +18,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string text(reinterpret_cast<const char*>(data), size);
   const auto pod = machine::ParseStaticPod(text, "etcd", "etcd.yaml");
   if (!pod.ok() && pod.error().message().empty()) std::abort();
-  machine::ParseServiceUnit({text, text}, "etcd.service", "db-1",
-                            [&](const auto& /*file*/) { return std::string(text); });
+  const machine::Specifiers specifiers = machine::MakeSpecifiers("etcd.service", "db-1", "");
+  for (const auto& [name, value] : machine::ReadSection(text, "[Service]")) {
+    machine::SplitUnitWords(value).ok();
+    machine::ReplaceSpecifiers(value, specifiers).ok();
+  }
+  machine::ProgramFlags variables;
+  machine::ReadEnvironmentFile(text, variables);
+  machine::ReadShellCommand(text, {}).ok();
   const auto changed = machine::SetInitialCluster(text, kMembers, machine::kJoin);
   if (changed && changed->find(kMembers) == std::string::npos) std::abort();
   return 0;
