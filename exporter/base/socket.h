@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "exporter/base/clock.h"
+#include "exporter/base/ip_address.h"
 
 namespace warden {
 
@@ -27,5 +28,8 @@ class Socket {
  private:
   const int fd_;
 };
+
+// Only an address of this machine can be bound.
+bool IsForeignAddress(const IpAddress& address);
 
 }  // namespace warden

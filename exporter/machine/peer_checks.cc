@@ -1,10 +1,6 @@
 #include "exporter/machine/peer_checks.h"
 
-#include <netinet/in.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <optional>
 #include <set>
 #include <utility>
@@ -25,20 +21,6 @@ bool IsLoopbackUrl(const std::string& url) {
   return address.ok() &&
          (address->host == "localhost" || address->host == "::1" ||
           (address->host.starts_with("127.") && ParseIpAddress(address->host).ok()));
-}
-
-// Only an address of this machine can be bound.
-bool IsForeignAddress(const IpAddress& address) {
-  sockaddr_in ipv4{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {}, .sin_zero = {}};
-  sockaddr_in6 ipv6{};
-  ipv6.sin6_family = AF_INET6;
-  std::memcpy(&ipv4.sin_addr, &address.at(kIpv4PrefixBits / 8), sizeof(ipv4.sin_addr));
-  std::memcpy(&ipv6.sin6_addr, address.data(), address.size());
-  const Socket socket(IsIpv4(address) ? AF_INET : AF_INET6, SOCK_DGRAM);
-  const int bound = IsIpv4(address)
-                        ? ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv4), sizeof(ipv4))
-                        : ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv6), sizeof(ipv6));
-  return bound < 0 && errno == EADDRNOTAVAIL;
 }
 
 Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const PreflightTools& tools) {
@@ -72,10 +54,11 @@ std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const Prefligh
   }
   for (const std::string& url : listens) {
     if (etcd.is_in_container || !IsOfAnotherMachine(url, tools)) continue;
-    return AddressFinding(Severity::kError,
-                          "etcd cannot listen at " + url + ", which is no address of this machine",
-                          "correct the addresses in the settings, and tell the cluster a new peer "
-                          "URL with `etcd-warden member update`");
+    return AddressFinding(
+        Severity::kError,
+        "etcd cannot listen at " + url + ", which is not an address of this machine",
+        "correct the addresses in the settings, and tell the cluster a new peer "
+        "URL with `etcd-warden member update`");
   }
   return std::nullopt;
 }
@@ -111,7 +94,7 @@ std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::st
   const Result<HostAndPort> address = ParseHostAndPort(url);
   if (url.starts_with("unix")) return "";
   if (!address.ok() || (!url.starts_with("http://") && !url.starts_with("https://"))) {
-    return "is no peer URL such as https://10.0.0.14:2380";
+    return "is not a peer URL such as https://10.0.0.14:2380";
   }
   if (address->host == "0.0.0.0" || address->host == "::") return "names no machine";
   const bool is_alone = !other.empty() && std::ranges::none_of(other, IsLoopbackUrl);
