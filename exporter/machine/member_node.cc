@@ -111,8 +111,10 @@ class PodNode final : public TextNode {
     return pods_.RemoveHolding();
   }
   // The kubelet restarts a pod whose manifest changes. `kubeadm join` leaves the state "existing",
-  // too.
-  Status SetJoined(const std::string& /*initial_cluster*/) override { return {}; }
+  // too. A run that was killed in Start can have left the empty directory.
+  Status SetJoined(const std::string& /*initial_cluster*/) override {
+    return pods_.RemoveHolding();
+  }
   std::vector<std::string> DescribeLog() override { return DescribePodLog(tools().files); }
   std::string StopCommand() const override {
     return "mv " + ShellWord((files_.manifests / files_.etcd().file).string()) + " " +
