@@ -209,7 +209,7 @@ Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& o
   if (begun && !begun->is_over()) {
     context.progress.Step(
         "an earlier replacement was not finished, but the cluster no longer needs its next step, "
-        "so the member is judged anew" +
+        "so the member is judged again" +
         (begun->snapshot.empty() ? "" : "; its snapshot is " + begun->snapshot.string()));
   }
   return PlanAllSteps(look, options, context);

@@ -194,7 +194,7 @@ class Repairs(Services):
         self.await_health(self.machines)
         self.machines[1].systemctl("stop")
         self.await_health(self.machines[::2])
-        self.assertIn("judged anew", self.replace(machine, 1))
+        self.assertIn("judged again", self.replace(machine, 1))
         self.assertEqual([], list(machine.member.data.glob("member.replaced-*")))
         self.await_health(self.machines[::2])
 

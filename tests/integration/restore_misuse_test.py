@@ -184,8 +184,8 @@ class Plans(MisuseTest):
         for code, words, flags in (
             (2, MEMBERS_KNOWN, [plan, "--member=etcd-9"]),
             (2, MEMBERS_KNOWN, [plan]),
-            (2, "only cluster, data-dir, log and peers-down can be ignored",
-             [plan, "--member=etcd-1", "--ignore=space"]),
+            (2, "only these checks can be ignored: cluster, data-dir, log, peers-down",
+             [plan, "--member=etcd-1", "--ignore=owner"]),
             (2, "UID:GID", [plan, "--member=etcd-1", "--owner=etcd:etcd"]),
             (2, "UID:GID", [plan, "--member=etcd-1", "--owner=1"]),
             (2, "either --plan FILE or a snapshot", ["--member=etcd-1"]),

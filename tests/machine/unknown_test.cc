@@ -39,10 +39,10 @@ class UnitForms : public ::testing::Test {
 };
 
 TEST_F(UnitForms, AreUnknownUnlessEveryPartIsUnderstood) {
-  Write("/twice.yml", "data-dir: /a\ndata-dir: /b\n");
+  Write("/etc/twice.yml", "data-dir: /a\ndata-dir: /b\n");
   Write("/opt/etcd", "#!/bin/sh\nexec docker run etcd\n");
   for (const std::string service : {
-           "ExecStart=/usr/bin/etcd --config-file /twice.yml",
+           "ExecStart=/usr/bin/etcd --config-file /etc/twice.yml",
            "ExecStart=/usr/bin/etcd --config-file /missing.yml",
            "ExecStart=/usr/bin/etcd --data-dir=%h/data",
            "ExecStart=/usr/bin/etcd --data-dir=${HOME}/data",
@@ -71,7 +71,7 @@ TEST_F(UnitForms, NameTheirDataDirectory) {
   Write("/conf.d/1.conf", "ETCD_DATA_DIR=/early\n");
   Write("/conf.d/2.conf", "ETCD_DATA_DIR=\"/srv/\\\ndata\"\n");
   Write("/srv/etcd.yml", "data-dir: data\n");
-  Write("/docker.env", "ETCD_CONFIG_FILE=/conf/inner.yml\n");
+  Write("/etc/docker.env", "ETCD_CONFIG_FILE=/conf/inner.yml\n");
   Write("/host/inner.yml", "data-dir: /inner/data\n");
   for (const std::string service : {
            "ExecStart=/usr/bin/etcd\nEnvironmentFile=-/conf.d/*.conf",
@@ -81,7 +81,7 @@ TEST_F(UnitForms, NameTheirDataDirectory) {
            "ExecStart=/bin/sh -c 'cd /srv && export A=data; exec etcd --data-dir \"$A\" >/log "
            "2>&1'",
            "ExecStart=/usr/bin/docker run -v /srv:/a -e ETCD_DATA_DIR=/a/data etcd:3.5",
-           "ExecStart=/usr/bin/docker run -v /srv:/inner -v /host:/conf --env-file /docker.env "
+           "ExecStart=/usr/bin/docker run -v /srv:/inner -v /host:/conf --env-file /etc/docker.env "
            "etcd:3.5",
        }) {
     const InstalledEtcd etcd = Read(service);
@@ -128,17 +128,17 @@ TEST_F(UnitForms, OfAStaticPodCanBeUnknown) {
 }
 
 TEST_F(UnitForms, AreEditedOnlyIfTheCopyReadsBack) {
-  const std::string service = "EnvironmentFile=/env\nExecStart=/usr/bin/etcd --name=a";
+  const std::string service = "EnvironmentFile=/etc/env\nExecStart=/usr/bin/etcd --name=a";
   const std::string continued = "ETCD_INITIAL_CLUSTER=\"b=http://b:1,\\\na=http://a:1\"\n";
-  Write("/env", continued + "ETCD_INITIAL_CLUSTER_STATE=new\n");
+  Write("/etc/env", continued + "ETCD_INITIAL_CLUSTER_STATE=new\n");
   EXPECT_EQ(Edit(service), continued + "ETCD_INITIAL_CLUSTER_STATE=existing\n");
   EXPECT_TRUE(Edit(service, "a=http://a:1,c=http://c:1").ends_with("by hand"));
-  Write("/env", continued + "ETCD_INITIAL_CLUSTER_STATE=existing\n");
+  Write("/etc/env", continued + "ETCD_INITIAL_CLUSTER_STATE=existing\n");
   EXPECT_EQ(Edit(service), "no edit");
-  Write("/env", "ETCD_INITIAL_CLUSTER=a=http://a:1\n");
+  Write("/etc/env", "ETCD_INITIAL_CLUSTER=a=http://a:1\n");
   EXPECT_TRUE(Edit(service + " --initial-cluster-state=new").ends_with("by hand"));
   EXPECT_TRUE(Edit(service, "a=http://a:1,b=http://`id`:1").ends_with("by hand"));
-  EXPECT_EQ(*disk_.ReadAll("/env", 100), "ETCD_INITIAL_CLUSTER=a=http://a:1\n");
+  EXPECT_EQ(*disk_.ReadAll("/etc/env", 100), "ETCD_INITIAL_CLUSTER=a=http://a:1\n");
 }
 
 }  // namespace

@@ -104,11 +104,11 @@ TEST_F(ReclaimTest, WarnsOfTheAlarmsReturnIfOnlyTheConfigurationTellsTheQuota) {
   EXPECT_TRUE(progress_.steps.back().starts_with("etcd does not tell the quota"));
 }
 
-TEST_F(ReclaimTest, AFullClusterOfThreeKeepsItsQuorum) {
+TEST_F(ReclaimTest, AFullClusterOfThreeIsFreedWithADeadMember) {
   RaiseNoSpace(100'000'000);
   StopThirdMember();
   options_.selection->ignored = {"members"};
-  EXPECT_TRUE(Plan().readiness.message().find("(quorum)") != std::string::npos);
+  EXPECT_EQ(Plan().readiness.message(), "") << "the cluster takes no writes in any case";
 }
 
 TEST_F(ReclaimTest, TheConfiguredQuotaKeepsTheAlarmUnlessEtcdHasNoQuota) {

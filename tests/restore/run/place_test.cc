@@ -201,8 +201,8 @@ TEST_F(PlaceTest, IsAskedForWhereAContainerHidesIt) {
 TEST_F(PlaceTest, IsNotThatOfAStoppedSourceUnlessItIsNamed) {
   Put(disk_, kDataDir / "member" / "snap" / "db",
       testing::BoltFile(testing::EtcdBuckets(), {}).bytes());
-  plan_.assumes_data_dirs = true;
-  EXPECT_TRUE(FindPlace(disk_, plan_, "a", {}).ok()) << "the new cluster replaces the source";
+  for (MemberPlace& place : plan_.places) place.data_dir = kDataDir;
+  EXPECT_EQ(FindPlace(disk_, plan_, "a", {}).status().message(), "") << "it replaces the source";
   plan_ = *MakePlan(facts_, WishesFor("s=http://s:2380"), clock_.Now());
   plan_.assumes_data_dirs = true;
   const std::string refusal = FindPlace(disk_, plan_, "s", {}).status().message();

@@ -151,10 +151,10 @@ TEST_F(PreflightTest, GivesNothingToRootWhereAnotherRunsEtcd) {
 }
 
 TEST_F(PreflightTest, SaysWhatMayBeIgnored) {
-  for (const char* name : {"cluster", "data-dir", "log", "peers-down"}) {
+  for (const char* name : {"cluster", "data-dir", "log", "peers-down", "space"}) {
     EXPECT_TRUE(CanBeIgnored(name)) << name;
   }
-  for (const char* name : {"", "space", "owner", "down"}) EXPECT_FALSE(CanBeIgnored(name)) << name;
+  for (const char* name : {"", "owner", "down"}) EXPECT_FALSE(CanBeIgnored(name)) << name;
 }
 
 }  // namespace
