@@ -14,6 +14,7 @@
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
 #include "exporter/upkeep/claim.h"
+#include "exporter/upkeep/readiness.h"
 
 namespace warden::cli {
 namespace {
@@ -71,7 +72,11 @@ Status ChangeMember(Console& console, const ChangeFlags& flags, const Clock& clo
                                   .stop = interruption.token(),
                                   .look_timeout = target.timeout,
                                   .timeout = timeout};
-  WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(tools).LookNow());
+  WARDEN_ASSIGN_OR_RETURN(upkeep::Look look, upkeep::Membership(tools).LookNow());
+  if (change.kind == ChangeKind::kUpdate) {
+    SystemResolver resolver(clock);
+    upkeep::FindClosedUrls(look, change.peer_urls, resolver, clock, interruption.token());
+  }
   WARDEN_ASSIGN_OR_RETURN(upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
   progress.Step((plan.is_needed ? "plan: " : "") + plan.summary);
   if (!flags.is_preview) {

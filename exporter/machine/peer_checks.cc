@@ -16,13 +16,6 @@ namespace {
 
 constexpr Seconds kPeerPatience{3};
 
-bool IsLoopbackUrl(const std::string& url) {
-  const Result<HostAndPort> address = ParseHostAndPort(url);
-  return address.ok() &&
-         (address->host == "localhost" || address->host == "::1" ||
-          (address->host.starts_with("127.") && ParseIpAddress(address->host).ok()));
-}
-
 Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const PreflightTools& tools) {
   WARDEN_ASSIGN_OR_RETURN(const HostAndPort address, ParseHostAndPort(url));
   if (const Result<IpAddress> literal = ParseIpAddress(address.host); literal.ok()) {
@@ -89,6 +82,13 @@ std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd&
 }
 
 }  // namespace
+
+bool IsLoopbackUrl(const std::string& url) {
+  const Result<HostAndPort> address = ParseHostAndPort(url);
+  return address.ok() &&
+         (address->host == "localhost" || address->host == "::1" ||
+          (address->host.starts_with("127.") && ParseIpAddress(address->host).ok()));
+}
 
 std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::string>& other) {
   const Result<HostAndPort> address = ParseHostAndPort(url);

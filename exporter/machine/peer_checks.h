@@ -24,4 +24,6 @@ std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::st
 bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::string>& other,
                     const PreflightTools& tools);
 
+bool IsLoopbackUrl(const std::string& url);
+
 }  // namespace warden::machine

@@ -202,6 +202,9 @@ Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Resto
 
 Status PreviewMember(const RunOptions& run, const RestoreTools& tools) {
   WARDEN_RETURN_IF_ERROR(FindBegun(tools.files, run).status());
+  if (const Status opened = tools.files.Open(run.snapshot).status(); !opened.ok()) {
+    tools.progress.Note("the run will need the snapshot: " + opened.message());
+  }
   MemberPlace place = *run.plan.PlaceOf(run.member);
   const Files::Path parent = machine::NearestDirectory(tools.files, place.data_dir.parent_path());
   // The run creates a missing parent, on the disk of the next directory.

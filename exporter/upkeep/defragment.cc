@@ -183,6 +183,13 @@ Result<std::vector<MemberSpace>> ChooseMembers(const SpaceLook& look,
     if (Find(look, member->id) == nullptr) {
       return Status(Code::kUnavailable, "member " + name + ": it does not answer; start it first");
     }
+    if (member->is_learner) {
+      return Status(Code::kFailedPrecondition,
+                    "member " + name +
+                        ": etcd does not defragment a learner; first run `etcd-warden member "
+                        "promote " +
+                        name + "`");
+    }
     named.insert(member->id);
   }
   // etcd counts the pages that a compaction freed only after later writes, which it refuses now.

@@ -101,9 +101,13 @@ std::optional<Obstacle> FindLostQuorum(const diagnosis::Verdict& verdict) {
   if (verdict.has_quorum == true) {
     return Obstacle{kQuorumCheck, "only " + count, "give --endpoints that reach all members"};
   }
+  const bool enough_run = verdict.voters_answering > verdict.voters / 2;
   return Obstacle{kQuorumCheck, "the cluster has no quorum: " + count,
-                  "start the members that still have their data; only if these are too few for a "
-                  "quorum, restore a backup with `restore plan`"};
+                  enough_run ? "enough voters run, so check their disks, and that each listens at "
+                               "its peer URL in the member list and reaches the others; "
+                               "`etcd-warden status` names the cause"
+                             : "start the members that still have their data; only if these are "
+                               "too few for a quorum, restore a backup with `restore plan`"};
 }
 
 std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::MemberList& members,

@@ -33,7 +33,15 @@ Result<const etcd::Member*> Look::FindNamed(const std::string& name) const {
                 "member " + name +
                     (count == 0 ? ": the cluster has no such member; its members are "
                                 : ": several members have this name; give one of the ids of ") +
-                    Join(known, ", "));
+                    Join(known, ", ") +
+                    (std::ranges::count(members, "", &etcd::Member::name) > 0
+                         ? "; a new member gets its name when its etcd has started"
+                         : ""));
+}
+
+bool Look::IsClosed(const std::vector<std::string>& peer_urls) const {
+  return !peer_urls.empty() &&
+         std::ranges::all_of(peer_urls, [&](const auto& url) { return closed_urls.contains(url); });
 }
 
 std::vector<std::string> Look::PeerUrlsBeside(std::uint64_t id) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@ namespace warden::upkeep {
 struct Look {
   etcd::ClusterView view;
   etcd::MemberList members;
+  // Peer URLs that have refused a connection from this machine. Most looks do not ask.
+  std::set<std::string> closed_urls = {};
 
   diagnosis::Verdict Diagnose() const {
     return diagnosis::Diagnose({.view = view, .members = &members});
@@ -27,6 +30,7 @@ struct Look {
   // By its name or its id. kInvalidArgument lists the members; two members can share a name.
   Result<const etcd::Member*> FindNamed(const std::string& name) const;
 
+  bool IsClosed(const std::vector<std::string>& peer_urls) const;   // all of them
   std::vector<std::string> PeerUrlsBeside(std::uint64_t id) const;  // of all other members
   std::vector<etcd::Alarm> Alarms(etcd::AlarmType type) const;
   std::string OldestVersion() const;  // of the members that answer; empty if none does

@@ -51,13 +51,20 @@ Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& look,
   const bool works = verdict.Works(member.id);
   const int voters = verdict.voters - (member.is_learner ? 0 : 1);
   const int working = verdict.voters_working - (works && !member.is_learner ? 1 : 0);
-  return ChangePlan{
+  ChangePlan plan{
       .member = member,
       .summary = what + (works ? ", which works" : ", which does not work") + ". Afterwards " +
                  std::to_string(working) + " of " + std::to_string(voters) +
                  " voters work, and the cluster never accepts the data of this member again",
       .next_steps = {"Disable the etcd of the removed member, and take its address out of the "
                      "endpoints of the clients."}};
+  if (!look.Alarms(etcd::AlarmType::kCorrupt).empty()) {
+    plan.next_steps.emplace_back(
+        "The alarm CORRUPT still stops all writes. If `etcdctl endpoint hashkv --cluster` shows "
+        "the same "
+        "hash for all remaining members, run `etcdctl alarm disarm`.");
+  }
+  return plan;
 }
 
 Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& look, etcd::Member member) {
@@ -73,7 +80,8 @@ Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& look, etcd
   const std::string old = Join(std::exchange(member.peer_urls, change.peer_urls), ",");
   return ChangePlan{
       .member = member,
-      .summary = "change the peer URL of " + who + " from " + old + " to " + urls,
+      .summary = "change the peer URL of " + who + " from " + old + " to " + urls +
+                 (look.IsClosed(change.peer_urls) ? ", which refuses connections now" : ""),
       .next_steps = {"Check that --listen-peer-urls, --initial-advertise-peer-urls "
                      "and the peer certificate of this member have the new address."}};
 }
@@ -92,6 +100,16 @@ Status ConfirmPromotion(const Membership& membership, const MemberTools& tools, 
         if (std::ranges::count(check.agreeing, id) > 0) return {};
         return {Code::kUnavailable, "it could not be compared with the other members"};
       });
+}
+
+// Members that fall behind get their data from the leader.
+Status CheckHasDataOfMajority(const MemberTools& tools, const etcd::Member& member) {
+  const collector::HashCheck check = CompareMemberHashes(tools.cluster, tools.clock, tools.stop);
+  if (std::ranges::count(check.mismatched, member.id, &etcd::Member::id) == 0) return {};
+  return {Code::kFailedPrecondition,
+          "move the leadership to " + etcd::Describe(member) +
+              ": its data differs from that of other members; `etcd-warden member replace " +
+              FormatId(member.id) + " --plan` shows the way"};
 }
 
 Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& planned,
@@ -119,6 +137,7 @@ Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& plann
       WARDEN_RETURN_IF_ERROR(membership.Update(id, change.peer_urls));
       break;
     case Kind::kMoveLeader:
+      WARDEN_RETURN_IF_ERROR(CheckHasDataOfMajority(tools, planned.member));
       WARDEN_RETURN_IF_ERROR(membership.MoveLeader(id));
       break;
   }
@@ -139,7 +158,6 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
     plan.is_needed = member->is_learner;
     plan.summary = plan.is_needed ? "give " + who + " its vote as soon as it has all data"
                                   : who + " has its vote already";
-    if (!plan.is_needed) return plan;
     WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindObstaclesToPromote(look, *member)));
     return plan;
   }
@@ -153,6 +171,10 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
 Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
                                  const MemberTools& tools, etcd::WorkLock& lock,
                                  ProgressSink& progress) {
+  // An earlier run can have given the vote, and then have failed to compare the data.
+  if (!planned.is_needed && change.kind == Kind::kPromote) {
+    WARDEN_RETURN_IF_ERROR(ConfirmPromotion(Membership(tools), tools, planned.member.id));
+  }
   if (!planned.is_needed) return planned;
   WARDEN_ASSIGN_OR_RETURN(
       etcd::Claim claim,

@@ -55,8 +55,10 @@ Obstacles CheckPeerUrls(const Look& look, const etcd::Member* own,
 
 }  // namespace
 
-bool AddsWhileAVoterIsDown(const std::string& version) {
-  return HasFix(version, 30, 11);
+bool AddsWhileAVoterIsDown(const Look& look, int leaving) {
+  const diagnosis::Verdict verdict = look.Diagnose();
+  return HasFix(look.OldestVersion(), 30, 11) &&
+         verdict.voters_working > (verdict.voters - leaving + 1) / 2;
 }
 
 Obstacles FindObstaclesToRemove(const Look& look, const etcd::Member& member) {
@@ -82,8 +84,10 @@ Obstacles FindObstaclesToRemove(const Look& look, const etcd::Member& member) {
                          (working < voters ? "first remove the members that do not work" : grow) +
                              ", or add --ignore tolerance"});
   }
-  Append(obstacles, ObstaclesOf(look, member.id, kCorruptCheck));
-  return obstacles;
+  // The alarm also refuses `member add`, so its advice comes first.
+  Obstacles all = ObstaclesOf(look, member.id, kCorruptCheck);
+  Append(all, obstacles);
+  return all;
 }
 
 Obstacles FindObstaclesToAdd(const Look& look, const std::string& name,
@@ -108,7 +112,7 @@ Obstacles FindObstaclesToAdd(const Look& look, const std::string& name,
   }
   const std::uint64_t own = added == nullptr ? 0 : added->id;
   for (const Obstacle& each : ObstaclesOf(look, own, kMembersCheck)) {
-    if (!each.is_down || !AddsWhileAVoterIsDown(look.OldestVersion())) obstacles.push_back(each);
+    if (!each.is_down || !AddsWhileAVoterIsDown(look)) obstacles.push_back(each);
   }
   Append(obstacles, ObstaclesOf(look, own, kCorruptCheck));
   Append(obstacles, ObstaclesOf(look, own, kVersionsCheck));
@@ -118,7 +122,7 @@ Obstacles FindObstaclesToAdd(const Look& look, const std::string& name,
 Obstacles FindObstaclesToPromote(const Look& look, const etcd::Member& member) {
   if (const auto lost = FindLostQuorum(look.Diagnose())) return {*lost};
   if (etcd::ReachedMembers(look.view, look.members).contains(member.id)) return {};
-  return {{kQuorumCheck, "the learner does not answer, so its vote would be missing",
+  return {{kQuorumCheck, "the member does not answer, so its vote would be missing",
            "start its etcd, or add its client URL to --endpoints"}};
 }
 
@@ -138,6 +142,18 @@ Obstacles FindObstaclesToUpdate(const Look& look, const etcd::Member& member,
     obstacles.push_back({kToleranceCheck, "the cluster would lose its quorum if the URL is wrong",
                          "first bring the other members back, or check the URL and add --ignore "
                          "tolerance"});
+  }
+  // Open connections outlive a wrong URL, so the members work until they restart.
+  const auto closed = std::ranges::count_if(look.members, [&](const etcd::Member& each) {
+    return !each.is_learner && look.IsClosed(each.id == member.id ? peer_urls : each.peer_urls);
+  });
+  if (!is_needed && verdict.voters > 1 && look.IsClosed(peer_urls) &&
+      closed > (verdict.voters - 1) / 2 && closed > 1) {
+    obstacles.push_back({kToleranceCheck,
+                         "the peer URLs of " + std::to_string(closed) +
+                             " voters would refuse connections, so a restart could end the quorum",
+                         "first let the other members listen at their peer URLs, or correct these "
+                         "URLs; if a firewall refuses this machine, add --ignore tolerance"});
   }
   return obstacles;
 }

@@ -21,7 +21,9 @@ std::vector<Obstacle> FindObstaclesToUpdate(const Look& look, const etcd::Member
                                             const std::vector<std::string>& peer_urls);
 std::vector<Obstacle> FindObstaclesToLead(const Look& look, const etcd::Member& member);
 
-// Whether this etcd adds a member while a voter is down. Older versions refuse it.
-bool AddsWhileAVoterIsDown(const std::string& version);
+// Whether etcd adds a member while a voter is down, after `leaving` voters that do not work were
+// removed. Older versions never do. Newer versions need a quorum that counts the new member as
+// down.
+bool AddsWhileAVoterIsDown(const Look& look, int leaving = 0);
 
 }  // namespace warden::upkeep

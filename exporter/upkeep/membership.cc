@@ -1,6 +1,7 @@
 #include "exporter/upkeep/membership.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
@@ -14,6 +15,8 @@ namespace {
 // moment behind.
 constexpr std::uint64_t kLearnerLagMax = 100;
 constexpr Seconds kNewsAfter{30};
+// For so long, a member may name the old leader, or none.
+constexpr Seconds kFollowPatience{15};
 
 Status NotYet(std::string missing) {
   return {Code::kUnavailable, std::move(missing)};
@@ -40,7 +43,9 @@ Result<config::Endpoint> ChooseContact(const Look& look, std::uint64_t except) {
   return *found;
 }
 
-Status CheckHasCaughtUp(const Look& look, std::uint64_t id) {
+// In a quiet cluster, a learner whose link is cut is only a few entries behind. So it must also
+// have `target`, which is set to the newest entry at the first look.
+Status CheckHasCaughtUp(const Look& look, std::uint64_t id, std::optional<std::uint64_t>& target) {
   const auto answers = etcd::StatusByMember(look.view);
   const auto own = answers.find(id);
   if (own == answers.end()) {
@@ -52,10 +57,22 @@ Status CheckHasCaughtUp(const Look& look, std::uint64_t id) {
   for (const auto& [each, endpoint] : answers) {
     newest = std::max(newest, endpoint->status.value->raft_index);
   }
-  const std::uint64_t behind =
-      newest - std::min(newest, own->second->status.value->raft_applied_index);
-  if (behind <= kLearnerLagMax) return {};
-  return NotYet("the new member is " + std::to_string(behind) + " raft entries behind");
+  if (!target) target = newest;
+  const std::uint64_t applied = own->second->status.value->raft_applied_index;
+  const std::uint64_t behind = newest - std::min(newest, applied);
+  if (behind <= kLearnerLagMax && applied >= *target) return {};
+  return NotYet("the new member is " + std::to_string(behind) +
+                " raft entries behind; if this number does not fall, check its link to the leader");
+}
+
+// Names a member that answers and has another leader; empty if there is none.
+std::string FindStraggler(const Look& look, std::uint64_t leader) {
+  for (const auto& [id, endpoint] : etcd::StatusByMember(look.view)) {
+    const etcd::Member* member = look.Find(id);
+    if (endpoint->status.value->leader_id == leader) continue;
+    return member == nullptr ? "member " + FormatId(id) : etcd::Describe(*member);
+  }
+  return "";
 }
 
 }  // namespace
@@ -94,20 +111,34 @@ Status Membership::Await(const std::string& goal, const Guard& check) const {
   }
 }
 
-Status Membership::MoveLeader(std::uint64_t to) const {
+Status Membership::AwaitLeader(std::uint64_t to) const {
   return Await("move the leadership", [&](const Look& look) {
     const std::uint64_t leader = look.Diagnose().leader_id;
     const auto answers = etcd::StatusByMember(look.view);
-    const auto follows = [&](const auto& answer) {
-      return answer.second->status.value->leader_id == to;
-    };
-    if (leader == to) {
-      return std::ranges::all_of(answers, follows) ? Status()
-                                                   : NotYet("a member names another leader");
-    }
+    if (leader == to) return Status();
     if (!answers.contains(leader)) return NotYet("the leader does not answer");
     return AfterCall(tools_.upkeep.MoveLeader(answers.at(leader)->endpoint, to, Soon()));
   });
+}
+
+Status Membership::MoveLeader(std::uint64_t to) const {
+  WARDEN_ASSIGN_OR_RETURN(const Look before, LookNow());
+  const std::uint64_t old_leader = before.Diagnose().leader_id;
+  WARDEN_RETURN_IF_ERROR(AwaitLeader(to));
+  MemberTools hurried = tools_;
+  hurried.timeout = std::min<Milliseconds>(tools_.timeout, kFollowPatience);
+  Status followed = Membership(hurried).Await("move the leadership", [&](const Look& look) {
+    const std::string straggler = FindStraggler(look, to);
+    return straggler.empty() ? Status() : NotYet(straggler + " does not follow the new leader");
+  });
+  if (followed.code() != Code::kDeadlineExceeded || old_leader == 0) return followed;
+  // A link between two followers can be cut without harm, until one of them leads.
+  const Status returned = AwaitLeader(old_leader);
+  return {returned.ok() ? Code::kFailedPrecondition : Code::kUnknown,
+          followed.message() + ", so their link may be cut; " +
+              (returned.ok() ? "the old leader has the leadership again"
+                             : "the leadership could not be moved back") +
+              "; `etcd-warden status` names cut links"};
 }
 
 Status Membership::GiveAwayLeadership(std::uint64_t from) const {
@@ -162,10 +193,11 @@ Result<std::uint64_t> Membership::AddLearner(const std::vector<std::string>& pee
 Status Membership::Promote(std::uint64_t id) const {
   tools_.say("wait until the new member has all data");
   std::string version;
+  std::optional<std::uint64_t> target;
   const Status promoted = Await("promote the new member", [&](const Look& look) -> Status {
     const etcd::Member* member = look.Find(id);
     if (member == nullptr) return {Code::kAborted, "another user has removed the new member"};
-    WARDEN_RETURN_IF_ERROR(CheckHasCaughtUp(look, id));
+    WARDEN_RETURN_IF_ERROR(CheckHasCaughtUp(look, id, target));
     version = look.OldestVersion();
     if (!member->is_learner) return {};
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, id));

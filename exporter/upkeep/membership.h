@@ -38,6 +38,8 @@ class Membership {
   // out. A refusal of the user or of the arguments ends the wait at once, and so does kAborted.
   Status Await(const std::string& goal, const Guard& check) const;
 
+  // Moves the leadership back if a member does not follow the new leader. kUnknown: this has
+  // failed.
   Status MoveLeader(std::uint64_t to) const;
   // Moves the leadership to a voter that works, if this member has it.
   Status GiveAwayLeadership(std::uint64_t from) const;
@@ -52,6 +54,7 @@ class Membership {
 
  private:
   Deadline Soon() const;
+  Status AwaitLeader(std::uint64_t to) const;
 
   MemberTools tools_;
 };

@@ -65,6 +65,20 @@ std::optional<Finding> FindMovedMember(const Look& look, const etcd::Member& mem
   return ReportNewAddress(look, member, moved, "it accepts connections only at " + moved);
 }
 
+std::optional<Finding> FindClosedPort(const Look& look, const etcd::Member& member) {
+  if (!look.IsClosed(member.peer_urls) || !look.Diagnose().Works(member.id)) return std::nullopt;
+  // If all members refuse this machine, a firewall is the more likely cause.
+  const bool are_all_closed = look.IsClosed(look.PeerUrlsBeside(0));
+  return Finding{.severity = are_all_closed ? Severity::kNotChecked : Severity::kWarning,
+                 .subject = "address of " + etcd::Describe(member),
+                 .found = "the member works, but its peer URL " + Join(member.peer_urls, ",") +
+                          " refuses connections from this machine",
+                 .advice =
+                     "unless a firewall refuses them, the member is cut off after the next "
+                     "restart: correct --listen-peer-urls, or the URL with `etcd-warden "
+                     "member update`"};
+}
+
 Findings CheckLocalMember(const Look& look, const etcd::Member& member,
                           const machine::InstalledEtcd& etcd,
                           const machine::PreflightTools& tools) {
@@ -99,6 +113,25 @@ Findings CheckLocalMember(const Look& look, const etcd::Member& member,
 }
 
 }  // namespace
+
+void FindClosedUrls(Look& look, const std::vector<std::string>& more, Resolver& resolver,
+                    const Clock& clock, const std::stop_token& stop) {
+  std::vector<std::string> urls = look.PeerUrlsBeside(0);
+  urls.insert(urls.end(), more.begin(), more.end());
+  for (const std::string& url : urls) {
+    // On another machine, a loopback address is not that of the member.
+    const bool is_elsewhere =
+        machine::IsLoopbackUrl(url) &&
+        std::ranges::none_of(look.view.endpoints, [](const etcd::EndpointView& each) {
+          return machine::IsLoopbackUrl(each.endpoint.url);
+        });
+    if (is_elsewhere) continue;
+    // A refusal comes at once.
+    const auto answer = machine::AskAddress(
+        resolver, url, {.at = clock.Steady() + Milliseconds(500), .stop = stop});
+    if (answer.ok() && *answer == TcpAnswer::kRefused) look.closed_urls.insert(url);
+  }
+}
 
 machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id) {
   machine::StartConditions conditions{.version = look.OldestVersion(),
@@ -136,9 +169,14 @@ Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEt
     if (member == nullptr) continue;
     std::ranges::move(CheckLocalMember(look, *member, etcd, tools), std::back_inserter(findings));
   }
+  if (look.members.size() < 2) return findings;
+  Look probed = look;
+  FindClosedUrls(probed, {}, tools.resolver, tools.clock, tools.stop);
   for (const etcd::Member& member : look.members) {
-    if (look.members.size() < 2 || std::ranges::count(reported, member.id) > 0) continue;
-    if (auto moved = FindMovedMember(look, member, tools)) findings.push_back(*std::move(moved));
+    if (std::ranges::count(reported, member.id) > 0) continue;
+    std::optional<Finding> finding = FindMovedMember(look, member, tools);
+    if (!finding) finding = FindClosedPort(probed, member);
+    if (finding) findings.push_back(*std::move(finding));
   }
   return findings;
 }

@@ -18,4 +18,8 @@ machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id);
 Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEtcd>& installed,
                         const machine::PreflightTools& tools);
 
+// Tries the peer URLs of the members and `more`, and notes in the look which refuse connections.
+void FindClosedUrls(Look& look, const std::vector<std::string>& more, Resolver& resolver,
+                    const Clock& clock, const std::stop_token& stop);
+
 }  // namespace warden::upkeep

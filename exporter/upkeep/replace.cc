@@ -76,9 +76,11 @@ class Run {
   // A failure from which the next run continues.
   Status Forward(const Status& status) const {
     if (status.ok()) return status;
-    const std::string advice = IsLeft(ReplaceStep::kRemoving)
-                                   ? "; nothing has changed"
-                                   : "; to continue, run the same command again";
+    std::string advice = "; to continue, run the same command again";
+    if (IsLeft(ReplaceStep::kRemoving)) {
+      advice = status.code() == Code::kUnknown ? "; the members are the same as before"
+                                               : "; nothing has changed";
+    }
     return {status.code(), what_ + ": " + status.message() + advice};
   }
 

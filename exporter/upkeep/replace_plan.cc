@@ -186,7 +186,10 @@ Status CheckOthers(const Look& look, const std::string& member, std::uint64_t ol
                    const std::function<collector::HashCheck()>& compare_hashes) {
   const diagnosis::Verdict verdict = look.Diagnose();
   // The cluster stays as safe as it is if a member that does not work goes beside another.
-  const bool may_pass_down = !verdict.Works(old_id) && AddsWhileAVoterIsDown(look.OldestVersion());
+  const etcd::Member* old = look.Find(old_id);
+  const bool may_pass_down =
+      !verdict.Works(old_id) &&
+      AddsWhileAVoterIsDown(look, old != nullptr && !old->is_learner ? 1 : 0);
   std::vector<Obstacle> obstacles = FindObstacles(look.view, look.members, old_id);
   std::erase_if(obstacles, [&](const Obstacle& each) {
     return each.check == kCorruptCheck || (each.is_down && may_pass_down);

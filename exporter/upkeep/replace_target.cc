@@ -40,6 +40,8 @@ Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look
   if (begun && begun->is_manual) {
     etcd.name = begun->member;
     if (etcd.peer_urls.empty()) etcd.peer_urls = begun->peer_urls;
+  } else if (std::ranges::count(look.members, named, &etcd::Member::name) > 1) {
+    return old.error();
   } else if (old.ok()) {
     if (!(*old)->name.empty()) etcd.name = (*old)->name;
     if (etcd.peer_urls.empty()) etcd.peer_urls = (*old)->peer_urls;

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from contextlib import closing
 from typing import Any
 
+from harness.relay import Relay
 from harness.versions import VersionTest, for_every_minor
 
 # isort: split
@@ -82,6 +83,34 @@ class MemberChanges(VersionTest):
         self.warden_says(0, "member", "remove", "third", "--ignore=tolerance")
         self.assertEqual({"etcd-1", "second"}, set(self.members()))
         self.await_write()
+
+    def test_a_learner_whose_link_is_cut_gets_no_vote(self) -> None:
+        self.start("cut", 1)
+        learner = EtcdMember(self.etcd, "cut", Ports.pairs(ports.claim(2))[0], [])
+        self.etcd.added.append(learner)
+        relays = [
+            self.enterContext(closing(Relay(ports.claim(1)[0], member.peer_url)))
+            for member in (self.contact, learner)
+        ]
+        self.warden_says(0, "member", "update", "etcd-1", f"--peer-urls={relays[0].url}")
+        self.warden_says(0, "member", "add", "cut", f"--peer-urls={relays[1].url}")
+        learner.argv += [
+            f"--initial-cluster=etcd-1={relays[0].url},cut={relays[1].url}",
+            f"--initial-advertise-peer-urls={relays[1].url}",
+            "--initial-cluster-state=existing",
+        ]
+        # etcd itself would promote a learner that has nine tenths of the log.
+        with closing(Gateway(self.etcd, self.contact)) as gateway:
+            for number in range(100):
+                gateway.put(f"key/{number}", b"x")
+        learner.start()
+        wait_until(lambda: "cut" in self.members(), 60, "the learner joins", [learner])
+        wait_until(lambda: request(f"{learner.client_url}/version").status == 200, 60, "it serves")
+        for relay in relays:
+            relay.close()
+        self.warden_says(1, "member", "promote", "cut", "--timeout=3s")
+        self.assertTrue(self.members()["cut"]["isLearner"])
+        self.etcdctl("put", "a", "b")
 
     def test_nospace_ends_with_a_dead_member_and_with_a_learner(self) -> None:
         self.start("full", 3, ["--quota-backend-bytes=6000000"])

@@ -47,7 +47,8 @@ TEST(MemberChange, AddsOnlyAMemberThatCanJoin) {
   const MemberChange add{ChangeKind::kAdd, "m9", {"https://10.0.0.99:2380"}};
   EXPECT_TRUE(PlanChange(add, MakeLook(3)).ok());
   EXPECT_TRUE(IsRefused(add, MakeLook(3, {3}), "etcd-warden member remove m3"));
-  EXPECT_TRUE(PlanChange(add, MakeLook(3, {3}, "3.7.0")).ok());
+  EXPECT_TRUE(IsRefused(add, MakeLook(3, {3}, "3.7.0"), "etcd-warden member remove m3"));
+  EXPECT_TRUE(PlanChange(add, MakeLook(4, {3}, "3.7.0")).ok());
   for (const char* url :
        {"10.0.0.99:2380", "http://0.0.0.0:2380", "http://localhost:2380", "http://$(id):2380"}) {
     EXPECT_TRUE(IsRefused({ChangeKind::kAdd, "m9", {url}}, MakeLook(3), "correct --peer-urls"))
@@ -63,6 +64,12 @@ TEST(MemberChange, DoesNotRiskTheQuorumForAnAddressOrALeader) {
   const MemberChange update{ChangeKind::kUpdate, "m2", {"https://10.0.0.99:2380"}};
   EXPECT_TRUE(PlanChange(update, MakeLook(3, {2})).ok());
   EXPECT_TRUE(IsRefused(update, MakeLook(3, {3}), "would lose its quorum"));
+  Look moving = MakeLook(3);
+  moving.closed_urls = {update.peer_urls[0]};
+  EXPECT_TRUE(PlanChange(update, moving).ok()) << "the member listens there after its restart";
+  moving.closed_urls.insert(moving.members[2].peer_urls.begin(), moving.members[2].peer_urls.end());
+  EXPECT_TRUE(IsRefused(update, moving, "a restart could end the quorum"));
+  EXPECT_TRUE(IsRefused({ChangeKind::kPromote, "m2"}, MakeLook(3, {2}), "does not answer"));
   EXPECT_TRUE(IsRefused({ChangeKind::kMoveLeader, "m2"}, MakeLook(3, {2}), "does not answer"));
 }
 
