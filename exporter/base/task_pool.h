@@ -1,13 +1,15 @@
-// Threads for short tasks that mostly wait for the network. The pool starts a thread only when a
-// task finds no free thread, so a process without such work has none.
+// Threads for tasks that mostly wait. The pool starts a thread only when a task finds no free
+// thread, and ends the threads that it no longer needs.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <stop_token>
 #include <thread>
-#include <vector>
+#include <utility>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/mutex.h"
@@ -19,6 +21,7 @@ class TaskPool {
  public:
   // A task must end soon after its token is requested.
   using Task = std::function<void(const std::stop_token&)>;
+  using Ticket = std::pair<SteadyTime, std::uint64_t>;
 
   explicit TaskPool(std::size_t threads_max) : threads_max_(threads_max) {}
   ~TaskPool();
@@ -26,12 +29,16 @@ class TaskPool {
   TaskPool& operator=(const TaskPool&) = delete;
 
   // The delay is measured by the clock of the machine.
-  void RunAfter(Nanoseconds delay, Task task) WARDEN_EXCLUDES(mutex_);
+  Ticket RunAfter(Nanoseconds delay, Task task) WARDEN_EXCLUDES(mutex_);
+  // Returns false if the task has already begun.
+  bool Cancel(const Ticket& ticket) WARDEN_EXCLUDES(mutex_);
 
  private:
   void Work() WARDEN_EXCLUDES(mutex_);
   // Waits for the next task that is due. Returns an empty task when the pool ends.
   Task Take() WARDEN_EXCLUDES(mutex_);
+  // Called after a task. Returns whether enough other threads are free, so that this thread ends.
+  bool Retire() WARDEN_EXCLUDES(mutex_);
   void StartThreadIfNoneIsFree() WARDEN_REQUIRES(mutex_);
 
   const std::size_t threads_max_;
@@ -39,10 +46,12 @@ class TaskPool {
   Mutex mutex_;
   CondVar first_changed_;  // wakes the thread that waits for the time of the first task
   CondVar turn_free_;      // wakes one of the other free threads
-  std::multimap<SteadyTime, Task> tasks_ WARDEN_GUARDED_BY(mutex_);
+  std::map<Ticket, Task> tasks_ WARDEN_GUARDED_BY(mutex_);
+  std::uint64_t added_ WARDEN_GUARDED_BY(mutex_) = 0;
   std::size_t busy_ WARDEN_GUARDED_BY(mutex_) = 0;
   bool has_waiter_ WARDEN_GUARDED_BY(mutex_) = false;
-  std::vector<std::jthread> threads_ WARDEN_GUARDED_BY(mutex_);
+  std::list<std::jthread> threads_ WARDEN_GUARDED_BY(mutex_);
+  std::list<std::jthread> retired_ WARDEN_GUARDED_BY(mutex_);  // the next one to retire joins it
 };
 
 }  // namespace warden

@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
+#include <latch>
+#include <vector>
 
 #include "exporter/base/permits.h"
 
@@ -16,13 +19,11 @@ class BackgroundTest : public ::testing::Test {
  protected:
   // Counts the rounds between two rests.
   void Start(const std::stop_token& stop = {}) {
-    thread_.Start(stop, [this](const std::stop_token& own) {
-      while (!own.stop_requested()) {
-        ++rounds_;
-        thread_.Rest(own, rest_);
-      }
-      ended_ = true;
-    });
+    const auto round = [this](const std::stop_token& /*own*/) {
+      ++rounds_;
+      return rest_;
+    };
+    thread_.Start(stop, {.round = round, .finish = [this] { ended_ = true; }});
   }
   void AwaitRounds(int count) const {
     while (rounds_ < count) std::this_thread::yield();
@@ -48,9 +49,31 @@ TEST_F(BackgroundTest, WakesWhenThereIsNews) {
 }
 
 TEST_F(BackgroundTest, RemembersNewsThatComesDuringItsWork) {
-  thread_.Wake();
-  Start();
+  const auto round = [this](const std::stop_token& /*own*/) {
+    if (++rounds_ == 1) thread_.Wake();
+    return rest_;
+  };
+  thread_.Start({}, {.round = round});
   AwaitRounds(2);
+}
+
+TEST_F(BackgroundTest, HungRoundsDelayNoOtherWorkAndLeaveNoThreads) {
+  const auto count_threads = [] {
+    return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
+  };
+  const auto before = count_threads();
+  std::latch hung(1);
+  std::vector<Background> others(100);
+  const auto hang = [&](const std::stop_token& /*own*/) {
+    ++rounds_;
+    hung.wait();
+    return rest_;
+  };
+  for (Background& each : others) each.Start({}, {.round = hang});
+  Start();
+  AwaitRounds(101);
+  hung.count_down();
+  while (count_threads() > before + 10) std::this_thread::yield();
 }
 
 TEST_F(BackgroundTest, EndsAtOnceWithTheProcess) {
