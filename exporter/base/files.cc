@@ -74,7 +74,16 @@ Result<std::unique_ptr<WritableFile>> PosixFiles::Create(const Path& path) {
 
 Result<std::string> PosixFiles::ReadAll(const Path& path, std::size_t bytes_max) {
   WARDEN_ASSIGN_OR_RETURN(const Descriptor descriptor, OpenRegular(path));
+  const auto too_large = [&] {
+    return Status(Code::kResourceExhausted, "read " + path.string() + ": the file is larger than " +
+                                                std::to_string(bytes_max) + " bytes");
+  };
+  // Files in /proc have the size 0, so the loop checks again.
+  struct stat info = {};
+  if (::fstat(descriptor.get(), &info) < 0) return SystemError("stat", path);
+  if (static_cast<std::uint64_t>(info.st_size) > bytes_max) return too_large();
   std::string content;
+  content.reserve(static_cast<std::size_t>(info.st_size));
   char buffer[16 * 1024];
   while (true) {
     const ssize_t count =
@@ -82,11 +91,7 @@ Result<std::string> PosixFiles::ReadAll(const Path& path, std::size_t bytes_max)
     if (count < 0) return SystemError("read", path);
     if (count == 0) return content;
     content.append(buffer, static_cast<std::size_t>(count));
-    if (content.size() > bytes_max) {
-      return Status(Code::kResourceExhausted, "read " + path.string() +
-                                                  ": the file is larger than " +
-                                                  std::to_string(bytes_max) + " bytes");
-    }
+    if (content.size() > bytes_max) return too_large();
   }
 }
 
@@ -191,31 +196,6 @@ Status PosixFiles::MakeDirectories(const Path& directory) {
     return SystemError("create directory", directory);
   }
   return SyncDirectory(parent.empty() ? Path(".") : parent);
-}
-
-Result<std::vector<DirectoryEntry>> PosixFiles::List(const Path& directory) {
-  std::error_code error;
-  std::filesystem::directory_iterator entry(directory, error);
-  std::vector<DirectoryEntry> entries;
-  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-    Result<DirectoryEntry> found = Stat(entry->path());
-    // An entry may vanish between the listing and the look.
-    if (found.ok()) entries.push_back(*std::move(found));
-  }
-  if (error) {
-    return Status(CodeOfError(error.value()),
-                  "list " + directory.string() + ": " + error.message());
-  }
-  return entries;
-}
-
-Result<DirectoryEntry> PosixFiles::Stat(const Path& path) {
-  struct stat info = {};
-  if (::lstat(path.c_str(), &info) < 0) return SystemError("stat", path);
-  return DirectoryEntry{.name = path.filename().string(),
-                        .size_bytes = static_cast<std::uint64_t>(info.st_size),
-                        .is_regular = S_ISREG(info.st_mode),
-                        .is_directory = S_ISDIR(info.st_mode)};
 }
 
 Result<FileOwner> PosixFiles::Owner(const Path& path) {

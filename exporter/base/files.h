@@ -21,6 +21,8 @@ struct DirectoryEntry {
   std::uint64_t size_bytes = 0;
   bool is_regular = false;
   bool is_directory = false;
+  std::uint64_t inode = 0;    // 0: unknown
+  std::uint64_t version = 0;  // changes with the content and the attributes; 0: unknown
 };
 
 // Whose a file or directory is, by the numbers of the system.
@@ -56,6 +58,10 @@ class Files {
   virtual Status MakeDirectories(const Path& directory) = 0;
   // Entries in no particular order, without "." and "..".
   virtual Result<std::vector<DirectoryEntry>> List(const Path& directory) = 0;
+  // The same, but faster: only `name` and `inode` are set for certain.
+  virtual Result<std::vector<DirectoryEntry>> ListNames(const Path& directory) {
+    return List(directory);
+  }
   virtual Result<DirectoryEntry> Stat(const Path& path) = 0;
   virtual Result<FileOwner> Owner(const Path& path) = 0;  // follows symbolic links
   // Of the path itself, be it a symbolic link. Only root may give anything away.
@@ -101,6 +107,7 @@ class PosixFiles : public Files {
   Status SyncDirectory(const Path& directory) override;
   Status MakeDirectories(const Path& directory) override;
   Result<std::vector<DirectoryEntry>> List(const Path& directory) override;
+  Result<std::vector<DirectoryEntry>> ListNames(const Path& directory) override;
   Result<DirectoryEntry> Stat(const Path& path) override;
   Result<FileOwner> Owner(const Path& path) override;
   Status ChangeOwner(const Path& path, const FileOwner& owner) override;

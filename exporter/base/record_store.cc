@@ -35,7 +35,7 @@ Status SaveRecord(Files& files, const Files::Path& file, const Json& record) {
 Result<std::vector<std::string>> ListIds(Files& files, const Files::Path& directory,
                                          std::string_view suffix, bool (*is_id)(std::string_view)) {
   std::vector<std::string> ids;
-  const Result<std::vector<DirectoryEntry>> entries = files.List(directory);
+  const Result<std::vector<DirectoryEntry>> entries = files.ListNames(directory);
   if (entries.status().code() == Code::kNotFound) return ids;
   if (!entries.ok()) return entries.error();
   for (const DirectoryEntry& entry : *entries) {
