@@ -187,16 +187,12 @@ void HashChecker::Inherit(const HashChecker& predecessor) {
 }
 
 void HashChecker::Start(const std::stop_token& stop) {
-  thread_.Start(stop, [this](const std::stop_token& own) { Run(own); });
-}
-
-void HashChecker::Run(const std::stop_token& stop) {
   std::mt19937 random(std::random_device{}());
-  thread_.Rest(stop, FirstDelay(interval_, random));
-  while (!stop.stop_requested()) {
-    CheckNow(stop);
-    thread_.Rest(stop, interval_);
-  }
+  const auto round = [this](const std::stop_token& own) -> Nanoseconds {
+    CheckNow(own);
+    return interval_;
+  };
+  thread_.Start(stop, {.round = round, .first_rest = FirstDelay(interval_, random)});
 }
 
 void HashChecker::CheckNow(const std::stop_token& stop) {

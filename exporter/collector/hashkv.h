@@ -119,7 +119,6 @@ class HashChecker {
   std::shared_ptr<const std::atomic<int>> mismatched() const { return mismatched_; }
 
  private:
-  void Run(const std::stop_token& stop);
   void Report(const HashCheck& check);
   const std::string name_;
   const Seconds interval_;

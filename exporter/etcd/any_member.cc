@@ -45,7 +45,16 @@ int Weight(const RpcError& error) {
 AnyMember::AnyMember(const ClusterOptions& options, Milliseconds rpc_timeout, const Clock& clock)
     : rpc_timeout_(rpc_timeout), connections_(options, clock) {}
 
-std::optional<AnyMember::Failure> AnyMember::Ask(const Deadline& deadline, const Call& call) {
+std::optional<AnyMember::Failure> AnyMember::AskPatiently(const Deadline& deadline,
+                                                          const Call& call) {
+  std::optional<Failure> failure = Ask(deadline, call);
+  const Nanoseconds left = deadline.at - connections_.clock().Steady();
+  if (!failure || failure->error.reason != Reason::kTimeout || left <= kTooShort) return failure;
+  return AskEach(deadline, left, call);
+}
+
+std::optional<AnyMember::Failure> AnyMember::AskEach(const Deadline& deadline,
+                                                     Nanoseconds rpc_timeout, const Call& call) {
   const ConnectionList members = connections_.All();
   const std::size_t first = first_;
   std::optional<Failure> worst;
@@ -54,7 +63,8 @@ std::optional<AnyMember::Failure> AnyMember::Ask(const Deadline& deadline, const
     if (i > 0 && deadline.at - now <= kTooShort) break;
     const std::size_t index = (first + i) % members.size();
     Connection& member = *members[index];
-    const Deadline own{.at = std::min(now + rpc_timeout_, deadline.at), .stop = deadline.stop};
+    const Deadline own{.at = std::min<SteadyTime>(now + rpc_timeout, deadline.at),
+                       .stop = deadline.stop};
     // One that does not answer is not the first to be asked the next time.
     first_ = index + 1;
     const auto error = CallAs(connections_, connections_.backup_tokens(), member, own,

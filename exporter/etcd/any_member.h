@@ -25,9 +25,16 @@ class AnyMember {
   // `call` makes one call in the context that it is given. It can be made several times, and an
   // earlier try may have had an effect although its answer was lost. nullopt: success.
   using Call = std::function<grpc::Status(Connection&, grpc::ClientContext&)>;
-  std::optional<Failure> Ask(const Deadline& deadline, const Call& call);
+  std::optional<Failure> Ask(const Deadline& deadline, const Call& call) {
+    return AskEach(deadline, rpc_timeout_, call);
+  }
+  // The same, but if `rpc_timeout` was too short, one more try gets all the remaining time.
+  std::optional<Failure> AskPatiently(const Deadline& deadline, const Call& call);
 
  private:
+  std::optional<Failure> AskEach(const Deadline& deadline, Nanoseconds rpc_timeout,
+                                 const Call& call);
+
   const Milliseconds rpc_timeout_;
   Connections connections_;
   std::atomic<std::size_t> first_ = 0;  // where the next call begins: what answered the last time

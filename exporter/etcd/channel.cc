@@ -9,7 +9,10 @@
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/version_info.h>
 
+#include <array>
 #include <utility>
+
+#include "exporter/base/shared.h"
 
 // Since version 1.65, libgrpc logs through Abseil.
 #define WARDEN_GRPC_LOGS_TO_ABSEIL (GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 65)
@@ -50,13 +53,15 @@ constexpr std::size_t BytesMax(Traffic traffic) {
 using ProviderPtr = std::shared_ptr<grpc::experimental::CertificateProviderInterface>;
 using VerifierPtr = std::shared_ptr<grpc::experimental::CertificateVerifier>;
 
+// gRPC starts a thread for each provider, so all connections with the same files share one.
 ProviderPtr WatchFiles(const config::TlsConfig& tls) {
-  if (!tls.cert_file.empty()) {
-    return std::make_shared<FileWatcherCertificateProvider>(tls.key_file, tls.cert_file,
-                                                            tls.ca_file, kRefreshSeconds);
-  }
-  if (tls.ca_file.empty()) return nullptr;
-  return std::make_shared<FileWatcherCertificateProvider>(tls.ca_file, kRefreshSeconds);
+  if (tls.cert_file.empty() && tls.ca_file.empty()) return nullptr;
+  static SharedByKey<std::array<std::string, 3>, FileWatcherCertificateProvider> providers;
+  const std::string key_file = tls.cert_file.empty() ? "" : std::string(tls.key_file);
+  return providers.Get({key_file, tls.cert_file, tls.ca_file}, [&] {
+    return std::make_shared<FileWatcherCertificateProvider>(key_file, tls.cert_file, tls.ca_file,
+                                                            kRefreshSeconds);
+  });
 }
 
 // With the client's certificate, if there is one.

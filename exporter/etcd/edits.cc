@@ -7,8 +7,8 @@
 namespace warden::etcd {
 namespace {
 
-// For one endpoint. A write waits in etcd for the election of a leader, which takes a second or
-// two.
+// For the first try at one endpoint. A write waits in etcd for the election of a leader, which
+// takes a second or two.
 constexpr Milliseconds kEditTimeout{5'000};
 // As the end of a range: there is none. As a key: the first that can exist.
 constexpr std::string_view kNoEnd("\0", 1);
@@ -74,7 +74,7 @@ class GrpcEdits final : public Edits {
     request.set_limit(range.limit);
     etcdserverpb::RangeResponse response;
     const auto failure =
-        members_.Ask(deadline, [&](Connection& member, grpc::ClientContext& context) {
+        members_.AskPatiently(deadline, [&](Connection& member, grpc::ClientContext& context) {
           return member.kv->Range(&context, request, &response);
         });
     if (failure) return ExplainEdit(*failure);
@@ -94,7 +94,7 @@ class GrpcEdits final : public Edits {
     etcdserverpb::TxnResponse response;
     int tries = 0;
     const auto failure =
-        members_.Ask(deadline, [&](Connection& member, grpc::ClientContext& context) {
+        members_.AskPatiently(deadline, [&](Connection& member, grpc::ClientContext& context) {
           ++tries;
           return member.kv->Txn(&context, request, &response);
         });
@@ -106,8 +106,8 @@ class GrpcEdits final : public Edits {
 
   Result<std::set<std::int64_t>> Leases(const Deadline& deadline) override {
     etcdserverpb::LeaseLeasesResponse response;
-    const auto failure =
-        members_.Ask(deadline, [&](const Connection& member, grpc::ClientContext& context) {
+    const auto failure = members_.AskPatiently(
+        deadline, [&](const Connection& member, grpc::ClientContext& context) {
           return etcdserverpb::Lease::NewStub(member.channel)->LeaseLeases(&context, {}, &response);
         });
     if (failure) return ExplainEdit(*failure);

@@ -1,14 +1,12 @@
 #include "exporter/etcd/watch.h"
 
-#include <grpcpp/support/async_stream.h>
-
 #include <optional>
 #include <utility>
 
 #include "exporter/etcd/any_member.h"
 #include "exporter/etcd/calls.h"
 #include "exporter/etcd/errors.h"
-#include "exporter/etcd/polled_call.h"
+#include "exporter/etcd/watch_call.h"
 
 namespace warden::etcd {
 namespace {
@@ -16,8 +14,6 @@ namespace {
 constexpr Milliseconds kAskTimeout{3'000};
 // For the answer to the request. A member that has lost the others never sends it.
 constexpr Seconds kFirstMessageTimeout{10};
-// After a day, the watch begins anew.
-constexpr std::chrono::hours kWatchTime{24};
 // As a key: the first that can exist. As the end of a range: there is none.
 constexpr std::string_view kAllKeys("\0", 1);
 
@@ -38,7 +34,7 @@ KeyEvent ToKeyEvent(const etcdserverpb::Event& event) {
 }
 
 // Gives the events of a response to the visitor, some thousands at a time.
-Status HandOver(const etcdserverpb::WatchResponse& response, const WatchVisitor& visitor) {
+Status HandOver(const etcdserverpb::WatchResponse& response, const WatchStream::Visitor& visitor) {
   constexpr std::size_t kEventsAtOnce = 4'096;
   WatchMessage message{.cluster_id = response.header().cluster_id(),
                        .revision = response.header().revision(),
@@ -47,120 +43,95 @@ Status HandOver(const etcdserverpb::WatchResponse& response, const WatchVisitor&
   etcdserverpb::Event event;
   for (const std::string& bytes : response.events()) {
     if (message.events.size() == kEventsAtOnce) {
-      WARDEN_RETURN_IF_ERROR(visitor.take(message));
+      WARDEN_RETURN_IF_ERROR(visitor(message));
       message.events.clear();
     }
     if (!event.ParseFromString(bytes)) return {Code::kInternal, "the member sent a broken event"};
     message.events.push_back(ToKeyEvent(event));
   }
   message.ends_a_revision = !response.fragment();
-  return visitor.take(message);
+  return visitor(message);
 }
 
 RpcError ToRpcError(const Status& status) {
   return {.reason = Reason::kCanceled, .code = status.code(), .message = status.message()};
 }
 
-class WatchCall {
+class GrpcWatchStream final : public WatchStream {
  public:
-  WatchCall(const Clock& clock, Connection& member, const std::string& token,
-            const WatchVisitor& visitor, const std::stop_token& stop)
-      : clock_(clock),
-        endpoint_(member.endpoint),
-        visitor_(visitor),
-        stop_(stop),
-        began_(clock.Steady()) {
-    Prepare(call_.context(), kWatchTime, token);
-    // A member without a leader ends the watch. Otherwise it would send nothing.
-    call_.context().AddMetadata("hasleader", "true");
-    stream_ = etcdserverpb::Watch::NewStub(member.channel)
-                  ->PrepareAsyncWatch(&call_.context(), &call_.queue());
-    stream_->StartCall(nullptr);
-    is_open_ = Await();
+  GrpcWatchStream(Connections& connections, const config::Endpoint& member, WatchOptions options)
+      : connections_(connections),
+        connection_(connections.Dial(member, Traffic::kWatch)),
+        options_(std::move(options)),
+        deadline_{.at = connections.clock().Steady() + kFirstMessageTimeout,
+                  .stop = retries_stop_.get_token()},
+        retries_(connections, connections.backup_tokens(), *connection_, deadline_) {
+    Call();
   }
 
-  RpcError Run(const WatchOptions& options) {
+  std::optional<RpcError> Deliver(const Visitor& visitor, const std::stop_token& stop) override {
+    std::optional<RpcError> end = TakeArrived(visitor);
+    // What the visitor has seen must not begin anew.
+    if (!end || has_begun_ || end->code == Code::kOutOfRange || stop.stop_requested()) return end;
+    const std::stop_callback forward(stop, [this] { retries_stop_.request_stop(); });
+    if (retries_.Again(token_, *end)) {
+      Call();
+      return std::nullopt;
+    }
+    FindOutWhy(connections_, connection_->endpoint, {.at = deadline_.at, .stop = stop}, *end);
+    return end;
+  }
+
+ private:
+  void Call() {
     etcdserverpb::WatchRequest request;
     etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
     create.set_key(std::string(kAllKeys));
     create.set_range_end(std::string(kAllKeys));
-    create.set_start_revision(options.from);
-    create.set_fragment(options.in_fragments);
-    if (is_open_) {
-      stream_->Write(request, nullptr);
-      is_open_ = Await();
+    create.set_start_revision(options_.from);
+    create.set_fragment(options_.in_fragments);
+    token_ = connections_.TokenFor(connection_->endpoint, connections_.backup_tokens());
+    call_ = std::make_unique<WatchCall>(*connection_, token_.text, request, options_.on_news);
+  }
+
+  std::optional<RpcError> TakeArrived(const Visitor& visitor) {
+    const WatchCall::Arrived arrived = call_->Take();
+    for (const etcdserverpb::WatchResponse& response : arrived.responses) {
+      if (response.canceled()) return ExplainCancellation(response);
+      has_begun_ = true;
+      if (Status taken = HandOver(response, visitor); !taken.ok()) return ToRpcError(taken);
     }
-    while (is_open_ && !failure_) {
-      etcdserverpb::WatchResponse response;  // a reused response would keep its largest size
-      stream_->Read(&response, nullptr);
-      is_open_ = Await();
-      if (is_open_ && !failure_) Take(std::move(response), options.from);
-      if (is_open_) Look();
+    if (arrived.end && !arrived.end->ok()) return Classify(*arrived.end, connection_->endpoint);
+    if (arrived.end) {
+      return RpcError{.reason = Reason::kOther,
+                      .code = Code::kUnavailable,
+                      .message = "the member closed the watch"};
     }
-    return End();
+    if (has_begun_ || connections_.clock().Steady() < deadline_.at) return std::nullopt;
+    return RpcError{.reason = Reason::kTimeout,
+                    .code = Code::kDeadlineExceeded,
+                    .message = "the member did not answer the request for a watch"};
   }
 
- private:
-  bool Await() {
-    return call_.Await([this] { Look(); });
-  }
-
-  void Take(etcdserverpb::WatchResponse response, std::int64_t from) {
-    has_begun_ = has_begun_ || response.created();
-    if (response.canceled()) {
-      if (response.compact_revision() > 0) {
-        return GiveUp({.reason = Reason::kOther,
-                       .code = Code::kOutOfRange,
-                       .message = "the cluster has compacted revision " + std::to_string(from)});
-      }
-      // A refusal for want of a user comes as a message, not as the status of the call.
-      return GiveUp(Classify({grpc::StatusCode::UNKNOWN, response.cancel_reason()}, endpoint_));
+  RpcError ExplainCancellation(const etcdserverpb::WatchResponse& response) const {
+    if (response.compact_revision() > 0) {
+      return {.reason = Reason::kOther,
+              .code = Code::kOutOfRange,
+              .message = "the cluster has compacted revision " + std::to_string(options_.from)};
     }
-    if (Status taken = HandOver(response, visitor_); !taken.ok()) GiveUp(ToRpcError(taken));
+    // A refusal for want of a user comes as a message, not as the status of the call.
+    return Classify({grpc::StatusCode::UNKNOWN, response.cancel_reason()}, connection_->endpoint);
   }
 
-  void Look() {
-    if (failure_) return;
-    if (stop_.stop_requested()) {
-      return GiveUp(
-          {.reason = Reason::kCanceled, .code = Code::kCancelled, .message = "cancelled"});
-    }
-    if (!has_begun_ && clock_.Steady() - began_ > kFirstMessageTimeout) {
-      return GiveUp({.reason = Reason::kTimeout,
-                     .code = Code::kDeadlineExceeded,
-                     .message = "the member did not answer the request for a watch"});
-    }
-    if (Status looked = visitor_.look(); !looked.ok()) GiveUp(ToRpcError(looked));
-  }
-
-  void GiveUp(RpcError why) {
-    failure_ = std::move(why);
-    call_.context().TryCancel();
-  }
-
-  RpcError End() {
-    grpc::Status status;
-    stream_->Finish(&status, nullptr);
-    call_.Await([] {});
-    if (failure_) return *failure_;
-    if (!status.ok()) return Classify(status, endpoint_);
-    return {.reason = Reason::kOther,
-            .code = Code::kUnavailable,
-            .message = "the member closed the watch"};
-  }
-
-  const Clock& clock_;
-  const config::Endpoint& endpoint_;
-  const WatchVisitor& visitor_;
-  const std::stop_token& stop_;
-  const SteadyTime began_;
-  PolledCall call_;
-  std::unique_ptr<
-      grpc::ClientAsyncReaderWriter<etcdserverpb::WatchRequest, etcdserverpb::WatchResponse>>
-      stream_;
-  bool is_open_ = false;
+  Connections& connections_;
+  const std::shared_ptr<Connection> connection_;
+  const WatchOptions options_;
+  std::stop_source retries_stop_;
+  const Deadline deadline_;  // for the first message
+  Retries retries_;
+  Token token_;
   bool has_begun_ = false;
-  std::optional<RpcError> failure_;
+  std::unique_ptr<WatchCall> call_;
 };
 
 class GrpcWatcher final : public Watcher {
@@ -168,30 +139,9 @@ class GrpcWatcher final : public Watcher {
   GrpcWatcher(const ClusterOptions& options, const Clock& clock)
       : connections_(options, clock), members_(options, kAskTimeout, clock) {}
 
-  RpcError Watch(const config::Endpoint& member, const WatchOptions& options,
-                 const WatchVisitor& visitor, const std::stop_token& stop) override {
-    const std::shared_ptr<Connection> connection = connections_.Dial(member, Traffic::kWatch);
-    TokenCache& tokens = connections_.backup_tokens();
-    const Deadline deadline{.at = connections_.clock().Steady() + kFirstMessageTimeout,
-                            .stop = stop};
-    Retries retries(connections_, tokens, *connection, deadline);
-    bool has_begun = false;
-    const WatchVisitor noting{.take =
-                                  [&](const WatchMessage& message) {
-                                    has_begun = true;
-                                    return visitor.take(message);
-                                  },
-                              .look = visitor.look};
-    while (true) {
-      const Token token = connections_.TokenFor(member, tokens);
-      WatchCall call(connections_.clock(), *connection, token.text, noting, stop);
-      RpcError end = call.Run(options);
-      // What the visitor has seen must not begin anew.
-      if (has_begun || end.code == Code::kOutOfRange || stop.stop_requested()) return end;
-      if (retries.Again(token, end)) continue;
-      FindOutWhy(connections_, member, deadline, end);
-      return end;
-    }
+  std::unique_ptr<WatchStream> Watch(const config::Endpoint& member,
+                                     WatchOptions options) override {
+    return std::make_unique<GrpcWatchStream>(connections_, member, std::move(options));
   }
 
   Result<std::int64_t> Newest(std::uint64_t cluster_id, const Deadline& deadline) override {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -30,10 +31,17 @@ struct WatchMessage {
   std::vector<KeyEvent> events;  // in the order of their transactions
 };
 
-struct WatchVisitor {
-  std::function<Status(const WatchMessage& message)> take;
-  // Called every 100 ms while no message comes, and after each message.
-  std::function<Status()> look;
+// A running watch, which has no thread of its own. Its end cancels the watch. For one thread.
+class WatchStream {
+ public:
+  using Visitor = std::function<Status(const WatchMessage& message)>;
+  virtual ~WatchStream() = default;
+
+  // Gives the messages that have arrived to the visitor, and does not wait for more. Returns why
+  // the watch has ended, once it has. kOutOfRange: the cluster has compacted the first revision.
+  // kResourceExhausted: a message is too large. A failure of the visitor ends the watch, and has
+  // Reason::kCanceled.
+  virtual std::optional<RpcError> Deliver(const Visitor& visitor, const std::stop_token& stop) = 0;
 };
 
 struct WatchOptions {
@@ -41,6 +49,8 @@ struct WatchOptions {
   // Lets etcd split its messages. Its time for this grows with the square of the number of events,
   // so use it only after a watch has ended with kResourceExhausted.
   bool in_fragments = false;
+  // Is called on another thread when Deliver has something to do. It must not block.
+  std::function<void()> on_news = [] {};
 };
 
 // Thread-safe.
@@ -48,11 +58,9 @@ class Watcher {
  public:
   virtual ~Watcher() = default;
 
-  // Blocks until the watch ends, and returns why. kOutOfRange: the cluster has compacted the first
-  // revision. kResourceExhausted: a message is too large. kCancelled: `stop` was requested. A
-  // failure of the visitor ends the watch, and has Reason::kCanceled.
-  virtual RpcError Watch(const config::Endpoint& member, const WatchOptions& options,
-                         const WatchVisitor& visitor, const std::stop_token& stop) = 0;
+  // The watcher outlives the stream.
+  virtual std::unique_ptr<WatchStream> Watch(const config::Endpoint& member,
+                                             WatchOptions options) = 0;
 
   // The newest revision, as a quorum knows it. Members of other clusters are passed over, unless
   // `cluster_id` is 0.

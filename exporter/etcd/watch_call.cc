@@ -1,0 +1,103 @@
+#include "exporter/etcd/watch_call.h"
+
+#include <grpcpp/completion_queue.h>
+
+#include <thread>
+#include <utility>
+
+#include "exporter/base/shared.h"
+#include "exporter/etcd/calls.h"
+
+namespace warden::etcd {
+namespace {
+
+// After a day, the watch begins anew.
+constexpr std::chrono::hours kWatchTime{24};
+constexpr std::size_t kReadAheadBytes = std::size_t{1} << 20;
+
+}  // namespace
+
+// The threads of gRPC's callback interface sleep for 100 ms after each idle second, which would
+// falsify the times of the changes. So the watches have their own queue.
+class WatchQueue {
+ public:
+  WatchQueue() = default;
+  ~WatchQueue() { queue_.Shutdown(); }
+  WatchQueue(const WatchQueue&) = delete;
+  WatchQueue& operator=(const WatchQueue&) = delete;
+
+  grpc::CompletionQueue& queue() { return queue_; }
+
+ private:
+  void Run() {
+    void* call = nullptr;
+    bool has_succeeded = false;
+    while (queue_.Next(&call, &has_succeeded)) {
+      static_cast<WatchCall*>(call)->Continue(has_succeeded);
+    }
+  }
+
+  grpc::CompletionQueue queue_;
+  std::jthread thread_{[this] { Run(); }};
+};
+
+WatchCall::WatchCall(const Connection& member, const std::string& token,
+                     etcdserverpb::WatchRequest request, std::function<void()> on_news)
+    : queue_(GetShared<WatchQueue>()), request_(std::move(request)), on_news_(std::move(on_news)) {
+  Prepare(context_, kWatchTime, token);
+  // A member without a leader ends the watch. Otherwise it would send nothing.
+  context_.AddMetadata("hasleader", "true");
+  const MutexLock lock(mutex_);
+  stream_ =
+      etcdserverpb::Watch::NewStub(member.channel)->PrepareAsyncWatch(&context_, &queue_->queue());
+  stream_->StartCall(this);
+}
+
+WatchCall::~WatchCall() {
+  context_.TryCancel();
+  const MutexLock lock(mutex_);
+  is_cancelled_ = true;
+  if (step_ == Step::kPaused) Read();
+  while (step_ != Step::kEnded) ended_.Wait(mutex_);
+}
+
+void WatchCall::Read() {
+  step_ = Step::kRead;
+  stream_->Read(&incoming_, this);
+}
+
+void WatchCall::Continue(bool has_succeeded) {
+  const MutexLock lock(mutex_);
+  if (step_ == Step::kFinish) {
+    step_ = Step::kEnded;
+    if (!is_cancelled_) on_news_();
+    return ended_.NotifyAll();
+  }
+  if (!has_succeeded) {
+    step_ = Step::kFinish;
+    return stream_->Finish(&status_, this);
+  }
+  if (step_ == Step::kStart) {
+    step_ = Step::kWrite;
+    return stream_->Write(request_, this);
+  }
+  if (step_ == Step::kRead && !is_cancelled_) {
+    for (const std::string& event : incoming_.events()) bytes_ += event.size();
+    // A response that is used again would keep its largest size.
+    responses_.emplace_back().Swap(&incoming_);
+    on_news_();
+  }
+  step_ = Step::kPaused;
+  if (bytes_ < kReadAheadBytes || is_cancelled_) Read();
+}
+
+WatchCall::Arrived WatchCall::Take() {
+  const MutexLock lock(mutex_);
+  Arrived arrived{.responses = std::exchange(responses_, {}), .end = {}};
+  bytes_ = 0;
+  if (step_ == Step::kEnded) arrived.end = status_;
+  if (step_ == Step::kPaused) Read();
+  return arrived;
+}
+
+}  // namespace warden::etcd

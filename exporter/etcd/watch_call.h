@@ -1,0 +1,64 @@
+// The call of a watch. One thread receives the messages of all watches of the process.
+#pragma once
+
+#include <grpcpp/client_context.h>
+#include <grpcpp/support/async_stream.h>
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/base/mutex.h"
+#include "exporter/etcd/connections.h"
+
+namespace warden::etcd {
+
+class WatchQueue;
+
+// Reads only a little ahead of Take, so etcd waits for a slow disk. Thread-safe.
+class WatchCall {
+ public:
+  struct Arrived {
+    std::vector<etcdserverpb::WatchResponse> responses;
+    std::optional<grpc::Status> end;  // follows the responses
+  };
+
+  // `on_news` is called when Take has something to return. It must not block, or call this object.
+  WatchCall(const Connection& member, const std::string& token, etcdserverpb::WatchRequest request,
+            std::function<void()> on_news);
+  // Cancels the call, and waits for its end.
+  ~WatchCall();
+  WatchCall(const WatchCall&) = delete;
+  WatchCall& operator=(const WatchCall&) = delete;
+
+  Arrived Take() WARDEN_EXCLUDES(mutex_);
+
+ private:
+  friend class WatchQueue;
+  // The operation in flight; there is one at most.
+  enum class Step { kStart, kWrite, kRead, kPaused, kFinish, kEnded };
+
+  void Continue(bool has_succeeded) WARDEN_EXCLUDES(mutex_);
+  void Read() WARDEN_REQUIRES(mutex_);
+
+  const std::shared_ptr<WatchQueue> queue_;
+  const etcdserverpb::WatchRequest request_;
+  const std::function<void()> on_news_;
+  grpc::ClientContext context_;
+  std::unique_ptr<
+      grpc::ClientAsyncReaderWriter<etcdserverpb::WatchRequest, etcdserverpb::WatchResponse>>
+      stream_;
+  etcdserverpb::WatchResponse incoming_;
+  grpc::Status status_;
+
+  Mutex mutex_;
+  CondVar ended_;
+  Step step_ WARDEN_GUARDED_BY(mutex_) = Step::kStart;
+  bool is_cancelled_ WARDEN_GUARDED_BY(mutex_) = false;
+  std::vector<etcdserverpb::WatchResponse> responses_ WARDEN_GUARDED_BY(mutex_);
+  std::size_t bytes_ WARDEN_GUARDED_BY(mutex_) = 0;  // of `responses_`
+};
+
+}  // namespace warden::etcd
