@@ -20,6 +20,9 @@ using mvcc::Change;
 
 const Row kSnapshotDiffHeader = {"PREFIX", "ADDED", "CHANGED", "REMOVED", "BYTES"};
 
+// More keys need further passes. A million keys take about 100 MB.
+constexpr std::size_t kDiffKeysAtOnce = 6'000'000;
+
 struct SnapshotDiffFlags {
   std::string before;
   std::string after;
@@ -154,7 +157,7 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
           summary.Add(change, key, bytes);
         }
       },
-      {}, mvcc::kKeysAtOnce, *revision);
+      {}, kDiffKeysAtOnce, *revision);
   if (printer) printer->End();
   if (compared.ok()) compared = before->snapshot->CheckDigest();
   if (compared.ok()) compared = after->snapshot->CheckDigest();

@@ -1,7 +1,7 @@
 #include "exporter/keys/comparison.h"
 
 #include <algorithm>
-#include <unordered_map>
+#include <span>
 #include <utility>
 
 #include "exporter/mvcc/census.h"
@@ -15,11 +15,13 @@ constexpr std::int64_t kFirstPage = 200;
 constexpr std::int64_t kPageMax = 10'000;
 constexpr std::int64_t kPageBytes = 2 << 20;
 
-struct Living {
-  std::int64_t mod_revision = 0;
+// A selected key of the snapshot, and what the cluster has of it.
+struct Sought {
+  std::string key;
+  std::size_t place = 0;          // among the selected keys, in the order of the snapshot
+  std::int64_t mod_revision = 0;  // 0: the cluster lacks the key
   std::uint64_t value_hash = 0;
 };
-using LivingKeys = std::unordered_map<std::string, Living>;
 
 std::int64_t NextLimit(const etcd::KeyPage& page) {
   std::int64_t bytes = 1;
@@ -30,53 +32,100 @@ std::int64_t NextLimit(const etcd::KeyPage& page) {
   return std::clamp<std::int64_t>(kPageBytes * count / bytes, 1, kPageMax);
 }
 
+// etcd visits every key of a range to count it, whatever the limit is. So each request asks only
+// for the range of the next keys of the snapshot.
 class LivingReader {
  public:
   LivingReader(const CompareTools& tools, Comparison& comparison)
       : tools_(tools), comparison_(comparison) {}
 
-  Result<LivingKeys> Read(const Selection& selection) {
+  // `sought` is sorted by the keys. No range leaves its prefix, because the user may have no rights
+  // outside of it.
+  Status Read(const Selection& selection, std::span<Sought> sought) {
     for (const std::string& prefix : selection.prefixes) {
-      WARDEN_RETURN_IF_ERROR(ReadRange(etcd::RangeOfPrefix(prefix)));
+      const auto begin = std::ranges::lower_bound(sought, prefix, {}, &Sought::key);
+      const auto end = std::partition_point(
+          begin, sought.end(), [&](const Sought& each) { return each.key.starts_with(prefix); });
+      WARDEN_RETURN_IF_ERROR(ReadAll({begin, end}));
     }
     for (const std::string& key : selection.keys) {
-      WARDEN_RETURN_IF_ERROR(ReadRange({.from = key, .end = {}}));
+      const auto found = std::ranges::lower_bound(sought, key, {}, &Sought::key);
+      if (found != sought.end() && found->key == key) WARDEN_RETURN_IF_ERROR(ReadAll({found, 1}));
     }
-    return std::move(found_);
+    if (comparison_.revision != 0) return {};
+    // The caller needs the id and the revision of the cluster in any case.
+    if (!selection.keys.empty())
+      return ReadPage({.from = *selection.keys.begin(), .end = {}}).status();
+    if (selection.prefixes.empty()) return {};
+    return ReadPage({.from = etcd::RangeOfPrefix(selection.prefixes[0]).from, .end = {}}).status();
   }
 
  private:
-  Status ReadRange(etcd::KeyRange range) {
-    range.limit = kFirstPage;
-    while (true) {
-      if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-      const Result<etcd::KeyPage> page = tools_.edits.Read(range, tools_.Within());
-      if (page.status().code() == Code::kOutOfRange && range.limit > 1) {
-        range.limit = std::max<std::int64_t>(range.limit / 10, 1);
-        continue;
-      }
-      if (!page.ok()) return page.error().WithContext("read the keys of the cluster");
-      Take(*page);
-      if (!page->has_more || page->entries.empty()) return {};
-      // The next key that can exist.
-      range.from = page->entries.back().key + std::string(1, '\0');
-      range.limit = NextLimit(*page);
-    }
-  }
-
-  void Take(const etcd::KeyPage& page) {
+  Result<etcd::KeyPage> ReadPage(const etcd::KeyRange& range) {
+    if (tools_.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+    WARDEN_ASSIGN_OR_RETURN(
+        etcd::KeyPage page,
+        tools_.edits.Read(range, tools_.Within()).WithContext("read the keys of the cluster"));
     if (comparison_.revision == 0) comparison_.revision = page.revision;
     comparison_.cluster_id = page.cluster_id;
-    for (const etcd::KeyEntry& entry : page.entries) {
-      found_[entry.key] = {.mod_revision = entry.mod_revision,
-                           .value_hash = mvcc::HashOf(entry.value)};
+    return page;
+  }
+
+  Status ReadAll(std::span<Sought> rest) {
+    for (std::int64_t limit = kFirstPage; !rest.empty();) {
+      const std::size_t count = std::min(rest.size(), static_cast<std::size_t>(limit));
+      const std::string end = count == 1 ? "" : rest[count - 1].key + std::string(1, '\0');
+      const auto page = ReadPage({.from = rest.front().key, .end = end, .limit = limit});
+      if (page.status().code() == Code::kOutOfRange && limit > 1) {
+        limit = std::max<std::int64_t>(limit / 10, 1);
+        continue;
+      }
+      WARDEN_RETURN_IF_ERROR(page.status());
+      const std::size_t answered = Match(*page, rest.first(count));
+      rest = rest.subspan(page->has_more && answered > 0 ? answered : count);
+      limit = page->entries.empty() ? std::min(2 * limit, kPageMax) : NextLimit(*page);
     }
+    return {};
+  }
+
+  // Returns the number of the sought keys up to the last key of the page.
+  static std::size_t Match(const etcd::KeyPage& page, std::span<Sought> sought) {
+    std::size_t next = 0;
+    for (const etcd::KeyEntry& entry : page.entries) {
+      while (next < sought.size() && sought[next].key < entry.key) ++next;
+      if (next == sought.size() || sought[next].key != entry.key) continue;
+      sought[next].mod_revision = entry.mod_revision;
+      sought[next++].value_hash = mvcc::HashOf(entry.value);
+    }
+    return next;
   }
 
   const CompareTools& tools_;
   Comparison& comparison_;
-  LivingKeys found_;
 };
+
+struct Living {
+  std::int64_t mod_revision = 0;
+  std::uint64_t value_hash = 0;
+};
+
+// Returns one element for each selected key, in the order of the snapshot.
+Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& selection,
+                                       const CompareTools& tools, Comparison& comparison) {
+  std::vector<Sought> sought;
+  const auto add = [&](const mvcc::Entry& entry) {
+    if (selection.Contains(entry.record.key)) {
+      sought.push_back({.key = std::string(entry.record.key), .place = sought.size()});
+    }
+    return Status();
+  };
+  WARDEN_RETURN_IF_ERROR(past.ForEach(add, tools.stop));
+  std::ranges::sort(sought, {}, &Sought::key);
+  WARDEN_RETURN_IF_ERROR(LivingReader(tools, comparison).Read(selection, sought));
+  std::vector<Living> living(sought.size());
+  for (const Sought& each : sought) living[each.place] = {each.mod_revision, each.value_hash};
+  return living;
+}
 
 void AddTo(const Difference& difference, bool is_to_write, Counts& counts) {
   ++(difference.is_missing() ? counts.missing : counts.changed);
@@ -90,25 +139,27 @@ void AddTo(const Difference& difference, bool is_to_write, Counts& counts) {
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
                            const CompareTools& tools) {
   Comparison comparison;
-  WARDEN_ASSIGN_OR_RETURN(const LivingKeys living, LivingReader(tools, comparison).Read(selection));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<Living> living,
+                          ReadLiving(past, selection, tools, comparison));
+  std::size_t place = 0;
   WARDEN_RETURN_IF_ERROR(past.ForEach(
       [&](const mvcc::Entry& entry) {
         const mvcc::Record& record = entry.record;
         if (!selection.Contains(record.key)) return Status();
         Counts& prefix = comparison.prefixes[std::string(mvcc::PrefixOf(record.key))];
-        const auto found = living.find(std::string(record.key));
-        if (found != living.end() && found->second.value_hash == mvcc::HashOf(record.value)) {
+        if (place == living.size()) return Status(Code::kDataLoss, "the snapshot has changed");
+        const Living& found = living[place++];
+        if (found.mod_revision != 0 && found.value_hash == mvcc::HashOf(record.value)) {
           ++prefix.equal;
           ++comparison.total.equal;
           return Status();
         }
-        Difference difference{
-            .number = entry.number,
-            .key = std::string(record.key),
-            .value_bytes = record.value.size(),
-            .lease = record.lease,
-            .create_revision = record.create_revision,
-            .mod_revision = found == living.end() ? 0 : found->second.mod_revision};
+        Difference difference{.number = entry.number,
+                              .key = std::string(record.key),
+                              .value_bytes = record.value.size(),
+                              .lease = record.lease,
+                              .create_revision = record.create_revision,
+                              .mod_revision = found.mod_revision};
         const bool is_to_write = difference.is_missing() || with_changed;
         AddTo(difference, is_to_write, prefix);
         AddTo(difference, is_to_write, comparison.total);

@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view kReceiptCommand = "keys restore";
 // Receipts have old values, so they can be large; this keeps other files out of the memory.
 constexpr std::size_t kReceiptBytesMax = 4UL << 30;
+constexpr std::size_t kHeadBytesMax = 64UL << 10;
 
 // The field with the sum, which ends each line: ,"sum":"0123abcd"}
 constexpr std::string_view kSumField = ",\"sum\":\"";
@@ -76,6 +77,18 @@ Status TakeLine(std::string_view line, Receipt& receipt) {
   }
   if (!fields.complaint()) return {};
   return {Code::kDataLoss, "the field \"" + *fields.complaint() + "\" is missing or wrong"};
+}
+
+// Refuses another kind of file before all of it is in memory.
+Status CheckBegin(Files& files, const Files::Path& path) {
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(path));
+  std::vector<std::byte> bytes(kHeadBytesMax);
+  WARDEN_ASSIGN_OR_RETURN(const std::size_t count, file->ReadAt(0, bytes));
+  if (count == 0) return {Code::kDataLoss, path.string() + ": the file is empty"};
+  const std::string_view begin = AsText(std::span(bytes).first(count));
+  return ParseRecord<ReceiptHead>(begin.substr(0, begin.find('\n')))
+      .status()
+      .WithContext(path.string() + ": the file is not a receipt of `keys restore`");
 }
 
 }  // namespace
@@ -161,6 +174,7 @@ Status ReceiptWriter::End(WallTime ended) {
 }
 
 Result<Receipt> ReadReceipt(Files& files, const Files::Path& path) {
+  WARDEN_RETURN_IF_ERROR(CheckBegin(files, path));
   WARDEN_ASSIGN_OR_RETURN(const std::string text, files.ReadAll(path, kReceiptBytesMax));
   Receipt receipt;
   std::size_t number = 0;
