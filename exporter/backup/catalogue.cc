@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <tuple>
 #include <utility>
 
@@ -17,10 +16,10 @@ namespace {
 constexpr std::string_view kManifestSuffix = ".json";
 constexpr std::string_view kSnapshotSuffix = ".db";
 // What else stands in the directory.
-constexpr std::array<std::string_view, 13> kOthers = {
+constexpr std::array<std::string_view, 14> kOthers = {
     kJobsName,        kRequestsName,  kCopiesName,    kSpoolName,     kDrillsName,
     kScratchName,     kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,
-    kChangesLockName, kRestoresName,  kArchiveName};
+    kChangesLockName, kRestoresName,  kArchiveName,   kSummaryName};
 
 std::string WithPartialSuffix(std::string name) {
   return name.append(kPartialSuffix);
@@ -31,25 +30,6 @@ std::string IdOf(std::string_view name, std::string_view suffix) {
   if (!name.ends_with(suffix)) return "";
   const std::string_view id = name.substr(0, name.size() - suffix.size());
   return IsId(id) ? std::string(id) : "";
-}
-
-// Looks at the file afresh: a backup may have been committed while its directory was being listed.
-Status CheckSnapshot(Files& files, const Files::Path& directory, const Manifest& manifest) {
-  const Result<DirectoryEntry> snapshot = files.Stat(directory / manifest.file);
-  if (!snapshot.ok()) {
-    return snapshot.error().code() == Code::kNotFound
-               ? Status(Code::kNotFound, "the snapshot file " + manifest.file + " is missing")
-               : snapshot.error();
-  }
-  if (!snapshot->is_regular) {
-    return Status(Code::kDataLoss, "the snapshot file " + manifest.file + " is not a regular file");
-  }
-  if (snapshot->size_bytes != manifest.size_bytes) {
-    return Status(Code::kDataLoss, "the snapshot file has " + std::to_string(snapshot->size_bytes) +
-                                       " bytes, but the manifest says " +
-                                       std::to_string(manifest.size_bytes));
-  }
-  return {};
 }
 
 bool IsBeingDeleted(std::string_view name) {
@@ -119,39 +99,78 @@ const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, i
   return newest;
 }
 
-Result<Listing> ListBackups(Files& files, const Files::Path& directory) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> found, files.List(directory));
-  std::set<std::string> names;
-  for (const DirectoryEntry& entry : found) names.insert(entry.name);
-  Listing listing;
-  for (const std::string& name : names) {
+// Looks at the file afresh: a backup may have been committed while its directory was being listed.
+Status CheckSnapshot(Files& files, const Files::Path& directory, const std::string& id,
+                     std::uint64_t size_bytes) {
+  const std::string file = SnapshotName(id);
+  const Result<DirectoryEntry> snapshot = files.Stat(directory / file);
+  if (!snapshot.ok()) {
+    return snapshot.error().code() == Code::kNotFound
+               ? Status(Code::kNotFound, "the snapshot file " + file + " is missing")
+               : snapshot.error();
+  }
+  if (!snapshot->is_regular) {
+    return Status(Code::kDataLoss, "the snapshot file " + file + " is not a regular file");
+  }
+  if (snapshot->size_bytes != size_bytes) {
+    return Status(Code::kDataLoss, "the snapshot file has " + std::to_string(snapshot->size_bytes) +
+                                       " bytes, but the manifest says " +
+                                       std::to_string(size_bytes));
+  }
+  return {};
+}
+
+Result<Manifest> ReadBackup(Files& files, const Files::Path& directory, const std::string& id) {
+  WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, id));
+  WARDEN_RETURN_IF_ERROR(CheckSnapshot(files, directory, id, manifest.size_bytes));
+  return manifest;
+}
+
+std::vector<Stranger> VisitManifests(Files& files, const Files::Path& directory,
+                                     std::vector<DirectoryEntry> entries,
+                                     const ManifestVisitor& take) {
+  std::ranges::sort(entries, std::greater(), &DirectoryEntry::name);
+  const auto has = [&](const std::string& name) {
+    return std::ranges::binary_search(entries, name, std::greater(), &DirectoryEntry::name);
+  };
+  std::vector<Stranger> strangers;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const std::string& name = entries[i].name;
+    if (const std::string id = IdOf(name, kManifestSuffix); !id.empty()) {
+      // The snapshot is mostly the next entry.
+      const std::string snapshot = SnapshotName(id);
+      const bool is_next = i + 1 < entries.size() && entries[i + 1].name == snapshot;
+      const Status damage = take(id, entries[i], is_next || has(snapshot));
+      i += is_next ? 1 : 0;
+      // It may have been removed in the meantime, manifest first.
+      if (damage.ok() || files.Stat(directory / name).status().code() == Code::kNotFound) continue;
+      strangers.push_back({name, "damaged: " + damage.message(), true});
+      continue;
+    }
     if (std::ranges::find(kOthers, name) != kOthers.end()) continue;
     if (name.ends_with(kPartialSuffix) || IsBeingDeleted(name)) continue;
-    const std::string snapshot_of = IdOf(name, kSnapshotSuffix);
-    const std::string id = IdOf(name, kManifestSuffix);
+    const std::string id = IdOf(name, kSnapshotSuffix);
     if (id.empty()) {
-      const bool orphan = !snapshot_of.empty();
-      if (orphan && (names.contains(ManifestName(snapshot_of)) ||
-                     names.contains(DeletedManifestName(snapshot_of)) ||
-                     !IsOrphan(files, directory, snapshot_of))) {
-        continue;
-      }
-      listing.strangers.push_back(
-          {name, orphan ? "a snapshot without a manifest" : "not a file of the catalogue", orphan});
-      continue;
+      strangers.push_back({name, "not a file of the catalogue", false});
+    } else if (!has(ManifestName(id)) && !has(DeletedManifestName(id)) &&
+               IsOrphan(files, directory, id)) {
+      strangers.push_back({name, "a snapshot without a manifest", true});
     }
-    Result<Manifest> manifest = ReadManifest(files, directory, id);
-    const Status damage =
-        manifest.ok() ? CheckSnapshot(files, directory, *manifest) : manifest.error();
-    if (!damage.ok()) {
-      // Removed in the meantime, manifest first.
-      if (files.Stat(directory / name).status().code() == Code::kNotFound) continue;
-      listing.strangers.push_back({name, "damaged: " + damage.message(), true});
-      continue;
-    }
-    listing.stored_bytes += manifest->size_bytes;
-    listing.backups.push_back(*std::move(manifest));
   }
+  std::ranges::reverse(strangers);
+  return strangers;
+}
+
+Result<Listing> ListBackups(Files& files, const Files::Path& directory) {
+  WARDEN_ASSIGN_OR_RETURN(std::vector<DirectoryEntry> entries, files.ListNames(directory));
+  Listing listing;
+  const auto take = [&](const std::string& id, const DirectoryEntry& /*manifest*/, bool /*has*/) {
+    WARDEN_ASSIGN_OR_RETURN(Manifest backup, ReadBackup(files, directory, id));
+    listing.stored_bytes += backup.size_bytes;
+    listing.backups.push_back(std::move(backup));
+    return Status();
+  };
+  listing.strangers = VisitManifests(files, directory, std::move(entries), take);
   std::ranges::sort(listing.backups, [](const Manifest& a, const Manifest& b) {
     return std::tie(a.created, a.id) > std::tie(b.created, b.id);
   });
@@ -196,7 +215,7 @@ Files::Path Catalogue::PartialPath(std::string_view id) const {
 }
 
 Status Catalogue::ClearUp(Logger& log) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files_->List(directory_));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files_->ListNames(directory_));
   const std::string manifest_partial = WithPartialSuffix(std::string(kManifestSuffix));
   const std::string snapshot_partial = WithPartialSuffix(std::string(kSnapshotSuffix));
   for (const DirectoryEntry& entry : entries) {

@@ -14,9 +14,11 @@
 //   copies/, spool/    what is known of the copies, and copies in the making (offsite/)
 //   archive/           the continuous archive (archive/store.h)
 //   drills/, scratch/  what drills have found, and where they restore (restore/)
+//   .summary           a cache of the manifests, if there are many (summary_cache.h)
 //   .lock              held by the process that writes here
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,6 +40,7 @@ inline constexpr std::string_view kSpoolName = "spool";
 inline constexpr std::string_view kDrillsName = "drills";
 inline constexpr std::string_view kScratchName = "scratch";
 inline constexpr std::string_view kLockName = ".lock";
+inline constexpr std::string_view kSummaryName = ".summary";
 
 struct Stranger {
   std::string name;
@@ -77,6 +80,20 @@ const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, i
 // Reads the directory. Works beside a running writer and without rights to write; a backup that is
 // removed while it lists is left out. Fails only if the directory itself cannot be read.
 Result<Listing> ListBackups(Files& files, const Files::Path& directory);
+
+// Fails unless the snapshot of the backup is a file of this size.
+Status CheckSnapshot(Files& files, const Files::Path& directory, const std::string& id,
+                     std::uint64_t size_bytes);
+// As ReadManifest, and also checks the snapshot.
+Result<Manifest> ReadBackup(Files& files, const Files::Path& directory, const std::string& id);
+
+// Calls `take` for each manifest among the entries of the directory, the highest id first. Returns
+// the other files, and the backups for which `take` has failed.
+using ManifestVisitor =
+    std::function<Status(const std::string& id, const DirectoryEntry& manifest, bool has_snapshot)>;
+std::vector<Stranger> VisitManifests(Files& files, const Files::Path& directory,
+                                     std::vector<DirectoryEntry> entries,
+                                     const ManifestVisitor& take);
 
 // The one writer of a catalogue. Not thread-safe; ListBackups may run at the same time.
 class Catalogue {

@@ -24,6 +24,7 @@ std::string Partial(std::string name) {
 }
 
 Result<std::string> DumpManifest(const Manifest& manifest) {
+  if (manifest.is_abridged) return Status(Code::kInternal, "an abridged manifest cannot be stored");
   std::string text = DumpJson(ToJson(manifest), 2) + "\n";
   if (text.size() <= kManifestBytesMax) return text;
   return Status(Code::kResourceExhausted, "the manifest has " + std::to_string(text.size()) +

@@ -10,6 +10,7 @@
 #include "exporter/backup/prune.h"
 #include "exporter/backup/queue.h"
 #include "exporter/backup/schedule.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/diagnosis/diagnose.h"
 
@@ -158,8 +159,9 @@ Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()
 }
 
 Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::stop_token& stop) {
-  const Result<Listing> listing = catalogue_.List();
-  if (!listing.ok()) return snapshot::TakeError{Stage::kWrite, listing.error()};
+  const Result<SummaryPtr> summary =
+      SummaryCache::Of(tools_.files, catalogue_.directory())->Read(Freshness::kNames);
+  if (!summary.ok()) return snapshot::TakeError{Stage::kWrite, summary.error()};
   Attempt attempt{.job = job,
                   .settings = settings,
                   .tools = {.cluster = *settings.cluster,
@@ -169,7 +171,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
                             .attest = settings.config.attest},
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
   if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
-  if (const Manifest* newest = listing->NewestGood()) {
+  if (const std::optional<Manifest>& newest = (*summary)->newest_good) {
     attempt.tools.cluster_id = newest->cluster_id;
     attempt.tools.newest_revision = newest->revision;
     attempt.tools.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
@@ -319,7 +321,7 @@ Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
 Engine::Failure Engine::PinBefore(Job& job) {
   const Result<WallTime> starts_at = ParseTime(job.trigger.starts_at);
   const WallTime before = starts_at.ok() ? *starts_at : job.created;
-  const Result<Listing> listing = catalogue_.List();
+  const Result<Listing> listing = ListAbridged(tools_.files, catalogue_.directory());
   if (!listing.ok()) return snapshot::TakeError{Stage::kWrite, listing.error()};
   const auto found = std::ranges::find_if(listing->backups, [&](const Manifest& backup) {
     return backup.verified() && backup.data_time() < before;

@@ -88,6 +88,20 @@ Manifest DescribeTaken(const snapshot::Taken& taken) {
   return manifest;
 }
 
+std::string Trigger::Describe() const {
+  if (kind == TriggerKind::kWebhook)
+    return "alert " + (alertname.empty() ? fingerprint : alertname);
+  if (kind == TriggerKind::kSchedule) return "schedule " + schedule;
+  return by.empty() ? "by hand" : by;
+}
+
+std::optional<std::int64_t> Manifest::CompactRevision() const {
+  if (!contents.is_object()) return std::nullopt;
+  const auto found = contents.find("compact_revision");
+  if (found == contents.end() || !found->is_number_integer()) return std::nullopt;
+  return found->get<std::int64_t>();
+}
+
 void Trigger::ListFields(RecordFields& fields) {
   fields("kind", Named{kind, TriggerName, TriggerKind::kManual}, Presence::kAdded);
   fields("alertname", alertname, Presence::kOptional);

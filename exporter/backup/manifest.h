@@ -37,6 +37,7 @@ struct Trigger {
 
   // Whether an alert or another HTTP request asked for the backup.
   bool came_over_http() const { return kind == TriggerKind::kWebhook || !by.empty(); }
+  std::string Describe() const;  // "alert NAME", "schedule NAME", "by hand"
   void ListFields(RecordFields& fields);
   friend bool operator==(const Trigger&, const Trigger&) = default;
 };
@@ -65,6 +66,8 @@ struct StoredForm {
   void ListFields(RecordFields& fields);
 };
 
+// Manifests of assembled backups have this text as the reason for their missing attestation.
+inline constexpr const char* kAssembledReason = "it was assembled from a backup and the archive";
 inline constexpr std::string_view kKeyedDigestField = "keyed_digest";
 // The clocks of two machines can differ by this much. A later time is dated in the future.
 inline constexpr Seconds kClockSkewMax{300};
@@ -108,7 +111,10 @@ struct Manifest {
   std::string fetched_from;          // the destination that it came back from; empty: taken here
   std::string keyed_digest;          // hex, of all this (manifest_proof.h); empty: it has none
   Json unknown;                      // fields that a newer version wrote, kept as they are
+  bool is_abridged = false;          // it has only the fields of a Brief, and cannot be stored
 
+  bool is_assembled() const { return attestation.reason == kAssembledReason; }
+  std::optional<std::int64_t> CompactRevision() const;  // nullopt: unknown
   // Whether it may stand for the cluster: proven to level 2, and not in quarantine.
   bool verified() const { return verification_level >= 2 && quarantined.empty(); }
   // Whether a drill found the file damaged. A copy at a destination may be good then; copies of

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/backup/brief.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/retention.h"
 #include "exporter/base/clock.h"
@@ -14,7 +15,7 @@
 namespace warden::backup {
 
 // What retention looks at.
-Candidate ToCandidate(const Manifest& manifest, WallTime now);
+Candidate ToCandidate(const Brief& backup, WallTime now);
 std::vector<RetentionDecision> PlanPruning(const std::vector<Manifest>& backups,
                                            const config::RetentionConfig& retention, WallTime now);
 

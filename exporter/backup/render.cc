@@ -57,12 +57,12 @@ void RenderNewest(Page& page, const Manifest& newest, const metrics::Label& clus
       newest.verification_level, {cluster});
 }
 
-void RenderListing(Page& page, const Listing& listing, const Subject& subject) {
+void RenderListing(Page& page, const Summary& listing, const Subject& subject) {
   const metrics::Label cluster{metrics::kClusterLabel, subject.cluster};
   const std::optional<WallTime> newest = LastSaved(listing, subject.jobs, subject.now);
   std::optional<WallTime> oldest;
   int quarantined = 0;
-  for (const Manifest& backup : listing.backups) {
+  for (const Brief& backup : listing.backups) {
     if (!backup.quarantined.empty()) {
       ++quarantined;
       continue;
@@ -87,11 +87,10 @@ void RenderListing(Page& page, const Listing& listing, const Subject& subject) {
              "had other data than the snapshot, or a drill found damage. No other "
              "metric counts them, except backup_store_bytes.",
              quarantined, {cluster});
-  page.Gauge(
-      "backup_pinned", "Number of pinned backups, which retention does not delete.",
-      static_cast<double>(std::ranges::count_if(
-          listing.backups, [&](const Manifest& backup) { return backup.pinned(subject.now); })),
-      {cluster});
+  page.Gauge("backup_pinned", "Number of pinned backups, which retention does not delete.",
+             static_cast<double>(std::ranges::count_if(
+                 listing.backups, [&](const Brief& backup) { return backup.pinned(subject.now); })),
+             {cluster});
   const auto damaged = std::count_if(listing.strangers.begin(), listing.strangers.end(),
                                      [](const Stranger& stranger) { return stranger.damaged; });
   page.Gauge("backup_damaged",
@@ -109,21 +108,21 @@ void RenderListing(Page& page, const Listing& listing, const Subject& subject) {
                "complete.",
                ToSeconds(std::max(subject.now - *newest, Nanoseconds(0))), {cluster});
   }
-  if (const Manifest* good = listing.NewestGood()) RenderNewest(page, *good, cluster);
+  if (listing.newest_good) RenderNewest(page, *listing.newest_good, cluster);
 }
 
 }  // namespace
 
-std::optional<WallTime> LastSaved(const Listing& listing, const std::vector<Job>& jobs,
+std::optional<WallTime> LastSaved(const Summary& listing, const std::vector<Job>& jobs,
                                   WallTime now) {
   std::optional<WallTime> saved;
-  for (const Manifest& backup : listing.backups) {
+  for (const Brief& backup : listing.backups) {
     // From a clock that was ahead: it must not hide that backups have stopped.
     if (!backup.quarantined.empty() || backup.IsFromFuture(now)) continue;
     saved = std::max(saved.value_or(backup.created), backup.created);
   }
-  const Manifest* const good = listing.NewestGood();
-  if (!saved || good == nullptr) return saved;
+  const std::optional<Manifest>& good = listing.newest_good;
+  if (!saved || !good) return saved;
   for (const Job& job : jobs) {
     const bool confirms =
         job.state == JobState::kSkipped && job.finished && job.backup_ids == std::vector{good->id};

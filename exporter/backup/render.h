@@ -5,15 +5,15 @@
 #include <string>
 #include <vector>
 
-#include "exporter/backup/catalogue.h"
 #include "exporter/backup/jobs.h"
+#include "exporter/backup/summary.h"
 #include "exporter/metrics/page.h"
 
 namespace warden::backup {
 
 struct Subject {
   std::string cluster;             // the configured name
-  std::optional<Listing> listing;  // nullopt: the directory could not be read
+  SummaryPtr listing;              // null: the directory could not be read
   std::vector<Job> jobs;
   std::optional<Seconds> objective;
   std::optional<std::uint64_t> free_bytes;
@@ -24,7 +24,7 @@ struct Subject {
 
 // When the newest good backup was complete. A run that was skipped since nothing had changed proves
 // that this backup is still as good as new: its time counts as that of a backup. Pure.
-std::optional<WallTime> LastSaved(const Listing& listing, const std::vector<Job>& jobs,
+std::optional<WallTime> LastSaved(const Summary& listing, const std::vector<Job>& jobs,
                                   WallTime now);
 
 // Pure. What is not known is absent; what never happened is 0, but for the age, which is absent

@@ -1,4 +1,5 @@
 #include "exporter/backup/timeline.h"
+#include "exporter/backup/summary_cache.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,13 +8,6 @@ namespace warden::backup {
 namespace {
 
 // The oldest revision that the backup can bring back; nullopt in manifests that do not say.
-std::optional<std::int64_t> OldestRevisionOf(const Manifest& backup) {
-  if (!backup.contents.is_object()) return std::nullopt;
-  const auto found = backup.contents.find("compact_revision");
-  if (found == backup.contents.end() || !found->is_number_integer()) return std::nullopt;
-  return found->get<std::int64_t>();
-}
-
 void AddSightings(const Manifest& backup, std::vector<Sighting>& sightings) {
   // A clock that was set meanwhile tells nothing.
   if (backup.created < backup.started) return;
@@ -59,7 +53,7 @@ Timeline TimelineOf(const Listing& listing, const std::vector<RevisionMark>& mar
         backup.cluster_id == cluster_id && backup.quarantined.empty() && !backup.IsFromFuture(now);
     if (!is_usable) continue;
     AddSightings(backup, sightings);
-    const auto oldest = OldestRevisionOf(backup);
+    const auto oldest = backup.CompactRevision();
     if (!oldest || !backup.revision) continue;
     holders.push_back({.id = backup.id,
                        .created = backup.created,
@@ -76,7 +70,7 @@ Timeline TimelineOf(const Listing& listing, const std::vector<RevisionMark>& mar
 
 Result<Timeline> Timeline::Load(Files& files, const Files::Path& directory,
                                 std::uint64_t cluster_id, WallTime now) {
-  WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListBackups(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListAbridged(files, directory));
   const auto marks = LoadRevisionMarks(files, directory);
   return TimelineOf(listing, marks.ok() ? *marks : std::vector<RevisionMark>(), cluster_id, now);
 }

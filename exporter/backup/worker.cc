@@ -19,12 +19,17 @@ constexpr std::chrono::minutes kSpaceDelayMax{15};
 // Between two log lines about a trouble that lasts.
 constexpr std::chrono::minutes kComplaintPause{10};
 
-void LogDamage(const Listing& listing, const Files::Path& directory, Logger& log) {
-  for (const Stranger& stranger : listing.strangers) {
-    if (!stranger.damaged) continue;
-    log.Log(LogLevel::kError, "a backup in the catalogue is damaged",
-            {{"file", (directory / stranger.name).string()}, {"reason", stranger.reason}});
+// An interrupted job has made one of the newest backups, if it has made any.
+Result<Listing> ListNewest(Files& files, const Files::Path& directory) {
+  constexpr std::size_t kNewest = 30;
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<std::string> ids,
+                          ListIds(files, directory, ManifestName(""), IsId));
+  Listing listing;
+  for (auto id = ids.rbegin(); id != ids.rend() && listing.backups.size() < kNewest; ++id) {
+    Result<Manifest> backup = ReadBackup(files, directory, *id);
+    if (backup.ok()) listing.backups.push_back(*std::move(backup));
   }
+  return listing;
 }
 
 // What wardens share of a job: nullopt for what was asked of this one alone.
@@ -64,11 +69,11 @@ Result<std::unique_ptr<Worker>> Worker::Open(std::string cluster_name, Files::Pa
   const Files::Path& path = catalogue.directory();
   WARDEN_ASSIGN_OR_RETURN(JobStore jobs, JobStore::Open(files, path / kJobsName));
   WARDEN_ASSIGN_OR_RETURN(JobStore requests, JobStore::Open(files, path / kRequestsName));
-  WARDEN_ASSIGN_OR_RETURN(const Listing listing, catalogue.List());
-  LogDamage(listing, path, tools.log);
+  WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListNewest(files, path));
   std::unique_ptr<Worker> worker(new Worker(  // NOLINT: private
       std::move(cluster_name), std::move(catalogue), std::move(jobs), std::move(requests),
       std::move(settings), tools));
+  if (worker->summary_->Maintain()) worker->LogDamageOnce();
   WARDEN_RETURN_IF_ERROR(worker->queue_.Recover(listing));
   ScheduleStates schedules =
       LoadSchedules(files, worker->catalogue_.directory() / kSchedulesName, tools.log);
@@ -83,14 +88,19 @@ Worker::Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, Job
     : cluster_name_(std::move(cluster_name)),
       tools_(tools),
       catalogue_(std::move(catalogue)),
+      summary_(SummaryCache::Of(tools_.files, catalogue_.directory())),
       queue_(cluster_name_, std::move(jobs), tools_.clock, tools_.log),
       requests_(std::move(requests)),
       engine_(cluster_name_, catalogue_, tools_, [this] { return queue_.HasUrgent(); }),
       settings_(std::move(settings)) {}
 
 void Worker::Start(const std::stop_token& stop) {
-  thread_.Start(stop, [this](const std::stop_token& own) { Run(own); });
-  intake_.Start(stop, [this](const std::stop_token& own) { RunIntake(own); });
+  thread_.Start(stop, {.round = [this](const std::stop_token& own) { return RunNextJob(own); }});
+  const auto mark_last = [this] {
+    NoteMarked(marker_.MarkLast(tools_.files, directory(), SeenRevision()));
+  };
+  intake_.Start(stop, {.round = [this](const std::stop_token& /*own*/) { return RunIntake(); },
+                       .finish = mark_last});
 }
 
 void Worker::Use(Settings settings) {
@@ -124,12 +134,23 @@ Status Worker::Confirm(const std::string& job_id) {
   return confirmed;
 }
 
-void Worker::Run(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
-    std::optional<Job> job = queue_.Next(settings().config.scheduled_bandwidth_limit.has_value());
-    if (job) CarryOut(*job, stop);
-    if (job) queue_.ForgetOldJobs();
-    if (!job) thread_.Rest(stop);
+Nanoseconds Worker::RunNextJob(const std::stop_token& stop) {
+  LogDamageOnce();
+  std::optional<Job> job = queue_.Next(settings().config.scheduled_bandwidth_limit.has_value());
+  if (!job) return kUntilWoken;
+  CarryOut(*job, stop);
+  queue_.ForgetOldJobs();
+  return {};
+}
+
+void Worker::LogDamageOnce() {
+  if (std::exchange(has_logged_damage_, true)) return;
+  const auto summary = summary_->Read(Freshness::kNames);
+  if (!summary.ok()) return;  // each scrape reports it
+  for (const Stranger& stranger : (*summary)->strangers) {
+    if (!stranger.damaged) continue;
+    tools_.log.Log(LogLevel::kError, "a backup in the catalogue is damaged",
+                   {{"file", (directory() / stranger.name).string()}, {"reason", stranger.reason}});
   }
 }
 
@@ -138,18 +159,16 @@ std::optional<RevisionMark> Worker::SeenRevision() const {
   return now.highest_revision ? now.highest_revision() : std::nullopt;
 }
 
-void Worker::RunIntake(const std::stop_token& stop) {
-  const auto complain = [this](const Status& marked) {
-    if (!marked.ok()) Complain("cannot store the highest revision that was seen", marked);
-  };
-  while (!stop.stop_requested()) {
-    CollectRequests();
-    QueueDueRuns();
-    // Beside the jobs, so that one that takes long keeps nobody waiting for it.
-    complain(marker_.Mark(tools_.files, directory(), SeenRevision(), tools_.clock.Steady()));
-    intake_.Rest(stop, tools_.poll);
-  }
-  complain(marker_.MarkLast(tools_.files, directory(), SeenRevision()));
+void Worker::NoteMarked(const Status& marked) {
+  if (!marked.ok()) Complain("cannot store the highest revision that was seen", marked);
+}
+
+Nanoseconds Worker::RunIntake() {
+  CollectRequests();
+  QueueDueRuns();
+  // Beside the jobs, so that one that takes long keeps nobody waiting for it.
+  NoteMarked(marker_.Mark(tools_.files, directory(), SeenRevision(), tools_.clock.Steady()));
+  return tools_.poll;
 }
 
 void Worker::CarryOut(Job& job, const std::stop_token& stop) {
@@ -166,6 +185,7 @@ void Worker::CarryOut(Job& job, const std::stop_token& stop) {
         stop);
     if (shared) EndClaim(job, *lock, claim, stop);
   }
+  summary_->Expire();
   // Shut down, not failed: the job on disk still says running, so the next start takes it up.
   if (job.ended()) queue_.Update(job);
 }
@@ -226,7 +246,7 @@ void Worker::EndClaim(const Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
 
 void Worker::CollectRequests() {
   const Files::Path directory = catalogue_.directory() / kRequestsName;
-  const auto entries = tools_.files.List(directory);
+  const auto entries = tools_.files.ListNames(directory);
   if (!entries.ok())
     return Complain("cannot look for requests of the command line", entries.error());
   std::set<std::string> names;

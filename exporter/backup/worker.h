@@ -15,6 +15,7 @@
 #include "exporter/backup/jobs.h"
 #include "exporter/backup/queue.h"
 #include "exporter/backup/schedule_store.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/background.h"
 #include "exporter/base/mutex.h"
 
@@ -56,13 +57,16 @@ class Worker {
   const std::string& cluster_name() const { return cluster_name_; }
   const Files::Path& directory() const { return catalogue_.directory(); }
   Result<Listing> List() const { return catalogue_.List(); }
+  SummaryCache& summary() const { return *summary_; }
 
  private:
   void Stop();
   Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, JobStore requests,
          Settings settings, const WorkerTools& tools);
-  void Run(const std::stop_token& stop);
-  void RunIntake(const std::stop_token& stop);
+  Nanoseconds RunNextJob(const std::stop_token& stop);
+  Nanoseconds RunIntake();
+  void LogDamageOnce();
+  void NoteMarked(const Status& marked);
   void CarryOut(Job& job, const std::stop_token& stop);
   // Jobs that the command line asks for.
   void CollectRequests();
@@ -83,9 +87,11 @@ class Worker {
   const std::string cluster_name_;
   const WorkerTools tools_;
   Catalogue catalogue_;
+  const std::shared_ptr<SummaryCache> summary_;
   JobQueue queue_;
   const JobStore requests_;
   Engine engine_;                                 // of the thread that carries out
+  bool has_logged_damage_ = false;                // likewise
   std::set<std::string> known_requests_;          // of the other: those that cannot be read, too
   std::map<std::string, SteadyTime> complaints_;  // of the other: when each was last logged
   RevisionMarker marker_;                         // of the other

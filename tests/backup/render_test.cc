@@ -22,7 +22,7 @@ bool Has(const std::string& page, const std::string& line) {
 
 Subject MakeSubject() {
   return {.cluster = "prod",
-          .listing = Listing(),
+          .listing = Summarize({}),
           .objective = std::chrono::hours(24),
           .free_bytes = 123'456'789'012,
           .now = kNow + std::chrono::hours(1)};
@@ -43,7 +43,7 @@ TEST(BackupPages, NeverBackedUp) {
 
 TEST(BackupPages, OneBackup) {
   Subject subject = MakeSubject();
-  subject.listing = OneBackup();
+  subject.listing = Summarize(OneBackup());
   subject.jobs = {FinishedJob(JobState::kSucceeded, Seconds(0))};
   subject.next_run = subject.now + Seconds(90);
   subject.due = subject.now - Seconds(3600);
@@ -73,7 +73,7 @@ Listing ListingWithQuarantine() {
 
 TEST(BackupPages, Quarantine) {
   Subject subject = MakeSubject();
-  subject.listing = ListingWithQuarantine();
+  subject.listing = Summarize(ListingWithQuarantine());
   subject.jobs = {FinishedJob(JobState::kFailed, Seconds(400))};
   metrics::Page page;
   Render(page, subject);
@@ -83,7 +83,7 @@ TEST(BackupPages, Quarantine) {
 
 TEST(BackupPage, ABackupInQuarantineIsNeitherNewestNorOldestNorStored) {
   Subject subject = MakeSubject();
-  subject.listing = ListingWithQuarantine();
+  subject.listing = Summarize(ListingWithQuarantine());
   const std::string page = PageOf(subject);
   EXPECT_TRUE(Has(page, R"(backup_stored{etcd_cluster="prod"} 2)")) << page;
   EXPECT_TRUE(Has(page, R"(backup_quarantined{etcd_cluster="prod"} 2)")) << page;
@@ -100,8 +100,9 @@ TEST(BackupPage, ABackupInQuarantineIsNeitherNewestNorOldestNorStored) {
 
 TEST(BackupPage, WithNothingButQuarantineThereIsNoBackup) {
   Subject subject = MakeSubject();
-  subject.listing = OneBackup();
-  subject.listing->backups[0].quarantined = "mismatch";
+  Listing listing = OneBackup();
+  listing.backups[0].quarantined = "mismatch";
+  subject.listing = Summarize(listing);
   const std::string page = PageOf(subject);
   EXPECT_TRUE(Has(page, R"(backup_stored{etcd_cluster="prod"} 0)")) << page;
   EXPECT_TRUE(Has(page, R"(backup_quarantined{etcd_cluster="prod"} 1)")) << page;
@@ -114,7 +115,7 @@ TEST(BackupPage, WithNothingButQuarantineThereIsNoBackup) {
 
 TEST(BackupPage, AManifestOfAnOlderVersionHasNoRevision) {
   Subject subject = MakeSubject();
-  subject.listing = OneBackup();
+  subject.listing = Summarize(OneBackup());
   EXPECT_EQ(PageOf(subject).find("backup_last_success_revision"), std::string::npos);
 }
 
@@ -152,14 +153,15 @@ TEST(BackupPage, ASkippedRunIsNoAttempt) {
 
 TEST(BackupPage, TellsNewestFromOldestByTheirTimes) {
   Subject subject = MakeSubject();
-  subject.listing = Listing();
+  Listing listing;
   for (int n = 3; n >= 1; --n) {
     Manifest manifest = MakeManifest(IdOfBackup(n), SnapshotFile());
     manifest.created = kNow + Seconds(100 * n);
     manifest.duration = Seconds(n);
-    subject.listing->backups.push_back(manifest);
+    manifest.size_bytes = 333;
+    listing.backups.push_back(manifest);
   }
-  subject.listing->stored_bytes = 999;
+  subject.listing = Summarize(listing);
   const std::string page = PageOf(subject);
   EXPECT_TRUE(Has(page, R"(backup_stored{etcd_cluster="prod"} 3)")) << page;
   EXPECT_TRUE(Has(page, R"(backup_stored_bytes{etcd_cluster="prod"} 999)")) << page;
@@ -173,17 +175,17 @@ TEST(BackupPage, TellsNewestFromOldestByTheirTimes) {
 
 TEST(BackupPage, AgesAreNeverNegative) {
   Subject subject = MakeSubject();
-  subject.listing = OneBackup();
+  subject.listing = Summarize(OneBackup());
   subject.now = kNow - std::chrono::minutes(1);
   EXPECT_TRUE(Has(PageOf(subject), R"(backup_age_seconds{etcd_cluster="prod"} 0)"));
 }
 
 TEST(BackupPage, ABackupFromTheFutureDoesNotHideThatBackupsHaveStopped) {
   Subject subject = MakeSubject();
-  subject.listing = OneBackup();
-  subject.listing->backups.insert(subject.listing->backups.begin(),
-                                  MakeManifest(IdOfBackup(2), SnapshotFile()));
-  subject.listing->backups.front().created = subject.now + std::chrono::hours(24 * 365);
+  Listing listing = OneBackup();
+  listing.backups.insert(listing.backups.begin(), MakeManifest(IdOfBackup(2), SnapshotFile()));
+  listing.backups.front().created = subject.now + std::chrono::hours(24 * 365);
+  subject.listing = Summarize(listing);
   EXPECT_TRUE(Has(PageOf(subject), R"(backup_age_seconds{etcd_cluster="prod"} 3597)"));
 }
 
@@ -192,7 +194,7 @@ TEST(BackupPage, ClustersShareFamilies) {
   for (const char* name : {"prod", "test"}) {
     Subject subject = MakeSubject();
     subject.cluster = name;
-    subject.listing = OneBackup();
+    subject.listing = Summarize(OneBackup());
     Render(page, subject);
   }
   testing::ExpectPromtoolClean(page.Text());

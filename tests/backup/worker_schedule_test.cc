@@ -194,7 +194,7 @@ TEST_F(ScheduleTest, SkipsWhatHasNotChangedSinceTheNewestBackup) {
   // Proven to be as good as new: its age counts from now.
   metrics::Page page;
   Render(page, {.cluster = "prod",
-                .listing = *worker_->List(),
+                .listing = Summarize(*worker_->List()),
                 .jobs = worker_->History(),
                 .now = clock_.Now() + Seconds(5)});
   EXPECT_NE(page.Text().find("backup_age_seconds{etcd_cluster=\"prod\"} 5\n"), std::string::npos)

@@ -1,0 +1,56 @@
+// The few fields of a manifest that are needed to count, choose and delete backups. A daemon keeps
+// them in memory for all backups.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/backup/manifest.h"
+
+namespace warden::backup {
+
+// Fields and functions with the names of those of Manifest have their meaning.
+struct Brief {
+  std::string id;
+  std::uint64_t cluster_id = 0;
+  std::int64_t revision_before = 0;
+  std::optional<std::int64_t> revision = {};
+  std::optional<std::int64_t> compact_revision = {};
+  WallTime started{};
+  WallTime created{};
+  std::uint64_t size_bytes = 0;
+  std::optional<std::uint64_t> stored_bytes = {};  // only of a copy
+  bool is_encrypted = false;                       // only of a copy
+  int verification_level = 0;
+  bool is_assembled = false;
+  bool came_over_http = false;
+  std::string attestation = {};  // as text; empty for a copy
+  std::string quarantined = {};
+  std::string backup_class = {};
+  std::string asked_by = {};  // empty for a copy
+  std::vector<Hold> holds = {};
+  // Equal numbers stand for equal databases, and for equal lists of members.
+  std::uint64_t database_digest = 0;
+  std::uint32_t members_digest = 0;
+  // Of the file of the manifest when it was read, as in DirectoryEntry.
+  std::uint64_t inode = 0;
+  std::uint64_t version = 0;
+
+  static Brief Of(const Manifest& manifest);
+  // A manifest with these fields, for code that takes manifests. It is marked as abridged.
+  Manifest Expand() const;
+
+  bool verified() const { return verification_level >= 2 && quarantined.empty(); }
+  bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
+  std::vector<Hold> ActiveHolds(WallTime now) const;
+  bool pinned(WallTime now) const { return !holds.empty() && !ActiveHolds(now).empty(); }
+};
+
+// The content of a file with briefs, and back. Other bytes have no briefs.
+std::string EncodeBriefs(const std::vector<Brief>& briefs);
+std::vector<Brief> DecodeBriefs(std::string_view bytes);
+
+}  // namespace warden::backup

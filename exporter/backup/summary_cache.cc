@@ -1,0 +1,224 @@
+#include "exporter/backup/summary_cache.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "exporter/base/shared.h"
+
+namespace warden::backup {
+namespace {
+
+constexpr std::size_t kNewestWatched = 10;
+constexpr std::size_t kUnsavedReadsMax = 10;
+constexpr std::size_t kSummaryBytesMax = std::size_t{256} << 20;
+
+bool HasSameStrangers(const Summary& one, const Summary& other) {
+  return std::ranges::equal(one.strangers, other.strangers, [](const auto& a, const auto& b) {
+    return a.name == b.name && a.reason == b.reason;
+  });
+}
+
+}  // namespace
+
+class SummaryCache::Turn {
+ public:
+  explicit Turn(SummaryCache& cache) : cache_(cache) {
+    const MutexLock lock(cache_.mutex_);
+    while (cache_.is_turn_taken_) cache_.turn_free_.Wait(cache_.mutex_);
+    cache_.is_turn_taken_ = true;
+  }
+  ~Turn() {
+    const MutexLock lock(cache_.mutex_);
+    cache_.is_turn_taken_ = false;
+    cache_.turn_free_.NotifyOne();
+  }
+  Turn(const Turn&) = delete;
+  Turn& operator=(const Turn&) = delete;
+
+ private:
+  SummaryCache& cache_;
+};
+
+std::shared_ptr<SummaryCache> SummaryCache::Of(Files& files, const Files::Path& directory,
+                                               Stored stored) {
+  static SharedByKey<std::tuple<const Files*, std::string, Stored>, SummaryCache> caches;
+  return caches.Get({&files, directory.string(), stored},
+                    [&] { return std::make_shared<SummaryCache>(files, directory, stored); });
+}
+
+void SummaryCache::Expire() {
+  const MutexLock lock(mutex_);
+  is_expired_ = true;
+}
+
+bool SummaryCache::Maintain() {
+  {
+    const MutexLock lock(mutex_);
+    is_maintained_ = true;
+  }
+  return !files_.Stat(directory_ / kSummaryName).ok() && Read(Freshness::kFiles).ok();
+}
+
+Result<SummaryPtr> SummaryCache::Read(Freshness freshness) {
+  const Turn turn(*this);
+  bool is_maintained = false;
+  {
+    const MutexLock lock(mutex_);
+    if (std::exchange(is_expired_, false)) freshness = std::max(freshness, Freshness::kNames);
+    is_maintained = is_maintained_;
+  }
+  return Refresh(freshness, is_maintained);
+}
+
+bool SummaryCache::IsUnchanged(const std::vector<Watched>& files) const {
+  return !files.empty() && std::ranges::all_of(files, [&](const Watched& file) {
+    const Result<DirectoryEntry> now = files_.Stat(file.path);
+    return now.ok() && now->version != 0 && now->version == file.version;
+  });
+}
+
+Result<SummaryPtr> SummaryCache::Refresh(Freshness freshness, bool is_maintained) {
+  const SteadyTime now = SystemClock().Steady();
+  if (summary_ == nullptr) {
+    LoadFile();
+    // A daemon checks all files at once; a command verifies the backup that it uses.
+    files_read_ = is_maintained ? now - kFilesInterval : now;
+  }
+  const bool checks_all = freshness == Freshness::kFiles ||
+                          summary_->backups.size() < kManyBackups ||
+                          now - files_read_ >= kFilesInterval;
+  if (is_current_ && !checks_all && IsUnchanged(newest_)) {
+    const bool is_recent = freshness == Freshness::kRecent && now - names_read_ < kNamesInterval;
+    if (is_recent || IsUnchanged(listed_)) return summary_;
+  }
+  // A change can leave the version of the directory as it is, but only within the same second.
+  const Result<DirectoryEntry> directory = files_.Stat(directory_ / ".");
+  const std::uint64_t version = directory.ok() ? directory->version : 0;
+  const bool has_settled =
+      std::exchange(directory_version_, version) == version && now - names_read_ > Seconds(2);
+  listed_.assign(has_settled ? 1 : 0, {.path = directory_ / ".", .version = version});
+  is_current_ = false;
+  WARDEN_RETURN_IF_ERROR(Scan(checks_all));
+  names_read_ = now;
+  if (checks_all) files_read_ = now;
+  const bool is_large = summary_->backups.size() >= kManyBackups;
+  if (is_large) WatchNewest();
+  if (is_maintained && is_large && reads_ - saved_reads_ >= kUnsavedReadsMax) {
+    saved_reads_ = reads_;
+    // Without the file, the next process only needs longer.
+    WriteAtomically(files_, directory_ / kSummaryName, EncodeBriefs(summary_->backups)).ok();
+  }
+  return summary_;
+}
+
+void SummaryCache::LoadFile() {
+  auto loaded = std::make_shared<Summary>();
+  if (const auto bytes = files_.ReadAll(directory_ / kSummaryName, kSummaryBytesMax); bytes.ok()) {
+    loaded->backups = DecodeBriefs(*bytes);
+  }
+  loaded->Arrange();
+  summary_ = std::move(loaded);
+}
+
+Result<Brief> SummaryCache::Look(const std::string& id, const DirectoryEntry& manifest,
+                                 bool is_trusted) {
+  const Brief* known = summary_->Find(id);
+  if (is_trusted && known != nullptr && known->inode == manifest.inode && known->inode != 0) {
+    return *known;
+  }
+  WARDEN_ASSIGN_OR_RETURN(const DirectoryEntry state, files_.Stat(directory_ / manifest.name));
+  Brief brief;
+  if (known != nullptr && known->version == state.version && state.version != 0) {
+    brief = *known;
+  } else {
+    ++reads_;
+    WARDEN_ASSIGN_OR_RETURN(const Manifest read, ReadManifest(files_, directory_, id));
+    brief = Brief::Of(read);
+    brief.inode = manifest.inode;
+    brief.version = state.version;
+  }
+  if (stored_ == Stored::kBackups) {
+    WARDEN_RETURN_IF_ERROR(CheckSnapshot(files_, directory_, id, brief.size_bytes));
+  } else if (!brief.stored_bytes) {
+    return Status(Code::kInvalidArgument, "the manifest is not that of a copy");
+  }
+  return brief;
+}
+
+Status SummaryCache::Scan(bool checks_all) {
+  Result<std::vector<DirectoryEntry>> entries = files_.ListNames(directory_);
+  if (stored_ == Stored::kCopies && entries.status().code() == Code::kNotFound) {
+    entries = std::vector<DirectoryEntry>();
+  }
+  WARDEN_RETURN_IF_ERROR(entries.status());
+  const std::size_t reads_before = reads_;
+  auto next = std::make_shared<Summary>();
+  next->backups.reserve(summary_->backups.size() + 1);
+  const auto take = [&](const std::string& id, const DirectoryEntry& manifest, bool has_snapshot) {
+    const bool is_trusted = !checks_all && next->backups.size() >= kNewestWatched &&
+                            (has_snapshot || stored_ == Stored::kCopies);
+    WARDEN_ASSIGN_OR_RETURN(Brief brief, Look(id, manifest, is_trusted));
+    next->backups.push_back(std::move(brief));
+    return Status();
+  };
+  next->strangers = VisitManifests(files_, directory_, *std::move(entries), take);
+  next->Arrange();
+  is_current_ = std::ranges::none_of(next->strangers, &Stranger::damaged);
+  const auto good = std::ranges::find(next->backups, "", &Brief::quarantined);
+  const bool is_same = reads_ == reads_before && HasSameStrangers(*next, *summary_) &&
+                       next->backups.size() == summary_->backups.size() &&
+                       (good == next->backups.end() || summary_->newest_good);
+  if (is_same) return {};
+  if (good != next->backups.end()) {
+    Result<Manifest> whole = ReadManifest(files_, directory_, good->id);
+    // A backup that was deleted just now is missing in the next summary.
+    is_current_ = is_current_ && whole.ok();
+    if (!whole.ok() && whole.error().code() != Code::kNotFound) return whole.error();
+    next->newest_good = whole.ok() ? *std::move(whole) : good->Expand();
+  }
+  summary_ = std::move(next);
+  return {};
+}
+
+void SummaryCache::WatchNewest() {
+  newest_.clear();
+  for (std::size_t i = 0; i < kNewestWatched; ++i) {
+    const Brief& backup = summary_->backups[i];
+    newest_.push_back({.path = directory_ / ManifestName(backup.id), .version = backup.version});
+    if (stored_ == Stored::kCopies) continue;
+    const Files::Path path = directory_ / SnapshotName(backup.id);
+    const Result<DirectoryEntry> snapshot = files_.Stat(path);
+    const bool is_whole = snapshot.ok() && snapshot->size_bytes == backup.size_bytes;
+    newest_.push_back({.path = path, .version = is_whole ? snapshot->version : 0});
+  }
+}
+
+Result<Listing> ListAbridged(Files& files, const Files::Path& directory, Stored stored) {
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
+                          SummaryCache::Of(files, directory, stored)->Read(Freshness::kNames));
+  Listing listing{.backups = summary->Expand(),
+                  .strangers = summary->strangers,
+                  .stored_bytes = summary->stored_bytes};
+  std::set<std::uint32_t> member_lists;
+  for (std::size_t i = 0; i < listing.backups.size(); ++i) {
+    if (!member_lists.insert(summary->backups[i].members_digest).second) continue;
+    Result<Manifest> whole = Complete(files, directory, listing.backups[i]);
+    if (whole.ok()) listing.backups[i] = *std::move(whole);
+  }
+  return listing;
+}
+
+Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest) {
+  if (!manifest.is_abridged) return manifest;
+  WARDEN_ASSIGN_OR_RETURN(Manifest whole, ReadManifest(files, directory, manifest.id));
+  const bool is_same = whole.revision == manifest.revision &&
+                       whole.cluster_id == manifest.cluster_id &&
+                       whole.quarantined == manifest.quarantined &&
+                       whole.verification_level == manifest.verification_level;
+  if (is_same) return whole;
+  return Status(Code::kDataLoss, "the manifest of backup " + manifest.id +
+                                     " has changed since the backup was chosen");
+}
+
+}  // namespace warden::backup

@@ -1,0 +1,98 @@
+// Keeps the summary of a directory up to date, and reads only the manifests that have changed.
+//
+// The files stay the truth. A large summary is also stored in the file `.summary`, so that the next
+// process need not read all manifests. Each entry there names the version of its manifest, and
+// counts only while the manifest has this version. The file can be deleted at any time.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "exporter/backup/summary.h"
+#include "exporter/base/files.h"
+#include "exporter/base/mutex.h"
+
+namespace warden::backup {
+
+// In a directory with so many backups, some changes are noticed later.
+inline constexpr std::size_t kManyBackups = 200;
+inline constexpr Seconds kNamesInterval{60};
+inline constexpr Seconds kFilesInterval{600};
+
+// Which changes a summary of many backups must show. Each level includes the earlier levels.
+enum class Freshness {
+  // Changes of the newest backups. Added, replaced and deleted files within kNamesInterval, and
+  // files that were changed in place within kFilesInterval.
+  kRecent,
+  kNames,  // added, replaced and deleted files
+  kFiles,  // all changes
+};
+
+enum class Stored { kBackups, kCopies };
+
+// Thread-safe.
+class SummaryCache {
+ public:
+  // All callers share one cache for a directory while any of them keeps it. `files` outlives it.
+  static std::shared_ptr<SummaryCache> Of(Files& files, const Files::Path& directory,
+                                          Stored stored = Stored::kBackups);
+  SummaryCache(Files& files, Files::Path directory, Stored stored)
+      : files_(files), directory_(std::move(directory)), stored_(stored) {}
+
+  // Returns the same pointer while nothing changes. Fails as ListBackups; but a missing directory
+  // of copies is empty.
+  Result<SummaryPtr> Read(Freshness freshness) WARDEN_EXCLUDES(mutex_);
+  // Makes the next Read look at the names. Call it after a change of the directory.
+  void Expire() WARDEN_EXCLUDES(mutex_);
+  // For the daemon: writes `.summary` from now on. Without this file, reads the directory at once,
+  // and returns true.
+  bool Maintain() WARDEN_EXCLUDES(mutex_);
+
+ private:
+  class Turn;
+  struct Watched {
+    Files::Path path;
+    std::uint64_t version = 0;
+  };
+
+  Result<SummaryPtr> Refresh(Freshness freshness, bool is_maintained);
+  bool IsUnchanged(const std::vector<Watched>& files) const;
+  void LoadFile();
+  Status Scan(bool checks_all);
+  Result<Brief> Look(const std::string& id, const DirectoryEntry& manifest, bool is_trusted);
+  void WatchNewest();
+
+  Files& files_;
+  const Files::Path directory_;
+  const Stored stored_;
+
+  Mutex mutex_;
+  CondVar turn_free_;
+  bool is_turn_taken_ WARDEN_GUARDED_BY(mutex_) = false;
+  bool is_expired_ WARDEN_GUARDED_BY(mutex_) = false;
+  bool is_maintained_ WARDEN_GUARDED_BY(mutex_) = false;
+
+  // Only the caller that has the turn uses these.
+  SummaryPtr summary_;
+  bool is_current_ = false;  // `summary_` is the result of the last Scan
+  std::vector<Watched> newest_;
+  std::vector<Watched> listed_;  // the directory, once its version has settled
+  std::uint64_t directory_version_ = 0;
+  SteadyTime names_read_{};
+  SteadyTime files_read_{};
+  std::size_t reads_ = 0;        // of manifests
+  std::size_t saved_reads_ = 0;  // `reads_` when the file was written
+};
+
+// As ListBackups, but faster: most manifests are abridged. The newest good backup is complete, and
+// so is one backup for each list of members.
+Result<Listing> ListAbridged(Files& files, const Files::Path& directory,
+                             Stored stored = Stored::kBackups);
+// Reads the manifest in `directory` if it is abridged.
+Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest);
+
+}  // namespace warden::backup
