@@ -43,115 +43,116 @@ DestinationCopier::DestinationCopier(CopySource source, config::DestinationConfi
     : source_(std::move(source)),
       destination_(std::move(destination)),
       tools_(tools),
-      store_(tools_.files, source_.directory, destination_.name) {}
+      store_(tools_.files, source_.directory, destination_.name),
+      local_(backup::SummaryCache::Of(tools_.files, source_.directory)) {}
 
 void DestinationCopier::Start(const std::stop_token& stop) {
-  thread_.Start(stop, [this](const std::stop_token& own) { Run(own); });
+  thread_.Start(stop, {.round = [this](const std::stop_token& own) { return Run(own); }});
 }
 
-void DestinationCopier::Run(const std::stop_token& stop) {
-  int failures = 0;  // of this thread, in a row: what a full disk keeps from being stored
-  while (!stop.stop_requested()) {
-    const CopyState before = store_.State();
-    // A new backup is no reason to knock sooner at a door that is shut.
-    const Nanoseconds since =
-        before.last_attempt ? tools_.clock.Now() - *before.last_attempt : Nanoseconds::max();
-    const Nanoseconds rest = RetryPause(before.failures) - since;
-    if (before.failures > 0 && since >= Nanoseconds(0) && rest > Nanoseconds(0)) {
-      Pause(std::min<Nanoseconds>(rest, tools_.poll), stop);
-      continue;
-    }
-    const Status round = CopyPending({.at = SteadyTime::max(), .stop = stop});
-    if (round.code() == Code::kFailedPrecondition) {
-      Pause(kOtherProcessPause, stop);
-      continue;
-    }
-    failures = round.ok() ? 0 : failures + 1;
-    if (!round.ok() && !stop.stop_requested()) {
-      const int in_a_row = std::max(failures, store_.State().failures);
-      tools_.log.Log(LogLevel::kError, "cannot copy backups",
-                     {{"etcd_cluster", source_.cluster},
-                      {"destination", destination_.name},
-                      {"next_try_in", Nanoseconds(RetryPause(in_a_row))},
-                      {"error", round}});
-    }
-    if (round.ok()) thread_.Rest(stop, tools_.poll);
-    if (!round.ok()) Pause(std::min<Nanoseconds>(RetryPause(failures), tools_.poll), stop);
+Nanoseconds DestinationCopier::Run(const std::stop_token& stop) {
+  // A new backup is no reason to knock sooner at a door that is shut.
+  const SteadyTime now = SystemClock().Steady();
+  if (now < next_try_) return next_try_ - now;
+  const CopyState before = store_.State();
+  const Nanoseconds since =
+      before.last_attempt ? tools_.clock.Now() - *before.last_attempt : Nanoseconds::max();
+  const Nanoseconds rest = RetryPause(before.failures) - since;
+  if (before.failures > 0 && since >= Nanoseconds(0) && rest > Nanoseconds(0)) {
+    return std::min<Nanoseconds>(rest, tools_.poll);
   }
+  const Status round = CopyPending({.at = SteadyTime::max(), .stop = stop});
+  if (round.code() == Code::kFailedPrecondition) return kOtherProcessPause;
+  failures_ = round.ok() ? 0 : failures_ + 1;
+  if (round.ok() || stop.stop_requested()) return tools_.poll;
+  const int in_a_row = std::max(failures_, store_.State().failures);
+  tools_.log.Log(LogLevel::kError, "cannot copy backups",
+                 {{"etcd_cluster", source_.cluster},
+                  {"destination", destination_.name},
+                  {"next_try_in", Nanoseconds(RetryPause(in_a_row))},
+                  {"error", round}});
+  next_try_ = SystemClock().Steady() + std::min<Nanoseconds>(RetryPause(failures_), tools_.poll);
+  return {};
 }
 
-Result<std::vector<backup::Manifest>> DestinationCopier::Pending(
-    const backup::Listing& local) const {
-  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> there, store_.List());
-  std::set<std::string> known;
-  for (const backup::Manifest& copy : there) known.insert(copy.id);
-  std::vector<backup::Manifest> pending;
-  for (const backup::Manifest& backup : local.backups) {
-    if (backup.verified() && !known.contains(backup.id)) pending.push_back(backup);
+std::vector<std::string> DestinationCopier::Pending(const backup::Summary& local,
+                                                    const backup::Summary& there) const {
+  std::vector<const backup::Brief*> missing;
+  for (const backup::Brief& backup : local.backups) {
+    if (backup.verified() && there.Find(backup.id) == nullptr) missing.push_back(&backup);
   }
-  if (!destination_.retention || pending.empty()) return pending;
+  std::vector<std::string> pending;
+  if (missing.empty()) return pending;
   // What the destination would let go at once is not sent there.
-  TakeHolds(there);
-  there.insert(there.end(), pending.begin(), pending.end());
-  const std::set<std::string> doomed = DoomedOf(there);
-  std::erase_if(pending,
-                [&](const backup::Manifest& backup) { return doomed.contains(backup.id); });
+  const std::set<std::string> doomed = Doomed(local, there, missing);
+  for (const backup::Brief* backup : missing) {
+    if (!doomed.contains(backup->id)) pending.push_back(backup->id);
+  }
+  return pending;
+}
+
+std::size_t DestinationCopier::CountPending(const backup::SummaryPtr& local,
+                                            const backup::SummaryPtr& there) const {
+  const SteadyTime now = tools_.clock.Steady();
+  {
+    // Holds end with time, so the number can change although the files stay the same.
+    const MutexLock lock(mutex_);
+    const bool is_same = counted_.local.lock() == local && counted_.there.lock() == there;
+    if (is_same && now - counted_.at < backup::kFilesInterval) return counted_.pending;
+  }
+  const std::size_t pending = Pending(*local, *there).size();
+  const MutexLock lock(mutex_);
+  counted_ = {.local = local, .there = there, .at = now, .pending = pending};
   return pending;
 }
 
 // Holds are set on the local manifest, and may be newer than the copy's. It is asked even where its
 // snapshot is damaged: then the copy is all there is.
-void DestinationCopier::TakeHolds(std::vector<backup::Manifest>& copies) const {
-  for (backup::Manifest& copy : copies) {
-    const auto here = backup::ReadManifest(tools_.files, source_.directory, copy.id);
-    if (here.ok()) {
-      copy.holds = here->holds;
-    } else if (here.error().code() != Code::kNotFound) {
-      copy.holds.push_back({.by = "the manifest cannot be read"});
-    }
-    // The archive of another machine may continue the copy, but its holds are not known here. That
-    // machine takes a new base after 1.25 times `keep_within` at the latest.
-    if (source_.archive_keep_within > Seconds(0) && store_.WasFound(copy.id)) {
-      copy.holds.push_back(
-          {.by = "archive", .until = copy.created + source_.archive_keep_within / 4 * 9});
-    }
-  }
+bool DestinationCopier::IsHeld(const backup::Brief& copy, const backup::Summary& local,
+                               WallTime now) const {
+  // The archive of another machine may continue the copy, but its holds are not known here. That
+  // machine takes a new base after 1.25 times `keep_within` at the latest.
+  const bool may_be_base = source_.archive_keep_within > Seconds(0) &&
+                           now < copy.created + source_.archive_keep_within / 4 * 9;
+  if (may_be_base && store_.WasFound(copy.id)) return true;
+  if (const backup::Brief* here = local.Find(copy.id)) return here->pinned(now);
+  const auto here = backup::ReadManifest(tools_.files, source_.directory, copy.id);
+  if (here.ok()) return here->pinned(now);
+  return here.error().code() != Code::kNotFound || copy.pinned(now);
 }
 
-std::set<std::string> DestinationCopier::DoomedOf(
-    const std::vector<backup::Manifest>& copies) const {
+std::set<std::string> DestinationCopier::Doomed(
+    const backup::Summary& local, const backup::Summary& there,
+    const std::vector<const backup::Brief*>& more) const {
   std::set<std::string> doomed;
+  if (!destination_.retention) return doomed;
+  const WallTime now = tools_.clock.Now();
+  std::vector<backup::Candidate> candidates;
+  for (const backup::Brief& copy : there.backups) {
+    candidates.push_back(backup::ToCandidate(copy, now));
+    candidates.back().pinned = IsHeld(copy, local, now);
+  }
+  for (const backup::Brief* each : more) candidates.push_back(backup::ToCandidate(*each, now));
   for (const backup::RetentionDecision& decision :
-       backup::PlanPruning(copies, *destination_.retention, tools_.clock.Now())) {
+       backup::DecideRetention(std::move(candidates), *destination_.retention, now)) {
     if (!decision.keep) doomed.insert(decision.id);
   }
   return doomed;
 }
 
-Result<std::vector<backup::Manifest>> DestinationCopier::Doomed() const {
-  if (!destination_.retention || destination_.put_only) return std::vector<backup::Manifest>();
-  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store_.List());
-  TakeHolds(copies);
-  const std::set<std::string> doomed = DoomedOf(copies);
-  std::erase_if(copies, [&](const backup::Manifest& copy) { return !doomed.contains(copy.id); });
-  std::ranges::reverse(copies);
-  return copies;
-}
-
 Status DestinationCopier::CopyPending(const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing local,
-                          backup::ListBackups(tools_.files, source_.directory));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kNames));
   CopyState state = store_.State();
   const bool moved = !state.remote.empty() && state.remote != destination_.remote;
-  const auto pending = Pending(local);
-  const auto doomed = Doomed();
-  const bool idle = pending.ok() && pending->empty() && doomed.ok() && doomed->empty();
+  const auto there = store_.summary().Read(backup::Freshness::kNames);
+  const bool idle = there.ok() && Pending(*local, **there).empty() &&
+                    (destination_.put_only || Doomed(*local, **there).empty());
   if (idle && !moved && state.failures == 0) return {};
   const Result<std::unique_ptr<FileLock>> lock = store_.Lock();
   if (!lock.ok() && lock.error().code() == Code::kFailedPrecondition) return lock.error();
   state = store_.State();
   state.last_attempt = tools_.clock.Now();
-  Status failure = lock.ok() ? Work(local, state, deadline) : lock.error();
+  Status failure = lock.ok() ? Work(*local, state, deadline) : lock.error();
   // Shut down, not failed.
   if (!failure.ok() && deadline.stop.stop_requested()) return failure;
   state.failures = failure.ok() ? 0 : state.failures + 1;
@@ -166,19 +167,20 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   return failure;
 }
 
-Status DestinationCopier::Work(const backup::Listing& local, CopyState& state,
+Status DestinationCopier::Work(const backup::Summary& local, CopyState& state,
                                const Deadline& deadline) {
   WARDEN_RETURN_IF_ERROR(ForgetAnotherPlace(state));
   WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination_, store_, tools_.files));
   RememberPlace(destination_, tools_.files, state);
   WARDEN_RETURN_IF_ERROR(ClearSpool(source_, destination_, tools_.files).status());
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> pending, Pending(local));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
+                          store_.summary().Read(backup::Freshness::kFiles));
   Status damaged;
-  for (const backup::Manifest& backup : pending) {
-    Status copied = Copy(backup, state, deadline);
+  for (const std::string& id : Pending(local, *there)) {
+    Status copied = Copy(id, state, deadline);
     if (copied.ok()) continue;
     // Gone by now, by retention or by hand.
-    if (!tools_.files.Stat(source_.directory / backup::ManifestName(backup.id)).ok()) continue;
+    if (!tools_.files.Stat(source_.directory / backup::ManifestName(id)).ok()) continue;
     if (copied.code() != Code::kDataLoss) return copied;
     if (damaged.ok()) damaged = std::move(copied);
   }
@@ -186,8 +188,10 @@ Status DestinationCopier::Work(const backup::Listing& local, CopyState& state,
   return damaged;
 }
 
-Status DestinationCopier::Copy(const backup::Manifest& backup, CopyState& state,
-                               const Deadline& deadline) {
+Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const backup::Manifest backup,
+                          backup::ReadManifest(tools_.files, source_.directory, id));
+  if (!backup.verified()) return {};  // it has gone into quarantine meanwhile
   const Nanoseconds limit = CopyTimeLimit(backup.size_bytes, destination_.bandwidth_limit);
   const SteadyTime end =
       tools_.clock.Steady() + std::chrono::duration_cast<SteadyTime::duration>(limit);
@@ -206,8 +210,12 @@ Status DestinationCopier::Copy(const backup::Manifest& backup, CopyState& state,
 }
 
 Status DestinationCopier::ApplyRetention(const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> doomed, Doomed());
-  for (const backup::Manifest& copy : doomed) {
+  if (!destination_.retention || destination_.put_only) return {};
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kFiles));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
+                          store_.summary().Read(backup::Freshness::kFiles));
+  for (const std::string& id : Doomed(*local, *there)) {
+    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest copy, store_.Find(id));
     WARDEN_RETURN_IF_ERROR(RemoveCopy(copy, destination_, store_, deadline)
                                .WithContext("delete the copy of backup " + copy.id));
     tools_.log.Log(LogLevel::kInfo, "deleted a copy that no retention rule keeps",
@@ -221,7 +229,7 @@ Status DestinationCopier::ApplyRetention(const Deadline& deadline) {
 Status DestinationCopier::ForgetAnotherPlace(CopyState& state) {
   const std::string before = state.remote;
   if (before.empty() || before == destination_.remote) return {};
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store_.List());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store_.ListAbridged());
   for (const backup::Manifest& copy : copies) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));
   tools_.log.Log(
       LogLevel::kInfo, "the destination is at a new place, so all copies are made again",

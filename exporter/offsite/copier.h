@@ -20,38 +20,42 @@
 
 namespace warden::offsite {
 
-// One destination and its thread, so that a slow one delays no other.
+// One destination with its own rounds, so that a slow one delays no other.
 class DestinationCopier {
  public:
   // What the tools refer to outlives it.
   DestinationCopier(CopySource source, config::DestinationConfig destination, CopyTools tools);
 
-  // Starts the thread; call it once. `stop`, or the end of this object, cancels the copy in flight,
+  // Starts the rounds; call it once. `stop`, or the end of this object, cancels the copy in flight,
   // which is begun again at the next start.
   void Start(const std::stop_token& stop);
   // There may be something to do.
   void Wake() { thread_.Wake(); }
 
-  // One round, as the thread makes it: copies what is pending, the newest first, and applies the
+  // One round: copies what is pending, the newest first, and applies the
   // retention. A backup that is damaged here is left out, and is the failure in the end; any other
   // failure ends the round. kFailedPrecondition: another process is at it. The caller logs the
   // failure. Not from two threads at once.
   Status CopyPending(const Deadline& deadline);
-  // The local backups that the destination should have and does not, the newest first.
-  Result<std::vector<backup::Manifest>> Pending(const backup::Listing& local) const;
+  // The number of local backups that the destination should have and does not. Thread-safe.
+  std::size_t CountPending(const backup::SummaryPtr& local, const backup::SummaryPtr& there) const
+      WARDEN_EXCLUDES(mutex_);
 
   const config::DestinationConfig& config() const { return destination_; }
   const DestinationStore& store() const { return store_; }
 
  private:
-  void Run(const std::stop_token& stop);
+  Nanoseconds Run(const std::stop_token& stop);
+  // Their ids, the newest first.
+  std::vector<std::string> Pending(const backup::Summary& local,
+                                   const backup::Summary& there) const;
   // One round once the destination is locked. Fills in the state, but for how it ended.
-  Status Work(const backup::Listing& local, CopyState& state, const Deadline& deadline);
-  Status Copy(const backup::Manifest& backup, CopyState& state, const Deadline& deadline);
-  // The copies that the destination's retention does not keep, the oldest first.
-  Result<std::vector<backup::Manifest>> Doomed() const;
-  void TakeHolds(std::vector<backup::Manifest>& copies) const;
-  std::set<std::string> DoomedOf(const std::vector<backup::Manifest>& copies) const;
+  Status Work(const backup::Summary& local, CopyState& state, const Deadline& deadline);
+  Status Copy(const std::string& id, CopyState& state, const Deadline& deadline);
+  // The ids that the destination's retention does not keep, among its copies and `more`.
+  std::set<std::string> Doomed(const backup::Summary& local, const backup::Summary& there,
+                               const std::vector<const backup::Brief*>& more = {}) const;
+  bool IsHeld(const backup::Brief& copy, const backup::Summary& local, WallTime now) const;
   Status ApplyRetention(const Deadline& deadline);
   // What was known of another place says nothing of this one.
   Status ForgetAnotherPlace(CopyState& state);
@@ -60,6 +64,18 @@ class DestinationCopier {
   const config::DestinationConfig destination_;
   const CopyTools tools_;
   DestinationStore store_;
+  const std::shared_ptr<backup::SummaryCache> local_;
+  int failures_ = 0;  // of the rounds, in a row: what a full disk keeps from being stored
+  SteadyTime next_try_{};
+
+  struct Counted {
+    std::weak_ptr<const backup::Summary> local;
+    std::weak_ptr<const backup::Summary> there;
+    SteadyTime at{};
+    std::size_t pending = 0;
+  };
+  mutable Mutex mutex_;
+  mutable Counted counted_ WARDEN_GUARDED_BY(mutex_);
   Background thread_;
 };
 

@@ -9,6 +9,7 @@
 #include "exporter/backup/changes.h"
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/pack.h"
@@ -48,8 +49,8 @@ Status VerifyFetched(backup::Manifest& manifest, const Files::Path& path, Files&
 }
 
 Status Download(backup::Manifest& copy, const config::DestinationConfig& destination,
-                const Files::Path& identity_file, const Files::Path& unpacked,
-                const CopyTools& tools, const Deadline& deadline) {
+                const FetchOptions& options, const Files::Path& unpacked, const CopyTools& tools,
+                const Deadline& deadline) {
   const Files::Path spool = unpacked.parent_path();
   // The size is what the manifest says; what comes is checked against it.
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools.files.FreeBytes(spool));
@@ -60,11 +61,11 @@ Status Download(backup::Manifest& copy, const config::DestinationConfig& destina
                                                 FormatBytes(largest));
   }
   const TemporaryFile packed(tools.files, spool / ("fetched." + copy.stored->file));
-  WARDEN_RETURN_IF_ERROR(
-      MakeRclone(destination)
-          .Download(copy.stored->file, packed.path(), copy.stored->size_bytes, deadline));
+  WARDEN_RETURN_IF_ERROR(MakeRclone(destination)
+                             .Download(copy.stored->file, packed.path(), copy.stored->size_bytes,
+                                       deadline, options.Measure("backup " + copy.id)));
   const std::string suffix = copy.stored->file.substr(copy.file.size());
-  const auto done = Unpack(tools.files, packed.path(), suffix, unpacked, identity_file,
+  const auto done = Unpack(tools.files, packed.path(), suffix, unpacked, options.identity_file,
                            copy.size_bytes, deadline);
   return done.ok() ? VerifyFetched(copy, unpacked, tools.files, deadline) : done.error();
 }
@@ -91,12 +92,13 @@ backup::Manifest AsFetched(const backup::Manifest& copy, const std::string& dest
 
 // Returns an error if the catalogue has backups of another cluster.
 Status CheckCluster(const CopySource& source, const backup::Manifest& copy, Files& files) {
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing local,
-                          backup::ListBackups(files, source.directory));
-  const backup::Manifest* newest = local.NewestGood();
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr local,
+      backup::SummaryCache::Of(files, source.directory)->Read(backup::Freshness::kNames));
+  const std::optional<backup::Manifest>& newest = local->newest_good;
   WARDEN_ASSIGN_OR_RETURN(const backup::Lineage lineage,
                           backup::Lineage::Load(files, source.directory));
-  if (newest == nullptr || lineage.AreRelated(newest->cluster_id, copy.cluster_id)) return {};
+  if (!newest || lineage.AreRelated(newest->cluster_id, copy.cluster_id)) return {};
   return {Code::kFailedPrecondition,
           "backup " + copy.id + " belongs to cluster " + FormatId(copy.cluster_id) +
               ", but the backups in the catalogue belong to cluster " +
@@ -243,9 +245,8 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   DestinationStore store(tools.files, source.directory, destination.name);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
                           store.Lock().WithContext("destination " + destination.name));
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
-  const auto found = std::ranges::find(copies, id, &backup::Manifest::id);
-  if (found == copies.end()) {
+  const Result<backup::Manifest> found = store.Find(id);
+  if (!found.ok()) {
     return Status(Code::kNotFound, "destination " + destination.name +
                                        " has no known copy of backup " + id +
                                        "; `backup rebuild` asks the destination for its copies");
@@ -258,9 +259,8 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   WARDEN_RETURN_IF_ERROR(CheckCluster(source, copy, tools.files));
   WARDEN_ASSIGN_OR_RETURN(const Files::Path spool, ClearSpool(source, destination, tools.files));
   const TemporaryFile unpacked(tools.files, spool / copy.file);
-  WARDEN_RETURN_IF_ERROR(
-      Download(copy, destination, options.identity_file, unpacked.path(), tools, deadline)
-          .WithContext("fetch backup " + id + " from " + destination.name));
+  WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked.path(), tools, deadline)
+                             .WithContext("fetch backup " + id + " from " + destination.name));
   backup::Manifest manifest = AsFetched(copy, destination.name, tools.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());

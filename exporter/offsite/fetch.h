@@ -6,6 +6,7 @@
 #include "exporter/backup/manifest.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
+#include "exporter/base/progress.h"
 #include "exporter/base/result.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/offsite/copy.h"
@@ -20,6 +21,11 @@ inline constexpr Seconds kFetchedHold{7L * 24 * 3600};
 struct FetchOptions {
   Files::Path identity_file = {};  // the age private key that opens an encrypted copy
   Unproven unproven = Unproven::kRefuse;
+  ProgressSink* progress = nullptr;  // shows the downloads; may be null
+
+  ByteProgress Measure(const std::string& what) const {
+    return progress == nullptr ? ByteProgress() : progress->Measure("download " + what);
+  }
 };
 
 // Downloads the copy, opens it, verifies it to level 2 against its manifest, and makes it a backup

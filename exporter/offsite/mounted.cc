@@ -12,11 +12,10 @@ namespace {
 constexpr std::string_view kForgetAll = "run `backup rebuild --forget-all`";
 
 // Whether the directory has a copy: of these or, with `any`, of another machine.
-bool HasCopy(const std::vector<DirectoryEntry>& entries,
-             const std::vector<backup::Manifest>& copies, bool any) {
+bool HasCopy(const std::vector<DirectoryEntry>& entries, const backup::Summary& copies, bool any) {
   return std::ranges::any_of(entries, [&](const DirectoryEntry& entry) {
     const std::string id = IdOfManifest(entry.name);
-    return !id.empty() && (any || std::ranges::count(copies, id, &backup::Manifest::id) > 0);
+    return !id.empty() && (any || copies.Find(id) != nullptr);
   });
 }
 
@@ -24,7 +23,7 @@ bool HasCopy(const std::vector<DirectoryEntry>& entries,
 
 bool IsAbsent(const config::DestinationConfig& destination, Files& files) {
   const Files::Path place = destination.remote;
-  return place.is_absolute() && files.List(place).status().code() == Code::kNotFound;
+  return place.is_absolute() && files.ListNames(place).status().code() == Code::kNotFound;
 }
 
 Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files) {
@@ -79,9 +78,14 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   if (!place.is_absolute()) return {};
   const CopyState known = store.State();
   if (!known.remote.empty() && known.remote != destination.remote) return {};
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          store.summary().Read(backup::Freshness::kRecent));
+  const std::vector<backup::Brief>& copies = summary->backups;
   if (copies.empty()) return {};
-  const Result<std::vector<DirectoryEntry>> entries = files.List(place);
+  // The newest copy is mostly there, and spares the listing.
+  const Result<DirectoryEntry> newest = files.Stat(place / backup::ManifestName(copies[0].id));
+  const Result<std::vector<DirectoryEntry>> entries =
+      newest.ok() ? std::vector{*newest} : files.ListNames(place);
   if (entries.status().code() == Code::kNotFound) {
     return LostCopies(destination, copies.size(), "is missing now");
   }
@@ -103,7 +107,7 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   if (!entries.ok() || destination.put_only) return {};
   // On the same disk as before, others may have deleted ours.
   const bool is_same_disk = mounted.ok() && *mounted == known.mount_point;
-  if (HasCopy(*entries, copies, is_same_disk)) return {};
+  if (HasCopy(*entries, *summary, is_same_disk)) return {};
   return LostCopies(destination, copies.size(), "has none now");
 }
 

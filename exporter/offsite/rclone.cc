@@ -15,7 +15,7 @@
 namespace warden::offsite {
 namespace {
 
-// A listing, or a list of sections; more would be no directory of ours.
+// A list of sections, or one line of a listing.
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;
 constexpr std::string_view kPartSuffix = ".partial";
 // The kinds that we know of our own files; "all" would make local directories compute ten of them.
@@ -98,8 +98,10 @@ std::optional<RemoteFile> FileFrom(const ParsedJson& json) {
   const std::optional<std::int64_t> size_bytes = FindInteger(json, "Size");
   RemoteFile file{.name = FindString(json, "Name").value_or("")};
   const ParsedJson* directory = FindField(json, "IsDir");
-  const bool is_file = directory != nullptr && directory->is_boolean() && !directory->get<bool>();
-  if (!is_file || !CheckName(file.name).ok() || size_bytes.value_or(-1) < 0) return std::nullopt;
+  if (directory == nullptr || !directory->is_boolean() || !CheckName(file.name).ok()) return {};
+  file.is_directory = directory->get<bool>();
+  if (file.is_directory) return file;
+  if (size_bytes.value_or(-1) < 0) return std::nullopt;
   file.size_bytes = static_cast<std::uint64_t>(*size_bytes);
   const ParsedJson* hashes = FindField(json, "Hashes");
   for (const std::string_view kind : kHashKinds) {
@@ -108,6 +110,48 @@ std::optional<RemoteFile> FileFrom(const ParsedJson& json) {
   }
   return file;
 }
+
+// Parses the answer of `lsjson` while it arrives. rclone prints one entry in each line.
+class ListingParser {
+ public:
+  Status Add(std::string_view bytes) {
+    for (std::size_t end = bytes.find('\n'); end != std::string_view::npos;
+         end = bytes.find('\n')) {
+      line_ += bytes.substr(0, end);
+      bytes.remove_prefix(end + 1);
+      WARDEN_RETURN_IF_ERROR(EndLine());
+    }
+    line_ += bytes;
+    if (line_.size() <= kAnswerBytesMax && files_.size() <= kListedMax) return {};
+    return {Code::kResourceExhausted, "the directory has too many files"};
+  }
+  Result<std::vector<RemoteFile>> Finish() {
+    WARDEN_RETURN_IF_ERROR(EndLine());
+    if (!is_complete_) return Status(Code::kInvalidArgument, "the answer of rclone is cut short");
+    return std::move(files_);
+  }
+
+ private:
+  static constexpr std::size_t kListedMax = 5'000'000;
+
+  Status EndLine() {
+    const std::string whole = std::exchange(line_, {});
+    std::string_view line = Trim(whole);
+    if (line.empty()) return {};
+    is_complete_ = line.ends_with(']');
+    if (line.starts_with('[')) line.remove_prefix(1);
+    if (line.ends_with(',') || line.ends_with(']')) line.remove_suffix(1);
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson entries, ParseJson("[" + std::string(line) + "]"));
+    for (const ParsedJson& each : entries) {
+      if (std::optional<RemoteFile> file = FileFrom(each)) files_.push_back(*std::move(file));
+    }
+    return {};
+  }
+
+  std::string line_;
+  bool is_complete_ = false;
+  std::vector<RemoteFile> files_;
+};
 
 }  // namespace
 
@@ -196,7 +240,8 @@ Status Rclone::Place(const std::filesystem::path& from, const std::filesystem::p
 }
 
 Status Rclone::Fetch(const std::string& path, const std::filesystem::path& to,
-                     std::uint64_t size_bytes, const Deadline& deadline) const {
+                     std::uint64_t size_bytes, const Deadline& deadline,
+                     const ByteProgress& progress) const {
   PosixFiles files;
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(to));
   std::uint64_t left = size_bytes;
@@ -208,6 +253,7 @@ Status Rclone::Fetch(const std::string& path, const std::filesystem::path& to,
   Status fetched = Cat(path, deadline, [&](std::span<const std::byte> bytes) {
     if (bytes.size() > left) return wrong_size("larger");
     left -= bytes.size();
+    if (progress) progress(size_bytes - left, size_bytes);
     return file->Append(bytes);
   });
   if (fetched.ok() && left > 0) fetched = wrong_size("smaller");
@@ -250,6 +296,7 @@ Result<std::optional<RemoteFile>> Rclone::Look(const std::string& path, bool wit
   Result<ParsedJson> json = ParseJson(text);
   if (!json.ok()) return json.error().WithContext("the answer of rclone");
   std::optional<RemoteFile> file = FileFrom(*json);
+  if (file && file->is_directory) file.reset();
   if (file) return file;
   // An object that may be listed and not looked at passes for an empty directory.
   const std::size_t end = path.find_last_of("/:") + 1;
@@ -273,18 +320,23 @@ Result<std::vector<RemoteFile>> Rclone::List(const Deadline& deadline) const {
   return ListAt(AsDirectory(options_.remote), deadline).WithContext("list " + options_.remote);
 }
 
+Result<std::vector<RemoteFile>> Rclone::ListWithDirectories(const Deadline& deadline) const {
+  WARDEN_RETURN_IF_ERROR(CheckRemote(options_.remote));
+  return ListAt(AsDirectory(options_.remote), deadline, true)
+      .WithContext("list " + options_.remote);
+}
+
 Result<std::vector<RemoteFile>> Rclone::ListAt(const std::string& directory,
-                                               const Deadline& deadline) const {
-  std::string text;
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call({"lsjson", "--files-only", "--no-modtime",
-                                                   "--no-mimetype", directory},
-                                                  deadline, Collect(text, kAnswerBytesMax)));
+                                               const Deadline& deadline,
+                                               bool with_directories) const {
+  std::vector<std::string> arguments = {"lsjson", "--no-modtime", "--no-mimetype", directory};
+  if (!with_directories) arguments.insert(arguments.begin() + 1, "--files-only");
+  ListingParser parser;
+  const auto parse = [&](std::span<const std::byte> bytes) { return parser.Add(AsText(bytes)); };
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline, parse));
   WARDEN_RETURN_IF_ERROR(StatusOf(ended));
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseJson(text));
-  std::vector<RemoteFile> files;
-  for (const ParsedJson& each : json) {
-    if (std::optional<RemoteFile> file = FileFrom(each)) files.push_back(*std::move(file));
-  }
+  WARDEN_ASSIGN_OR_RETURN(std::vector<RemoteFile> files, parser.Finish());
+  if (!with_directories) std::erase_if(files, std::mem_fn(&RemoteFile::is_directory));
   return files;
 }
 
@@ -298,9 +350,11 @@ Result<std::string> Rclone::Read(const std::string& name, std::size_t bytes_max,
 }
 
 Status Rclone::Download(const std::string& name, const std::filesystem::path& to,
-                        std::uint64_t size_bytes, const Deadline& deadline) const {
+                        std::uint64_t size_bytes, const Deadline& deadline,
+                        const ByteProgress& progress) const {
   const Result<std::string> path = PathOf(name);
-  const Status fetched = path.ok() ? Fetch(*path, to, size_bytes, deadline) : path.status();
+  const Status fetched =
+      path.ok() ? Fetch(*path, to, size_bytes, deadline, progress) : path.status();
   return fetched.WithContext("download " + name);
 }
 
@@ -341,22 +395,13 @@ Status Rclone::Remove(const std::string& name, const Deadline& deadline) const {
 Status Rclone::CallWith(const std::vector<std::string>& names, std::vector<std::string> arguments,
                         const Deadline& deadline) const {
   WARDEN_RETURN_IF_ERROR(CheckRemote(options_.remote));
-  for (const std::string& name : names) WARDEN_RETURN_IF_ERROR(CheckName(name));
+  for (const std::string& name : names) {
+    for (const std::string_view part : Split(name, '/')) WARDEN_RETURN_IF_ERROR(CheckName(part));
+  }
   const std::string text = Join(names, "\n") + "\n";
   arguments.emplace_back("--files-from-raw=-");
   WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline, nullptr, text));
   return StatusOf(ended);
-}
-
-Status Rclone::DownloadAll(const std::vector<std::string>& names,
-                           const std::filesystem::path& directory, const Deadline& deadline) const {
-  return CallWith(names, {"copy", AsDirectory(options_.remote), directory.string()}, deadline)
-      .WithContext("download " + Count(names.size(), "file"));
-}
-
-Status Rclone::RemoveAll(const std::vector<std::string>& names, const Deadline& deadline) const {
-  return CallWith(names, {"delete", AsDirectory(options_.remote)}, deadline)
-      .WithContext("remove " + Count(names.size(), "file"));
 }
 
 Result<bool> Rclone::HasBuckets(const Deadline& deadline) const {

@@ -14,6 +14,7 @@
 
 #include "exporter/base/clock.h"
 #include "exporter/base/process.h"
+#include "exporter/base/progress.h"
 #include "exporter/base/result.h"
 #include "exporter/offsite/pack.h"
 
@@ -31,7 +32,8 @@ struct RemoteFile {
   std::string name;
   std::uint64_t size_bytes = 0;
   // By lowercase kind ("md5", "sha1", "sha256"), hex; only those that the destination knows.
-  std::map<std::string, std::string> hashes;
+  std::map<std::string, std::string> hashes = {};
+  bool is_directory = false;
 };
 
 // The remote with a final slash. Without it, newer versions of rclone first look for a file of
@@ -65,20 +67,33 @@ class Rclone {
   // such directory is kNotFound, or an empty list where directories are only a manner of speaking
   // (object stores).
   Result<std::vector<RemoteFile>> List(const Deadline& deadline) const;
+  Result<std::vector<RemoteFile>> ListWithDirectories(const Deadline& deadline) const;
   // A whole small file; a larger one is kResourceExhausted.
   Result<std::string> Read(const std::string& name, std::size_t bytes_max,
                            const Deadline& deadline) const;
   // Into the new file `to` (0600, synced). It ends at `size_bytes`: a file that has more or less is
   // kDataLoss. On failure nothing stays there.
   Status Download(const std::string& name, const std::filesystem::path& to,
-                  std::uint64_t size_bytes, const Deadline& deadline) const;
+                  std::uint64_t size_bytes, const Deadline& deadline,
+                  const ByteProgress& progress = {}) const;
   // The SHA-256 (hex) of the file, all of it read back.
   Result<std::string> HashWhole(const std::string& name, const Deadline& deadline) const;
   // kNotFound if there is no such file, and the directory could be listed to see that.
   Status Remove(const std::string& name, const Deadline& deadline) const;
-  // Many small files with one call. Those that are missing are left out.
-  Status DownloadAll(const std::vector<std::string>& names, const std::filesystem::path& directory,
-                     const Deadline& deadline) const;
+  // Many small files with few calls, several at once. Missing files are left out. Fails if the
+  // files have more than `bytes_max` on average.
+  Status DownloadAll(const std::vector<RemoteFile>& files, const std::filesystem::path& directory,
+                     const Deadline& deadline, std::uint64_t bytes_max,
+                     const ByteProgress& progress = {}) const;
+  // As Upload, for the files with these paths below `directory`, with one call. rclone compares the
+  // size and, if the destination has one, the hash of each file. A directory of this machine needs
+  // no call: its files are read back.
+  Status UploadAll(const std::filesystem::path& directory, const std::vector<std::string>& paths,
+                   const Deadline& deadline) const;
+  // Whether UploadAll starts a process.
+  bool NeedsProcess() const {
+    return !options_.remote.starts_with('/') || !options_.bandwidth_limit.empty();
+  }
   Status RemoveAll(const std::vector<std::string>& names, const Deadline& deadline) const;
   // Whether the first part of a path is a bucket, which must exist before the first copy.
   Result<bool> HasBuckets(const Deadline& deadline) const;
@@ -102,12 +117,12 @@ class Rclone {
   Status Cat(const std::string& path, const Deadline& deadline,
              const std::function<Status(std::span<const std::byte>)>& sink) const;
   Status Fetch(const std::string& path, const std::filesystem::path& to, std::uint64_t size_bytes,
-               const Deadline& deadline) const;
+               const Deadline& deadline, const ByteProgress& progress = {}) const;
   // Upload where the destination is a directory of this machine.
   Status Place(const std::filesystem::path& from, const std::filesystem::path& to,
                const Deadline& deadline) const;
-  Result<std::vector<RemoteFile>> ListAt(const std::string& directory,
-                                         const Deadline& deadline) const;
+  Result<std::vector<RemoteFile>> ListAt(const std::string& directory, const Deadline& deadline,
+                                         bool with_directories = false) const;
   Result<std::optional<RemoteFile>> Look(const std::string& path, bool with_hashes,
                                          const Deadline& deadline) const;
 

@@ -88,25 +88,20 @@ class KnownCopies {
                                   const config::DestinationConfig& destination, Files& files) {
     KnownCopies known(source, destination, files);
     WARDEN_ASSIGN_OR_RETURN(known.keys_, DigestKeys::Read(source.manifest_key_file));
-    const DestinationStore store(files, source.directory, destination.name);
-    WARDEN_ASSIGN_OR_RETURN(known.records_, store.List());
-    known.place_ = store.State().remote;
+    WARDEN_ASSIGN_OR_RETURN(known.records_, known.store_.summary().Read(backup::Freshness::kNames));
+    known.place_ = known.store_.State().remote;
     return known;
   }
 
-  const std::vector<backup::Manifest>& records() const { return records_; }
-  // Null: this machine has no record of the copy.
-  const backup::Manifest* FindRecord(const std::string& id) const {
-    const auto record = std::ranges::find(records_, id, &backup::Manifest::id);
-    return record == records_.end() ? nullptr : &*record;
-  }
+  const std::vector<backup::Brief>& records() const { return records_->backups; }
+  Result<backup::Manifest> FindRecord(const std::string& id) const { return store_.Find(id); }
   // Returns kUnavailable if copies were recorded there, and the destination has no copy at all.
   Status CheckHasAny(const SizesByName& sizes) const {
     const bool is_elsewhere = !place_.empty() && place_ != destination_.remote;
     const bool has_any = std::ranges::any_of(
         sizes, [](const auto& file) { return !IdOfManifest(file.first).empty(); });
-    if (records_.empty() || is_elsewhere || has_any) return {};
-    return LostCopies(destination_, records_.size(), "has none now");
+    if (records().empty() || is_elsewhere || has_any) return {};
+    return LostCopies(destination_, records().size(), "has none now");
   }
   // Whether the record of a copy with a fault stays. `read` is the result of reading the manifest
   // at the destination.
@@ -131,7 +126,8 @@ class KnownCopies {
   // Compares the copy with its record, or else with the backup of this machine.
   Status Check(const FoundCopy& copy, Unproven unproven) const {
     const auto here = backup::ReadManifest(files_, source_.directory, copy.manifest.id);
-    const backup::Manifest* known = FindRecord(copy.manifest.id);
+    const Result<backup::Manifest> record = FindRecord(copy.manifest.id);
+    const backup::Manifest* known = record.ok() ? &*record : nullptr;
     const bool is_forged = backup::IsForged(files_, source_.directory, copy.manifest.id, keys_);
     if (known == nullptr && here.ok() && !is_forged) known = &*here;
     return CheckFound(copy.manifest, backup::Prove(copy.text, keys_), known, destination_,
@@ -140,13 +136,17 @@ class KnownCopies {
 
  private:
   KnownCopies(const CopySource& source, const config::DestinationConfig& destination, Files& files)
-      : source_(source), destination_(destination), files_(files) {}
+      : source_(source),
+        destination_(destination),
+        files_(files),
+        store_(files, source.directory, destination.name) {}
 
   const CopySource& source_;
   const config::DestinationConfig& destination_;
   Files& files_;
   DigestKeys keys_;
-  std::vector<backup::Manifest> records_;
+  DestinationStore store_;
+  backup::SummaryPtr records_;
   std::string place_;  // where the recorded copies are; empty: unknown
 };
 
@@ -255,7 +255,7 @@ Status RecordFound(const CopySource& source, const FoundCopy& copy,
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
                           KnownCopies::Read(source, destination, tools.files));
   WARDEN_RETURN_IF_ERROR(known.Check(copy, unproven).WithContext(NameOf(id, destination)));
-  return known.FindRecord(id) == nullptr ? store.RecordText(id, copy.text) : Status();
+  return known.FindRecord(id).ok() ? Status() : store.RecordText(id, copy.text);
 }
 
 Result<Rebuilt> RebuildStore(const CopySource& source, const config::DestinationConfig& destination,
@@ -279,8 +279,15 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
   std::set<std::string> found;
   Status unread;  // why the first manifest could not be read
   bool has_read = false;
-  for (const std::string& id : IdsIn(sizes)) {
-    Result<std::string> text = ReadText(rclone, id, deadline);
+  RemoteManifests manifests(rclone, tools.files, source.directory / backup::kSpoolName, deadline);
+  const std::vector<std::string> all = IdsIn(sizes);
+  const std::vector<std::string> ids = options.only ? manifests.Choose(all, *options.only) : all;
+  rebuilt.is_partial = ids.size() < all.size();
+  manifests.Prefetch(ids, options.progress == nullptr
+                              ? ByteProgress()
+                              : options.progress->Measure("download the manifests"));
+  for (const std::string& id : ids) {
+    Result<std::string> text = manifests.Read(id);
     const Status read = text.status();
     if (IsAboutDestination(read.code())) return read;
     has_read = has_read || read.ok();
@@ -291,7 +298,7 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     if (!fault.ok()) {
       rebuilt.complaints.push_back(backup::ManifestName(id) + ": " + ToSingleLine(fault.message()));
     }
-    if (const backup::Manifest* record = known.FindRecord(id)) {
+    if (const Result<backup::Manifest> record = known.FindRecord(id); record.ok()) {
       const bool is_there = copy.ok() || sizes.contains(record->stored->file);
       if (fault.ok() || known.Keeps(id, read, is_there, deadline)) found.insert(id);
     } else if (fault.ok()) {
@@ -301,8 +308,10 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     }
   }
   if (!has_read && !unread.ok()) return unread;
-  for (const backup::Manifest& record : known.records()) {
-    if (found.contains(record.id)) continue;
+  for (const backup::Brief& record : known.records()) {
+    const bool is_unread = rebuilt.is_partial && sizes.contains(backup::ManifestName(record.id)) &&
+                           !std::ranges::binary_search(ids, record.id, std::greater());
+    if (is_unread || found.contains(record.id)) continue;
     WARDEN_RETURN_IF_ERROR(store.Forget(record.id));
     rebuilt.forgotten.push_back(record.id);
   }

@@ -11,6 +11,7 @@
 #include "exporter/base/result.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/offsite/copy.h"
+#include "exporter/offsite/manifests.h"
 #include "exporter/offsite/trust.h"
 
 namespace warden::offsite {
@@ -51,14 +52,18 @@ struct Rebuilt {
   std::vector<std::string> learnt;      // ids that were not known
   std::vector<std::string> forgotten;   // ids whose copy is missing or wrong
   std::vector<std::string> complaints;  // one for each copy that is not as expected
+  bool is_partial = false;              // some manifests were not read
 };
 
 struct RebuildOptions {
   Unproven unproven = Unproven::kRefuse;
   bool forget_all = false;  // even if the destination has none of the recorded copies
+  // Reads only the manifests that may be needed for this state.
+  std::optional<CopySearch> only = {};
+  ProgressSink* progress = nullptr;  // may be null
 };
 
-// Reads every manifest at the destination and records the copies that are new. Existing records are
+// Reads the manifests at the destination and records the copies that are new. Existing records are
 // kept while the copy exists; a copy that differs from its record, or whose manifest cannot be
 // read, becomes a complaint. Copies that CheckOrigin (trust.h) refuses are not recorded. Changes
 // nothing if no manifest can be read, or if none of the recorded copies is there (kUnavailable).

@@ -13,19 +13,15 @@ void Render(metrics::Page& page, const std::string& cluster,
       page.Gauge("backup_copy_up", "1 if the last copy to the destination succeeded.",
                  destination.state.up() ? 1 : 0, {here, there});
     }
-    const bool any = !destination.copies.empty();
+    const std::vector<backup::Brief>& copies = destination.copies->backups;
     page.Gauge("backup_copy_last_success_timestamp_seconds",
                "Time at which the newest backup with a known copy at the destination was complete. "
                "0 if there is no copy.",
-               any ? ToUnixSeconds(destination.copies.front().created) : 0, {here, there});
+               copies.empty() ? 0 : ToUnixSeconds(copies.front().created), {here, there});
     page.Gauge("backup_copy_stored", "Number of known copies at the destination.",
-               static_cast<double>(destination.copies.size()), {here, there});
-    double bytes = 0;
-    for (const backup::Manifest& copy : destination.copies) {
-      bytes += static_cast<double>(copy.stored->size_bytes);
-    }
-    page.Gauge("backup_copy_stored_bytes", "Size of all known copies at the destination.", bytes,
-               {here, there});
+               static_cast<double>(copies.size()), {here, there});
+    page.Gauge("backup_copy_stored_bytes", "Size of all known copies at the destination.",
+               static_cast<double>(destination.copies->stored_bytes), {here, there});
     page.Gauge("backup_copy_pending",
                "Number of verified backups that still have to be copied to the destination.",
                static_cast<double>(destination.pending), {here, there});

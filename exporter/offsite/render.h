@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/summary.h"
 #include "exporter/metrics/page.h"
 #include "exporter/offsite/store.h"
 
@@ -15,7 +15,7 @@ namespace warden::offsite {
 struct DestinationSubject {
   std::string name;
   CopyState state;
-  std::vector<backup::Manifest> copies;  // newest first
+  backup::SummaryPtr copies = backup::Summarize({});
   std::size_t pending = 0;               // verified backups that are here and not there
 };
 

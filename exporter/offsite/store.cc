@@ -29,15 +29,17 @@ void CopyState::ListFields(RecordFields& fields) {
 
 DestinationStore::DestinationStore(Files& files, const Files::Path& catalogue,
                                    const std::string& destination)
-    : files_(&files), directory_(catalogue / backup::kCopiesName / destination) {}
+    : files_(&files),
+      directory_(catalogue / backup::kCopiesName / destination),
+      summary_(backup::SummaryCache::Of(files, directory_, backup::Stored::kCopies)) {}
 
 Result<std::vector<backup::Manifest>> DestinationStore::List() const {
   std::vector<backup::Manifest> copies;
   WARDEN_ASSIGN_OR_RETURN(const std::vector<std::string> ids,
                           ListIds(*files_, directory_, backup::ManifestName(""), backup::IsId));
   for (const std::string& id : ids) {
-    Result<backup::Manifest> copy = backup::ReadManifest(*files_, directory_, id);
-    if (copy.ok() && copy->stored) copies.push_back(*std::move(copy));
+    Result<backup::Manifest> copy = Find(id);
+    if (copy.ok()) copies.push_back(*std::move(copy));
   }
   std::ranges::sort(copies, [](const backup::Manifest& a, const backup::Manifest& b) {
     return std::tie(a.created, a.id) > std::tie(b.created, b.id);
@@ -45,9 +47,25 @@ Result<std::vector<backup::Manifest>> DestinationStore::List() const {
   return copies;
 }
 
+Result<std::vector<backup::Manifest>> DestinationStore::ListAbridged() const {
+  WARDEN_ASSIGN_OR_RETURN(backup::Listing listing,
+                          backup::ListAbridged(*files_, directory_, backup::Stored::kCopies));
+  return std::move(listing.backups);
+}
+
+Result<backup::Manifest> DestinationStore::Find(const std::string& id) const {
+  if (backup::IsId(id)) {
+    Result<backup::Manifest> copy = backup::ReadManifest(*files_, directory_, id);
+    if (copy.ok() && copy->stored) return copy;
+  }
+  return Status(Code::kNotFound, "the copy has no record");
+}
+
 Status DestinationStore::Record(const backup::Manifest& copy) {
   WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_));
-  return backup::WriteManifest(*files_, directory_, copy);
+  Status written = backup::WriteManifest(*files_, directory_, copy);
+  summary_->Expire();
+  return written;
 }
 
 Status DestinationStore::RecordText(const std::string& id, std::string_view manifest) {
@@ -63,6 +81,7 @@ bool DestinationStore::WasFound(const std::string& id) const {
 Status DestinationStore::Forget(const std::string& id) {
   if (WasFound(id)) WARDEN_RETURN_IF_ERROR(files_->Remove(directory_ / kFoundName / id));
   const Status removed = files_->Remove(directory_ / backup::ManifestName(id));
+  summary_->Expire();
   if (removed.code() == Code::kNotFound) return {};
   return removed.ok() ? files_->SyncDirectory(directory_) : removed;
 }

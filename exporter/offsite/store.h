@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "exporter/backup/manifest.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/record.h"
@@ -43,6 +44,11 @@ class DestinationStore {
 
   // The copies, newest first. What cannot be read is left out, and logged by whoever rebuilds.
   Result<std::vector<backup::Manifest>> List() const;
+  // The same, but faster, as backup::ListAbridged.
+  Result<std::vector<backup::Manifest>> ListAbridged() const;
+  backup::SummaryCache& summary() const { return *summary_; }
+  // kNotFound: the copy is not known, or its record cannot be read.
+  Result<backup::Manifest> Find(const std::string& id) const;
   Status Record(const backup::Manifest& copy);
   // As the destination has it, byte by byte: what its keyed digest is over.
   Status RecordText(const std::string& id, std::string_view manifest);
@@ -62,6 +68,7 @@ class DestinationStore {
  private:
   Files* files_;
   Files::Path directory_;
+  std::shared_ptr<backup::SummaryCache> summary_;
 };
 
 }  // namespace warden::offsite

@@ -22,7 +22,7 @@ TEST(CopyPages, OneThatIsUpOneThatIsDownAndOneNeverTried) {
   Render(page, "prod",
          {{.name = "s3-eu",
            .state = {.last_attempt = now, .last_success = now},
-           .copies = {Copy(20, 700), Copy(10, 300)}},
+           .copies = backup::Summarize({.backups = {Copy(20, 700), Copy(10, 300)}})},
           {.name = "tape",
            .state = {.last_attempt = now, .failures = 2, .error = "no route"},
            .pending = 2},
