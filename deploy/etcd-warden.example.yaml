@@ -97,6 +97,7 @@ clusters:
         age_identity_file: secrets/identity   # private key for encrypted copies
       archive:                                # stores every change, so that any moment can be restored
         keep_within: 1d
+        merge_after: 5m                       # small files of the archive are merged as they age
       lock:                                   # only if several etcd-wardens watch the cluster
         prefix: /etcd-warden
         ttl: 1m

@@ -38,8 +38,8 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc environment.cc files.cc finding.cc
-          host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc log.cc open_directory.cc
+  SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
+          host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc
           task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc
@@ -107,7 +107,7 @@ warden_module(etcd
           convert.cc discovery.cc edits.cc errors.cc fan_out.cc fan_out_failures.cc handshake.cc hash_kv.cc
           lock.cc lock_calls.cc member_metrics.cc membership.cc memory.cc metrics_reader.cc observe_all.cc
           polled_call.cc quota.cc reads.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc
-          v2_keys.cc view.cc watch.cc
+          v2_keys.cc view.cc watch.cc watch_call.cc
   LIBRARIES $<TARGET_NAME_IF_EXISTS:absl::log_globals>)
 
 warden_module(diagnosis
@@ -145,24 +145,27 @@ warden_module(snapshot
 warden_module(backup
   LAYER stores
   USES base config diagnosis etcd metrics snapshot
-  SOURCES catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc
+  SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc
           manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc retention.cc
-          revision_marks.cc save.cc schedule.cc schedule_store.cc timeline.cc worker.cc)
+          revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
+          timeline.cc worker.cc)
 
 warden_module(offsite
   LAYER stores
   USES backup base bbolt config metrics mvcc snapshot
-  SOURCES age.cc copier.cc copy.cc digests.cc fetch.cc gunzip.cc mounted.cc pack.cc preflight.cc
-          rclone.cc rclone_errors.cc rebuild.cc render.cc store.cc trust.cc unpacked.cc zstd.cc
+  SOURCES age.cc copier.cc copy.cc digests.cc fetch.cc gunzip.cc manifests.cc mounted.cc pack.cc
+          preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc store.cc trust.cc unpacked.cc zstd.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(archive
   LAYER stores
   USES backup base bbolt config datadir etcd metrics mvcc offsite snapshot
   SOURCES archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_records.cc coverage.cc deleted.cc
-          destination.cc destination_check.cc eras.cc follower.cc history.cc inspector.cc keeper.cc leases.cc moment.cc
+          destination.cc destination_check.cc destination_merge.cc eras.cc folders.cc follower.cc history.cc
+          index.cc inspector.cc keeper.cc leases.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc render.cc retention.cc
-          segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc write_moment.cc)
+          segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
+          write_moment.cc)
 
 warden_module(recovery_point
   LAYER stores
@@ -206,7 +209,7 @@ warden_module(upkeep
 warden_module(health
   LAYER findings
   USES archive backup base collector config diagnosis drill etcd machine offsite upkeep
-  SOURCES assess.cc assess_backups.cc cluster.cc facts.cc)
+  SOURCES assess.cc assess_backups.cc cluster.cc disk_reader.cc facts.cc)
 
 warden_module(http
   LAYER faces

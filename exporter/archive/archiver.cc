@@ -3,7 +3,6 @@
 #include <stop_token>
 #include <utility>
 
-#include "exporter/archive/follower.h"
 #include "exporter/archive/pulses.h"
 #include "exporter/archive/standing.h"
 #include "exporter/base/clock.h"
@@ -33,6 +32,10 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
       tools_(tools),
       watcher_(etcd::MakeWatcher(etcd::OptionsOf(config), tools.clock)),
       store_(tools.files, config.backup->directory),
+      follower_(
+          MakeFollowerTools(), store_,
+          {.segment_time = config.backup->destinations.empty() ? kSegmentTime : kCopiedSegmentTime,
+           .keys = [this] { return ReadKeys(); }}),
       keeper_({.cluster = config.name,
                .catalogue = config.backup->directory,
                .files = tools.files,
@@ -46,7 +49,9 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                .read_settings =
                    [this](bool with_users, const std::stop_token& stop) {
                      return ReadSettings(with_users, stop);
-                   }},
+                   },
+               .merge_after = config.backup->archive->merge_after,
+               .on_judgement = [this] { following_.Wake(); }},
               store_) {
   const auto& drill = config.backup->drill;
   const CopierTools copier_tools{.cluster = config.name,
@@ -55,10 +60,12 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                                  .log = tools.log,
                                  .board = board_,
                                  .keys = [this] { return ReadKeys(); },
-                                 .on_repair = [this] { keeper_.Wake(); },
-                                 .identity_file = drill ? drill->age_identity_file : ""};
+                                 .on_repair = [this] { Wake(); },
+                                 .identity_file = drill ? drill->age_identity_file : "",
+                                 .merge_after = config.backup->archive->merge_after};
   for (const config::DestinationConfig& destination : config.backup->destinations) {
     copiers_.push_back(std::make_unique<SegmentCopier>(copier_tools, store_, destination));
+    copying_.emplace_back();
   }
 }
 
@@ -73,8 +80,35 @@ ArchiveSubject Archiver::Subject() const {
 }
 
 void Archiver::Stop() {
-  for (Background& thread : threads_) thread.RequestStop();
-  threads_.clear();
+  std::vector<Background*> all = {&following_, &pulses_, &leases_, &keeping_};
+  for (Background& each : copying_) all.push_back(&each);
+  for (Background* each : all) each->RequestStop();
+  for (Background* each : all) each->Stop();
+}
+
+void Archiver::Wake() {
+  keeper_.Wake();
+  keeping_.Wake();
+}
+
+FollowerTools Archiver::MakeFollowerTools() {
+  const auto find_members = [this](const Deadline& deadline) {
+    return snapshot::FindSources({*cluster_, tools_.files, tools_.clock, tools_.log}, deadline);
+  };
+  const auto on_change = [this](const Recorded& before, const Recorded& now) {
+    if (now.chain != before.chain || now.period_from != before.period_from) keeping_.Wake();
+    for (Background& each : copying_) each.Wake();
+  };
+  return {.cluster = config_.name,
+          .find_members = find_members,
+          .watcher = *watcher_,
+          .files = tools_.files,
+          .clock = tools_.clock,
+          .log = tools_.log,
+          .board = board_,
+          .wake = [this] { following_.Wake(); },
+          .on_leases = [this] { leases_.Wake(); },
+          .on_change = on_change};
 }
 
 DigestKeys Archiver::ReadKeys() const {
@@ -98,31 +132,18 @@ ClusterSettings Archiver::ReadSettings(bool with_users, const std::stop_token& s
 }
 
 void Archiver::Start(const std::stop_token& stop) {
-  threads_.emplace_back().Start(stop, [this](const std::stop_token& own) {
-    const bool is_copied = !config_.backup->destinations.empty();
-    Follower follower({.cluster = config_.name,
-                       .find_members =
-                           [this](const Deadline& deadline) {
-                             return snapshot::FindSources(
-                                 {*cluster_, tools_.files, tools_.clock, tools_.log}, deadline);
-                           },
-                       .watcher = *watcher_,
-                       .files = tools_.files,
-                       .clock = tools_.clock,
-                       .log = tools_.log,
-                       .board = board_},
-                      store_,
-                      {.segment_time = is_copied ? kCopiedSegmentTime : kSegmentTime,
-                       .keys = [this] { return ReadKeys(); }});
-    follower.Run(own);
-  });
-  threads_.emplace_back().Start(stop, [this](const std::stop_token& own) {
-    AskForPulsesAndLeases(*watcher_, tools_.clock, board_, own);
-  });
-  threads_.emplace_back().Start(stop, [this](const std::stop_token& own) { keeper_.Run(own); });
-  for (const auto& copier : copiers_) {
-    threads_.emplace_back().Start(stop,
-                                  [&copier](const std::stop_token& own) { copier->Run(own); });
+  following_.Start(stop, {.round = std::bind_front(&Follower::Run, &follower_),
+                          .finish = [this] { follower_.Finish(); }});
+  const auto asking = [this](auto ask) {
+    return [this, ask](const std::stop_token& own) {
+      return ask(*watcher_, tools_.clock, board_, own);
+    };
+  };
+  pulses_.Start(stop, {.round = asking(&AskForPulse)});
+  leases_.Start(stop, {.round = asking(&AskForLeases)});
+  keeping_.Start(stop, {.round = std::bind_front(&Keeper::Run, &keeper_)});
+  for (std::size_t i = 0; i < copiers_.size(); ++i) {
+    copying_[i].Start(stop, {.round = std::bind_front(&SegmentCopier::Run, copiers_[i].get())});
   }
 }
 

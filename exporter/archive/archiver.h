@@ -1,4 +1,4 @@
-// The continuous archive of one cluster: the threads that fill it and look after it.
+// The continuous archive of one cluster: the background work that fills it and looks after it.
 #pragma once
 
 #include <atomic>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "exporter/archive/copies.h"
+#include "exporter/archive/follower.h"
 #include "exporter/archive/keeper.h"
 #include "exporter/archive/render.h"
 #include "exporter/archive/standing.h"
@@ -44,16 +45,17 @@ class Archiver {
 
   // Call it once. One archiver at a time works in a catalogue.
   void Start(const std::stop_token& stop);
-  // Waits for the threads. Harmless a second time.
+  // Waits for the end of all work. Harmless a second time.
   void Stop();
   // There is a new backup.
-  void Wake() { keeper_.Wake(); }
+  void Wake();
 
   // How the archive and its copies stand.
   ArchiveSubject Subject() const;
   const ArchiveStore& store() const { return store_; }
 
  private:
+  FollowerTools MakeFollowerTools();
   DigestKeys ReadKeys() const;
   ClusterSettings ReadSettings(bool with_users, const std::stop_token& stop) const;
 
@@ -64,10 +66,15 @@ class Archiver {
   const ArchiveStore store_;
   mutable std::atomic<bool> keys_are_readable_ = true;
   StandingBoard board_;
+  Follower follower_;
   Keeper keeper_;
   std::vector<std::unique_ptr<SegmentCopier>> copiers_;
   // Last: they use all of the above.
-  std::deque<Background> threads_;
+  Background following_;
+  Background pulses_;
+  Background leases_;
+  Background keeping_;
+  std::deque<Background> copying_;  // one for each copier
 };
 
 }  // namespace warden::archive

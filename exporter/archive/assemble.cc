@@ -42,7 +42,7 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   manifest.sha256 = verification.sha256;
   manifest.database_sha256 = verification.database_sha256;
   manifest.verification_level = static_cast<int>(verification.level());
-  manifest.attestation = {.reason = kAssembledReason};
+  manifest.attestation = {.reason = backup::kAssembledReason};
   manifest.contents = snapshot::ContentsToJson(*verification.inspection);
   manifest.started = moment.time;
   manifest.created = moment.time;
@@ -80,9 +80,16 @@ void SetOrigin(const Base& base, const Provenance& segments, const DigestKeys& k
 std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
                                          const backup::Manifest& manifest,
                                          const AssembleTools& tools) {
-  const Result<backup::Listing> listing = backup::ListBackups(tools.files, catalogue);
-  if (!listing.ok()) return std::nullopt;
-  for (const backup::Manifest& each : listing->backups) {
+  // The id begins with the time of the state.
+  const std::string time = manifest.id.substr(0, manifest.id.find('-'));
+  const auto entries = tools.files.ListNames(catalogue);
+  if (!entries.ok()) return std::nullopt;
+  for (const DirectoryEntry& entry : *entries) {
+    if (!entry.name.starts_with(time)) continue;
+    const auto read =
+        backup::ReadBackup(tools.files, catalogue, entry.name.substr(0, entry.name.find('.')));
+    if (!read.ok()) continue;
+    const backup::Manifest& each = *read;
     const bool is_same = each.verified() && each.sha256 == manifest.sha256 &&
                          each.notes == manifest.notes &&
                          each.fetched_from == manifest.fetched_from &&

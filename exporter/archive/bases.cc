@@ -4,18 +4,15 @@
 #include <span>
 #include <utility>
 
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::archive {
 
-bool IsAssembled(const backup::Manifest& backup) {
-  return backup.attestation.reason == kAssembledReason;
-}
-
 bool CanBeBase(const backup::Manifest& backup) {
-  return backup.verified() && backup.revision && !IsAssembled(backup);
+  return backup.verified() && backup.revision && !backup.is_assembled();
 }
 
 std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
@@ -71,12 +68,15 @@ Result<std::string> HashFile(const ReadableFile& file, const std::stop_token& st
   return Status(Code::kCancelled, "cancelled");
 }
 
-Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& backup,
+Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& listed,
                       const DigestKeys& keys, const std::stop_token& stop) {
   const auto damaged = [&](const Status& fault) {
     if (fault.code() != Code::kNotFound && fault.code() != Code::kDataLoss) return fault;
-    return Status(Code::kDataLoss, "backup " + backup.id + " is damaged: " + fault.message());
+    return Status(Code::kDataLoss, "backup " + listed.id + " is damaged: " + fault.message());
   };
+  const Result<backup::Manifest> whole = backup::Complete(files, catalogue, listed);
+  if (!whole.ok()) return damaged({Code::kDataLoss, whole.error().message()});
+  const backup::Manifest& backup = *whole;
   const auto proof = backup::ProveStored(files, catalogue, backup.id, keys);
   if (!proof.ok()) return damaged(proof.error());
   if (*proof == backup::ManifestProof::kForged) {

@@ -14,12 +14,8 @@
 
 namespace warden::archive {
 
-// Manifests of assembled backups have this text as the reason for their missing attestation.
-inline constexpr const char* kAssembledReason = "it was assembled from a backup and the archive";
-
-// An assembled backup has the same changes as the archive, so it can neither prove nor replace it.
-bool IsAssembled(const backup::Manifest& backup);
-// Whether etcd sent the backup, and it is verified.
+// Whether etcd sent the backup, and it is verified. An assembled backup has the same changes as the
+// archive, so it can neither prove nor replace it.
 bool CanBeBase(const backup::Manifest& backup);
 // The bases that belong to the chain, by their revisions. Pure.
 std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,

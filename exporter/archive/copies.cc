@@ -11,7 +11,11 @@
 namespace warden::archive {
 namespace {
 
-constexpr Milliseconds kCopyPoll{1'000};
+constexpr Milliseconds kCopyPoll{5'000};
+constexpr Milliseconds kCopyRetryFirst{2'000};
+constexpr Seconds kListingAgeMax{60};
+constexpr Seconds kMergePauseMin{10};
+constexpr int kMergesForOneReplacement = 12;
 constexpr Milliseconds kCopyRetryMax{20'000};
 constexpr std::chrono::minutes kCopyTime{10};
 // The record of an idle chain is copied less and less often.
@@ -21,8 +25,9 @@ constexpr std::size_t kWaitingRecordsMax = 100;
 constexpr std::chrono::minutes kCheckInterval{60};
 // Also the time between a damage here and its repair, in which Prometheus sees the damage.
 constexpr std::chrono::minutes kCheckDelay{1};
-// An hour brings 360 segments at most, so the checks catch up.
+// The checks go round all copies, a part in each hour.
 constexpr std::size_t kReadsOfOneCheck = 500;
+constexpr std::uint64_t kBytesOfOneCheck = std::uint64_t{256} << 20;
 constexpr std::size_t kChecksForOneReadOfBases = 24;
 
 // Whether the records differ in more than the end of their last period.
@@ -51,12 +56,15 @@ void SegmentCopier::Publish(const ArchiveDestination& there, const CopiedArchive
   there.SaveState(state).ok();  // at worst, a segment is copied twice
 }
 
-void SegmentCopier::Run(const std::stop_token& stop) {
-  Milliseconds pause = kCopyPoll;
-  while (!stop.stop_requested()) {
-    pause = Look(stop).ok() ? kCopyPoll : std::min(pause * 2, kCopyRetryMax);
-    Pause(pause, stop);
+Nanoseconds SegmentCopier::Run(const std::stop_token& stop) {
+  if (const SteadyTime now = tools_.clock.Steady(); now < next_try_) return next_try_ - now;
+  if (Look(stop).ok()) {
+    retry_pause_ = {};
+    return kCopyPoll;
   }
+  retry_pause_ = std::clamp(retry_pause_ * 2, kCopyRetryFirst, kCopyRetryMax);
+  next_try_ = tools_.clock.Steady() + retry_pause_;
+  return retry_pause_;
 }
 
 Status SegmentCopier::Look(const std::stop_token& stop) {
@@ -65,16 +73,22 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
   if (!std::exchange(is_loaded_, true)) {
     // An earlier version has not recorded where its copies are.
     next_check_ = tools_.clock.Steady() + (state.remote.empty() ? Seconds(0) : kCheckDelay);
+    next_merge_ = tools_.clock.Steady() + std::min<Seconds>(kCheckDelay, tools_.merge_after);
     state.remote = destination_.remote;
   }
   Status round = CopyNew(there, state, stop);
+  if (round.ok() && tools_.clock.Steady() >= next_merge_) {
+    const Status replaced = ReplaceParts(there, state, stop);
+    merge_error_ = replaced.ok() ? "" : "merge the copies: " + ToSingleLine(replaced.message());
+  }
   if (round.ok() && IsCheckDue()) {
     const Status checked = Check(there, state, {tools_.clock.Steady() + kCopyTime, stop});
     check_error_ = checked.ok() ? "" : "check the copies: " + ToSingleLine(checked.message());
     next_check_ = tools_.clock.Steady() + (checked.ok() ? kCheckInterval : kCheckDelay);
   }
   if (stop.stop_requested()) return round;
-  const std::string error = round.ok() ? check_error_ : ToSingleLine(round.message());
+  const std::string& earlier = check_error_.empty() ? merge_error_ : check_error_;
+  const std::string error = round.ok() ? earlier : ToSingleLine(round.message());
   if (error != std::exchange(state.error, error) && !error.empty()) {
     tools_.log.Log(
         LogLevel::kError, "cannot copy the archive",
@@ -84,93 +98,169 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
   return round;
 }
 
-Status SegmentCopier::CopyNew(const ArchiveDestination& there, CopiedArchive& state,
-                              const std::stop_token& stop) {
-  const auto in_time = [&] {
-    return Deadline{.at = tools_.clock.Steady() + kCopyTime, .stop = stop};
-  };
-  WARDEN_ASSIGN_OR_RETURN(const ArchiveListing listing, store_.List());
-  std::erase_if(chains_, [&](const auto& each) { return listing.Find(each.first) == nullptr; });
+// Most rounds have only a newer record of the chain, and need not list the directory.
+Status SegmentCopier::UpdateListing(const Recorded& recorded) {
+  const SteadyTime now = tools_.clock.Steady();
+  const auto chain = std::ranges::find(listing_.chains, recorded.chain, &Chain::id);
+  if (chain != listing_.chains.end() && recorded.chain == listed_for_.chain &&
+      recorded.completed == listed_for_.completed && now - listed_at_ < kListingAgeMax) {
+    if (Result<Chain> record = store_.Load(recorded.chain); record.ok() && record->is_open()) {
+      *chain = *std::move(record);
+      return {};
+    }
+  }
+  WARDEN_ASSIGN_OR_RETURN(listing_, store_.List());
+  listed_for_ = recorded;
+  listed_at_ = now;
+  std::erase_if(chains_, [&](const auto& each) { return listing_.Find(each.first) == nullptr; });
+  return {};
+}
+
+std::vector<const SegmentFile*> SegmentCopier::ListPending(const CopiedArchive& state) {
   std::vector<const SegmentFile*> pending;
-  for (const Chain& chain : listing.chains) {
+  for (const Chain& chain : listing_.chains) {
     if (chain.is_fetched()) continue;
     std::deque<Chain>& waiting = chains_[chain.id].waiting;
     if (waiting.size() == kWaitingRecordsMax) waiting.pop_back();
     if (!waiting.empty() && waiting.back().covered == chain.covered) waiting.pop_back();
     waiting.push_back(chain);
     const auto until = state.until.find(chain.id);
-    for (const SegmentFile& segment : listing.SegmentsOf(chain)) {
-      const bool is_copied = until != state.until.end() && segment.last <= until->second;
-      if (!segment.is_open && !is_copied) pending.push_back(&segment);
+    const std::int64_t copied = until == state.until.end() ? 0 : until->second;
+    for (const SegmentFile& segment : listing_.SegmentsOf(chain)) {
+      if (!segment.is_open && segment.last > copied) pending.push_back(&segment);
     }
-    // A quarantine does not wait for other files.
-    if (!chain.quarantined.empty())
-      WARDEN_RETURN_IF_ERROR(CopyRecord(there, chain, state, in_time()));
   }
+  return pending;
+}
+
+Status SegmentCopier::CopyNew(const ArchiveDestination& there, CopiedArchive& state,
+                              const std::stop_token& stop) {
+  WARDEN_RETURN_IF_ERROR(UpdateListing(tools_.board.Get().recorded));
+  const std::vector<const SegmentFile*> pending = ListPending(state);
   state.pending = pending.size();
-  for (const SegmentFile* segment : pending) {
-    const Status copied = there.Upload(*segment, in_time());
-    if (!copied.ok() && copied.code() != Code::kAborted) return copied;
-    // A damaged segment must not hold up the later ones. The check reports the hole.
-    if (!copied.ok()) {
-      holes_.push_back({segment->chain, segment->first, segment->last});
-      based_.clear();
-      next_check_ = {};
-    }
-    state.until[segment->chain] = segment->last;
-    --state.pending;
-    state.last_success = tools_.clock.Now();
-    Publish(there, state);
+  // The last batch has no segments, but the records that name the revisions of the others.
+  for (bool is_last = false; !is_last;) {
+    is_last = state.pending == 0;
+    const Result<std::size_t> sent = SendBatch(there, std::span(pending).last(state.pending), state,
+                                               {tools_.clock.Steady() + kCopyTime, stop});
+    if (!sent.ok()) listed_for_ = {};
+    // A segment that was merged just now is not a failure: the next round lists the merged segment.
+    if (!sent.ok()) return sent.error().code() == Code::kAborted ? Status() : sent.error();
+    state.pending -= *sent;
+    if (!is_last) Publish(there, state);
   }
-  for (const Chain& chain : listing.chains) {
-    if (!chain.is_fetched()) WARDEN_RETURN_IF_ERROR(CopyRecord(there, chain, state, in_time()));
+  for (const Chain& chain : listing_.chains) {
+    if (chain.is_fetched() || !chain.is_open() || !state.until.contains(chain.id)) continue;
+    const std::optional<Chain>& uploaded = chains_[chain.id].uploaded;
+    if (uploaded && HasBase(*uploaded, state)) state.covered = uploaded->covered;
   }
   return {};
 }
 
-Status SegmentCopier::CopyRecord(const ArchiveDestination& there, const Chain& chain,
-                                 CopiedArchive& state, const Deadline& deadline) {
+Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
+                                             std::span<const SegmentFile* const> segments,
+                                             CopiedArchive& state, const Deadline& deadline) {
+  UploadBatch batch = there.NewBatch();
+  CopiedArchive next = state;
+  std::size_t count = 0;
+  for (; count < segments.size() && !batch.is_full(); ++count) {
+    const SegmentFile& segment = *segments[count];
+    if (segment.last <= next.until[segment.chain]) continue;  // a part of a merged segment
+    if (destination_.put_only) {
+      const WallTime now = tools_.clock.Now();
+      next.folder = next.folder.value_or(UploadFolder{.name = {}, .since = now}).For(segment, now);
+    }
+    const Status added = batch.Add(segment, next.folder ? next.folder->name : "", deadline);
+    if (added.code() == Code::kNotFound &&
+        !store_.files().Stat(store_.directory() / segment.name).ok()) {
+      return Status(Code::kAborted, added.message());
+    }
+    if (added.code() == Code::kAborted) {
+      // A damaged segment must not hold up the later ones. The check reports the hole.
+      if (count + 1 < segments.size() && segment.Covers(*segments[count + 1])) continue;
+      holes_.push_back({segment.chain, segment.first, segment.last});
+      based_.clear();
+      next_check_ = {};
+    } else if (!added.ok()) {
+      return added;
+    }
+    next.until[segment.chain] = segment.last;
+  }
+  const Recorded recorded = tools_.board.Get().recorded;
+  const bool has_next_batch = count == 0 && recorded.received > recorded.completed &&
+                              offsite::MakeRclone(destination_).NeedsProcess();
+  std::vector<Chain> records;
+  for (const Chain& chain : listing_.chains) {
+    std::optional<Chain> record = FindDueRecord(chain, state, has_next_batch);
+    if (!record) continue;
+    WARDEN_RETURN_IF_ERROR(batch.Add(*record));
+    records.push_back(*std::move(record));
+  }
+  WARDEN_RETURN_IF_ERROR(batch.Send(deadline));
+  state = std::move(next);
+  if (count > 0) state.last_success = tools_.clock.Now();
+  for (Chain& record : records) {
+    ChainCopy& copy = chains_[record.id];
+    copy.uploaded_at = tools_.clock.Steady();
+    if (!copy.uploaded || copy.uploaded->covered_revision != record.covered_revision) {
+      copy.changed_at = copy.uploaded_at;
+    }
+    copy.uploaded = std::move(record);
+  }
+  return count;
+}
+
+std::optional<Chain> SegmentCopier::FindDueRecord(const Chain& chain, const CopiedArchive& state,
+                                                  bool can_wait) {
   const auto until = state.until.find(chain.id);
-  if (until == state.until.end() || chain.periods.empty()) return {};
+  if (chain.is_fetched() || until == state.until.end() || chain.periods.empty()) return {};
   ChainCopy& copy = chains_[chain.id];
   const auto is_there = [&](const Chain& each) { return each.covered_revision <= until->second; };
   while (copy.waiting.size() > 1 && is_there(copy.waiting[1])) copy.waiting.pop_front();
-  Chain record = copy.waiting.front();
-  // The record of an ended chain is final, whatever is missing.
-  if (!chain.is_open() && (state.pending == 0 || !chain.quarantined.empty())) record = chain;
+  // The record of an ended chain is final, whatever is missing. A quarantine does not wait.
+  const bool is_final = !chain.is_open() && (state.pending == 0 || !chain.quarantined.empty());
+  const Chain& record = is_final ? chain : copy.waiting.front();
   if (!is_there(record) && record.is_open()) return {};
+  if (!copy.uploaded || HasNewFacts(*copy.uploaded, record)) return record;
+  if (can_wait || copy.uploaded->covered == record.covered) return {};
   const SteadyTime now = tools_.clock.Steady();
-  const bool has_moved =
-      !copy.uploaded || copy.uploaded->covered_revision != record.covered_revision;
-  const Nanoseconds interval =
-      has_moved ? Nanoseconds(0)
-                : std::clamp<Nanoseconds>((now - copy.changed_at) / 10, kRecordInterval,
-                                          kIdleRecordIntervalMax);
-  const bool is_due =
-      !copy.uploaded || HasNewFacts(*copy.uploaded, record) ||
-      (copy.uploaded->covered != record.covered && now - copy.uploaded_at >= interval);
-  if (is_due) {
-    WARDEN_RETURN_IF_ERROR(there.Upload(record, deadline));
-    copy.uploaded = record;
-    copy.uploaded_at = now;
-    if (has_moved) copy.changed_at = now;
-  }
-  if (chain.is_open() && HasBase(*copy.uploaded, state)) state.covered = copy.uploaded->covered;
+  const bool has_moved = copy.uploaded->covered_revision != record.covered_revision;
+  const auto idle_interval = std::clamp<Nanoseconds>((now - copy.changed_at) / 10, kRecordInterval,
+                                                     kIdleRecordIntervalMax);
+  if (has_moved || now - copy.uploaded_at >= idle_interval) return record;
   return {};
+}
+
+Status SegmentCopier::ReplaceParts(const ArchiveDestination& there, const CopiedArchive& state,
+                                   const std::stop_token& stop) {
+  const SteadyTime begun = tools_.clock.Steady();
+  const Result<bool> has_more = destination_.put_only || state.until.empty()
+                                    ? Result<bool>(false)
+                                    : there.ReplaceParts(state, {begun + kCopyTime, stop});
+  const SteadyTime now = tools_.clock.Steady();
+  const Nanoseconds interval = kMergesForOneReplacement * tools_.merge_after;
+  // New segments get at least half of the time.
+  const Nanoseconds soon = std::max<Nanoseconds>(
+      now - begun, has_more.ok() ? kMergePauseMin : std::min<Nanoseconds>(kCheckDelay, interval));
+  next_merge_ = now + (has_more.ok() && !*has_more ? interval : soon);
+  return has_more.status();
 }
 
 // Whether the copy of a backup leads to the end of the record.
 bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
   if (based_ == chain.id) return true;
-  const auto copies =
-      offsite::DestinationStore(store_.files(), tools_.catalogue, destination_.name).List();
-  if (!copies.ok()) return false;
+  const offsite::DestinationStore store(store_.files(), tools_.catalogue, destination_.name);
+  const Result<backup::SummaryPtr> summary = store.summary().Read(backup::Freshness::kRecent);
+  if (!summary.ok()) return false;
   std::int64_t lowest = ReadDeleted(store_).until[chain.id];
   for (const Hole& hole : holes_) {
     if (hole.chain == chain.id) lowest = std::max(lowest, hole.last);
   }
-  for (const backup::Manifest* base : BackupsOn(chain, state.until.at(chain.id), *copies, {})) {
-    if (*base->revision >= lowest && FirstTimeAfter(*base, chain.periods.back())) based_ = chain.id;
+  const std::vector<backup::Manifest> copies = (*summary)->Expand([&](const backup::Brief& copy) {
+    return copy.revision >= std::max(lowest, chain.lowest_base());
+  });
+  for (const backup::Manifest* base : BackupsOn(chain, state.until.at(chain.id), copies, {})) {
+    if (FirstTimeAfter(*base, chain.periods.back())) based_ = chain.id;
   }
   return based_ == chain.id;
 }
@@ -200,6 +290,7 @@ Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& stat
                           there.Check(state,
                                       {.suspects = std::move(suspects),
                                        .reads_max = kReadsOfOneCheck,
+                                       .bytes_max = kBytesOfOneCheck,
                                        .after = last_read_,
                                        .reads_bases = ++checks_ % kChecksForOneReadOfBases == 0,
                                        .identity_file = tools_.identity_file},

@@ -1,11 +1,13 @@
-// Keeps the archive at a destination up to date: it copies each complete segment and then the
-// record of its chain, deletes what retention has deleted, and checks the copies once an hour.
+// Keeps the archive at a destination up to date: it copies the complete segments and then the
+// record of their chain. Once an hour, it replaces small segments by merged segments, deletes what
+// retention has deleted, and checks the copies.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -28,6 +30,7 @@ struct CopierTools {
   std::function<DigestKeys()> keys;
   std::function<void()> on_repair;
   Files::Path identity_file = {};  // opens encrypted copies for a repair; may be empty
+  Seconds merge_after{300};
 };
 
 // For one thread, but for state().
@@ -36,9 +39,9 @@ class SegmentCopier {
   SegmentCopier(CopierTools tools, const ArchiveStore& store,
                 config::DestinationConfig destination);
 
-  // Runs until `stop` is requested.
-  void Run(const std::stop_token& stop);
-  // One round, which also stores its outcome in state().
+  // One round of a Background. Call it also when the board has a new segment or period.
+  Nanoseconds Run(const std::stop_token& stop);
+  // Does all work that is due, and also stores its outcome in state().
   Status Look(const std::stop_token& stop);
 
   const std::string& destination() const { return destination_.name; }
@@ -57,8 +60,16 @@ class SegmentCopier {
   void Publish(const ArchiveDestination& there, const CopiedArchive& state) WARDEN_EXCLUDES(mutex_);
   Status CopyNew(const ArchiveDestination& there, CopiedArchive& state,
                  const std::stop_token& stop);
-  Status CopyRecord(const ArchiveDestination& there, const Chain& chain, CopiedArchive& state,
-                    const Deadline& deadline);
+  Status UpdateListing(const Recorded& recorded);
+  std::vector<const SegmentFile*> ListPending(const CopiedArchive& state);
+  // Sends the first of the segments, and the records that are due. Returns how many were sent.
+  Result<std::size_t> SendBatch(const ArchiveDestination& there,
+                                std::span<const SegmentFile* const> segments, CopiedArchive& state,
+                                const Deadline& deadline);
+  // `can_wait`: a later batch will take the record along, unless it has new facts.
+  std::optional<Chain> FindDueRecord(const Chain& chain, const CopiedArchive& state, bool can_wait);
+  Status ReplaceParts(const ArchiveDestination& there, const CopiedArchive& state,
+                      const std::stop_token& stop);
   bool HasBase(const Chain& chain, const CopiedArchive& state);
   bool IsCheckDue();
   Status Check(const ArchiveDestination& there, CopiedArchive& state, const Deadline& deadline);
@@ -75,6 +86,13 @@ class SegmentCopier {
   std::size_t checks_ = 0;
   std::string last_read_;
   std::string check_error_;
+  std::string merge_error_;
+  SteadyTime next_merge_{};
+  Milliseconds retry_pause_{};
+  SteadyTime next_try_{};
+  ArchiveListing listing_;
+  Recorded listed_for_;  // what the recorder had when `listing_` was made
+  SteadyTime listed_at_{};
 
   mutable Mutex mutex_;
   CopiedArchive state_ WARDEN_GUARDED_BY(mutex_);

@@ -30,7 +30,7 @@ CopyRecords CopyRecords::Read(Files& files, const Files::Path& catalogue,
                               const std::string& destination) {
   CopyRecords records;
   records.directory_ = RecordsDirectory(catalogue, destination);
-  const auto entries = files.List(records.directory_);
+  const auto entries = files.ListNames(records.directory_);
   if (!entries.ok()) return records;
   for (const DirectoryEntry& entry : *entries) {
     const std::size_t dot = entry.name.rfind('.');

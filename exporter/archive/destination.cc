@@ -9,8 +9,6 @@
 namespace warden::archive {
 namespace {
 
-constexpr std::size_t kUploadBytesMax = std::size_t{1} << 30;
-
 Files::Path StatePath(const Files::Path& catalogue, const std::string& destination) {
   return catalogue / backup::kCopiesName / destination / "archive.json";
 }
@@ -35,39 +33,36 @@ Status ArchiveDestination::CheckIsMounted() const {
   return offsite::CheckIsMounted(destination_, copies, store_.files());
 }
 
-Status ArchiveDestination::Upload(const SegmentFile& segment, const Deadline& deadline) const {
-  if (const Status read = ReadSigned(store_, segment, keys_).status(); !read.ok()) {
-    return {Code::kAborted, read.message()};
-  }
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted());
+Result<std::unique_ptr<RemoteArchive>> ArchiveDestination::OpenRemote(
+    const Files::Path& identity_file, const Deadline& deadline) const {
   Files& files = store_.files();
-  const config::DestinationConfig there = ArchiveAt(destination_);
-  Files::Path path = store_.directory() / segment.name;
-  std::unique_ptr<TemporaryDirectory> spool;
-  if (there.encrypts()) {
-    WARDEN_ASSIGN_OR_RETURN(spool, TemporaryDirectory::Create(files, store_.spool()));
-    const Files::Path packed = spool->path() / (segment.name + std::string(kEncryptedSuffix));
-    WARDEN_RETURN_IF_ERROR(
-        offsite::Pack(files, path, "", packed, offsite::PackOptionsOf(there), deadline).status());
-    path = packed;
+  return RemoteArchive::Open(files,
+                             {.destination = destination_,
+                              .keys = keys_,
+                              .fetch = {.identity_file = identity_file},
+                              .scratch = store_.spool(),
+                              .records = CopyRecords::Read(files, catalogue_, destination_.name),
+                              .deadline = deadline});
+}
+
+Status ArchiveDestination::Upload(const SegmentFile& segment, const Deadline& deadline) const {
+  UploadBatch batch = NewBatch();
+  Status added = batch.Add(segment, "", deadline);
+  if (added.code() == Code::kNotFound) {
+    // The segment was merged just now.
+    WARDEN_ASSIGN_OR_RETURN(const ArchiveListing listing, store_.List());
+    const auto merged = std::ranges::find_if(
+        listing.segments, [&](const SegmentFile& file) { return file.Covers(segment); });
+    if (merged != listing.segments.end()) added = batch.Add(*merged, "", deadline);
   }
-  if (!destination_.put_only) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string bytes, files.ReadAll(path, kUploadBytesMax));
-    WARDEN_RETURN_IF_ERROR(
-        CopyRecords::Add(files, catalogue_, destination_.name, segment.name, bytes));
-  }
-  return offsite::UploadFile(path, path.filename(), there, files, deadline).status();
+  WARDEN_RETURN_IF_ERROR(added);
+  return batch.Send(deadline);
 }
 
 Status ArchiveDestination::Upload(const Chain& chain, const Deadline& deadline) const {
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted());
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<TemporaryDirectory> spool,
-                          TemporaryDirectory::Create(store_.files(), store_.spool()));
-  const Files::Path path = spool->path() / backup::ManifestName(chain.id);
-  const std::string text = FormatChainCopy(chain, keys_);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, store_.files().Create(path));
-  WARDEN_RETURN_IF_ERROR(file->Append(std::as_bytes(std::span(text))));
-  return offsite::MakeRclone(ArchiveAt(destination_)).Upload(path, path.filename(), deadline);
+  UploadBatch batch = NewBatch();
+  WARDEN_RETURN_IF_ERROR(batch.Add(chain));
+  return batch.Send(deadline);
 }
 
 Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadline) const {

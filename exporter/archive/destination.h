@@ -12,7 +12,10 @@
 #include <vector>
 
 #include "exporter/archive/coverage.h"
+#include "exporter/archive/folders.h"
+#include "exporter/archive/merge.h"
 #include "exporter/archive/remote.h"
+#include "exporter/archive/upload.h"
 #include "exporter/base/record.h"
 
 namespace warden::archive {
@@ -28,6 +31,7 @@ struct CopiedArchive {
   std::optional<WallTime> covered = {};
   // Faults that the last check has left, one line each; nullopt: there was no check.
   std::optional<std::vector<std::string>> holes = {};
+  std::optional<UploadFolder> folder = {};  // only of a destination that is put_only
 
   void ListFields(RecordFields& fields) {
     fields("chains", until);
@@ -35,6 +39,7 @@ struct CopiedArchive {
     fields("remote", remote, Presence::kAdded);
     fields("covered_until", covered);
     fields("holes", holes);
+    fields("folder", folder);
   }
   friend bool operator==(const CopiedArchive&, const CopiedArchive&) = default;
 };
@@ -42,8 +47,10 @@ struct CopiedArchive {
 struct CheckOptions {
   // The segments with these revisions are read in any case; nullopt: all segments are.
   std::optional<std::vector<Hole>> suspects = {};
-  // At most so many copies are read, beginning after this name. The others are only listed.
+  // At most so many copies and bytes are read, beginning after this name. The others are only
+  // listed.
   std::size_t reads_max = std::numeric_limits<std::size_t>::max();
+  std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   std::string after = {};
   bool reads_bases = true;  // otherwise only the sizes of their copies are compared
   Files::Path identity_file = {};
@@ -73,9 +80,10 @@ class ArchiveDestination {
   CopiedArchive LoadState() const;
   Status SaveState(const CopiedArchive& state) const;
 
-  // Verifies the segment first. kAborted: the segment here is damaged, missing or forged.
-  Status Upload(const SegmentFile& segment, const Deadline& deadline) const;
-  Status Upload(const Chain& chain, const Deadline& deadline) const;
+  UploadBatch NewBatch() const { return {store_, catalogue_, destination_, keys_}; }
+  // Uploads merged segments, reads them back, and then deletes the copies of their parts. Returns
+  // whether more is to do.
+  Result<bool> ReplaceParts(const CopiedArchive& state, const Deadline& deadline) const;
   // Deletes there what retention has deleted here.
   Status RemoveOld(CopiedArchive& state, const Deadline& deadline) const;
   // Compares the copies of this machine's chains with the segments here, and repairs each side from
@@ -85,7 +93,12 @@ class ArchiveDestination {
 
  private:
   Status CheckIsMounted() const;
-  Status CheckSegment(const SegmentFile& file, bool is_good_here, RemoteArchive& there,
+  Result<std::unique_ptr<RemoteArchive>> OpenRemote(const Files::Path& identity_file,
+                                                    const Deadline& deadline) const;
+  Status Upload(const SegmentFile& segment, const Deadline& deadline) const;
+  Status Upload(const Chain& chain, const Deadline& deadline) const;
+  // `source` is the good file here that has the revisions of `file`; nullptr: there is none.
+  Status CheckSegment(const SegmentFile& file, const SegmentFile* source, RemoteArchive& there,
                       const Deadline& deadline, CheckReport& report) const;
   Status CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
                       const Deadline& deadline, CheckReport& report) const;

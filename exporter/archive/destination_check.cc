@@ -1,5 +1,6 @@
 // The part of ArchiveDestination that checks and repairs.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "exporter/archive/destination.h"
@@ -12,6 +13,7 @@ namespace {
 
 // So many copies are downloaded at once, which bounds the space that a check takes.
 constexpr std::size_t kCheckBatch = 200;
+constexpr std::uint64_t kCheckBatchBytes = std::uint64_t{64} << 20;
 
 bool IsSuspect(const SegmentFile& file, const CheckOptions& options) {
   return !options.suspects || std::ranges::any_of(*options.suspects, [&](const Hole& hole) {
@@ -19,33 +21,82 @@ bool IsSuspect(const SegmentFile& file, const CheckOptions& options) {
   });
 }
 
-// The segments of this machine that should be on both sides.
-std::vector<SegmentFile> ListCopied(const ArchiveReader& archive, const CopiedArchive& state) {
-  std::vector<SegmentFile> copied;
+// A segment of this machine that should be at the destination.
+struct CopiedSegment {
+  SegmentFile file;
+  // The file here that has its revisions: itself, or the segment into which it was merged.
+  std::optional<SegmentFile> source;
+};
+
+bool IsThereInParts(const SegmentFile& merged, std::span<const SegmentFile> files) {
+  std::int64_t reached = merged.first - 1;
+  for (auto file = std::ranges::lower_bound(files, merged.first, {}, &SegmentFile::first);
+       file != files.end() && file->first <= reached + 1 && reached < merged.last; ++file) {
+    if (file->is_there) reached = std::max(reached, file->last);
+  }
+  return reached >= merged.last;
+}
+
+// Leaves out merged segments whose parts are there instead, and adds their names to `absent`.
+std::vector<CopiedSegment> ListCopied(const ArchiveReader& archive, const CopiedArchive& state,
+                                      std::set<std::string>& absent) {
+  std::vector<CopiedSegment> copied;
   for (const Chain& chain : archive.listing().chains) {
     const auto until = state.until.find(chain.id);
     if (chain.is_fetched() || until == state.until.end()) continue;
-    for (const SegmentFile& file : archive.listing().SegmentsOf(chain)) {
-      const bool is_kept = file.last > archive.DeletedUntil(chain);
-      if (!file.is_open && is_kept && file.last <= until->second) copied.push_back(file);
+    const std::span<const SegmentFile> files = archive.listing().SegmentsOf(chain);
+    const SegmentFile* merged = nullptr;
+    for (const SegmentFile& file : files) {
+      const bool is_part = merged != nullptr && merged->Covers(file);
+      if (file.is_here && !is_part) merged = &file;
+      if (file.is_open || file.last <= archive.DeletedUntil(chain)) continue;
+      if (file.last > until->second) continue;
+      if (!file.is_there && (is_part || IsThereInParts(file, files))) {
+        absent.insert(file.name);
+      } else if (file.is_here || is_part) {
+        copied.push_back({.file = file, .source = file.is_here ? file : *merged});
+      } else {
+        copied.push_back({.file = file, .source = std::nullopt});
+      }
     }
   }
   return copied;
 }
 
 // Chooses the segments that may be missing or damaged, and the segments whose turn it is.
-std::vector<SegmentFile> ChooseToRead(const std::vector<SegmentFile>& copied,
-                                      const CheckOptions& options, std::string& last_read) {
-  std::vector<SegmentFile> chosen;
+std::vector<CopiedSegment> ChooseToRead(const std::vector<CopiedSegment>& copied,
+                                        const CheckOptions& options, std::string& last_read) {
+  std::vector<CopiedSegment> chosen;
   std::size_t reads = 0;
-  for (const SegmentFile& file : copied) {
-    const bool has_turn = file.name > options.after && reads < options.reads_max;
-    if (has_turn && ++reads == options.reads_max) last_read = file.name;
-    if (has_turn || !file.is_here || !file.is_there || IsSuspect(file, options)) {
-      chosen.push_back(file);
+  std::uint64_t bytes = 0;
+  bool has_turns = true;
+  for (const CopiedSegment& each : copied) {
+    const SegmentFile& file = each.file;
+    const bool has_turn = has_turns && file.name > options.after;
+    bytes += has_turn ? file.size_bytes : 0;
+    if (has_turn && (++reads == options.reads_max || bytes >= options.bytes_max)) {
+      last_read = file.name;
+      has_turns = false;
+    }
+    if (has_turn || !each.source || !file.is_there || IsSuspect(file, options)) {
+      chosen.push_back(each);
     }
   }
   return chosen;
+}
+
+// Downloads the copies from `begin` on that fit into one batch, and returns the end of the batch.
+Result<std::size_t> DownloadBatch(const std::vector<CopiedSegment>& chosen, std::size_t begin,
+                                  RemoteArchive& there) {
+  std::vector<std::string> names;
+  std::uint64_t bytes = 0;
+  for (; begin < chosen.size() && names.size() < kCheckBatch && bytes < kCheckBatchBytes; ++begin) {
+    names.push_back(chosen[begin].file.name);
+    bytes += chosen[begin].file.size_bytes;
+  }
+  there.RemoveDownloads();
+  WARDEN_RETURN_IF_ERROR(there.Prefetch(names));
+  return begin;
 }
 
 // The record as it was when the chain had only the revisions up to `last`.
@@ -93,9 +144,10 @@ Status CheckCopyOfBase(const backup::Manifest& copy, const config::DestinationCo
 }  // namespace
 
 // Returns kDataLoss if the destination is left without a good copy.
-Status ArchiveDestination::CheckSegment(const SegmentFile& file, bool is_good_here,
+Status ArchiveDestination::CheckSegment(const SegmentFile& file, const SegmentFile* source,
                                         RemoteArchive& there, const Deadline& deadline,
                                         CheckReport& report) const {
+  const bool is_good_here = source != nullptr;
   Status copy = file.is_there ? there.CompareWithRecord(file) : Status(Code::kDataLoss, "missing");
   const bool is_recorded = copy.ok();
   if (copy.code() == Code::kNotFound || (is_recorded && !is_good_here)) {
@@ -116,8 +168,9 @@ Status ArchiveDestination::CheckSegment(const SegmentFile& file, bool is_good_he
   ++report.checked;
   if (code != Code::kDataLoss && code != Code::kUnauthenticated) return copy;
   if (!is_good_here) return {Code::kDataLoss, copy.message()};
-  WARDEN_RETURN_IF_ERROR(Upload(file, deadline));
-  report.repairs.push_back(file.name + " was copied again to " + destination_.name);
+  WARDEN_RETURN_IF_ERROR(Upload(*source, deadline));
+  if (source->name != file.name) WARDEN_RETURN_IF_ERROR(there.Remove({file.name}, deadline));
+  report.repairs.push_back(source->name + " was copied again to " + destination_.name);
   return {};
 }
 
@@ -150,10 +203,13 @@ Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const Remote
 Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                                       const Deadline& deadline, CheckReport& report) const {
   offsite::DestinationStore store(store_.files(), catalogue_, destination_.name);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.ListAbridged());
   const std::vector<Range> ranges = FindCoverage(archive, copies).ranges;
-  for (const backup::Manifest& copy : copies) {
-    if (std::ranges::count(ranges, copy.id, &Range::base) == 0) continue;
+  for (const backup::Manifest& listed : copies) {
+    if (std::ranges::count(ranges, listed.id, &Range::base) == 0) continue;
+    const Result<backup::Manifest> record = store.Find(listed.id);
+    if (!record.ok()) continue;  // retention has just deleted the copy
+    const backup::Manifest& copy = *record;
     Status checked = CheckCopyOfBase(copy, destination_, keys_, options.reads_bases, deadline);
     if (checked.ok()) continue;
     if (checked.code() != Code::kDataLoss) return checked;
@@ -173,36 +229,28 @@ Result<CheckReport> ArchiveDestination::Check(const CopiedArchive& state,
                                               const CheckOptions& options,
                                               const Deadline& deadline) const {
   WARDEN_RETURN_IF_ERROR(CheckIsMounted());
-  Files& files = store_.files();
-  WARDEN_ASSIGN_OR_RETURN(
-      const std::unique_ptr<RemoteArchive> there,
-      RemoteArchive::Open(files,
-                          {.destination = destination_,
-                           .keys = keys_,
-                           .fetch = {.identity_file = options.identity_file},
-                           .scratch = store_.spool(),
-                           .records = CopyRecords::Read(files, catalogue_, destination_.name),
-                           .deadline = deadline}));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> there,
+                          OpenRemote(options.identity_file, deadline));
   CheckReport report;
   WARDEN_RETURN_IF_ERROR(CheckRecords(state, *there, deadline, report));
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive,
                           ArchiveReader::Open(&store_, there.get(), keys_));
-  const std::vector<SegmentFile> chosen =
-      ChooseToRead(ListCopied(archive, state), options, report.last_read);
   std::set<std::string> lost;
-  for (std::size_t i = 0; i < chosen.size(); ++i) {
-    if (i % kCheckBatch == 0) {
-      std::vector<std::string> batch;
-      for (std::size_t j = i; j < std::min(i + kCheckBatch, chosen.size()); ++j) {
-        batch.push_back(chosen[j].name);
-      }
-      there->RemoveDownloads();
-      WARDEN_RETURN_IF_ERROR(there->Prefetch(batch));
+  const std::vector<CopiedSegment> chosen =
+      ChooseToRead(ListCopied(archive, state, lost), options, report.last_read);
+  std::map<std::string, bool> is_good;  // by the name of the source
+  for (std::size_t i = 0, batch_end = 0; i < chosen.size(); ++i) {
+    if (i == batch_end) {
+      WARDEN_ASSIGN_OR_RETURN(batch_end, DownloadBatch(chosen, i, *there));
     }
-    const bool is_good_here = chosen[i].is_here && ReadSigned(store_, chosen[i], keys_).ok();
-    const Status checked = CheckSegment(chosen[i], is_good_here, *there, deadline, report);
+    const auto& [file, source] = chosen[i];
+    if (source && !is_good.contains(source->name)) {
+      is_good[source->name] = ReadSigned(store_, *source, keys_).ok();
+    }
+    const SegmentFile* good = source && is_good[source->name] ? &*source : nullptr;
+    const Status checked = CheckSegment(file, good, *there, deadline, report);
     if (!checked.ok() && checked.code() != Code::kDataLoss) return checked;
-    if (!checked.ok()) lost.insert(chosen[i].name);
+    if (!checked.ok()) lost.insert(file.name);
   }
   const auto condition = [&](const SegmentFile& file) {
     return lost.contains(file.name) ? Condition::kDamaged : Condition::kGood;

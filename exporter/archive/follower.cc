@@ -22,18 +22,35 @@ constexpr int kGapsMax = 2;
 // because a very large revision needs longer. After the last one, the chain ends.
 constexpr Seconds kPatience{10};
 constexpr int kStallsMax = 4;
+// Between two looks at the pulses. A message ends the rest.
+constexpr Milliseconds kBusyRest{500};
+constexpr Milliseconds kIdleRest{5'000};
+constexpr Milliseconds kRestMin{20};
+
+etcd::RpcError EndedBy(const Status& status) {
+  return {.reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
+}
 
 }  // namespace
 
-void Follower::Run(const std::stop_token& stop) {
-  Milliseconds pause = kRetryFirst;
-  while (!stop.stop_requested()) {
-    const Status end = Follow(stop);
-    if (stop.stop_requested()) break;
-    pause = attempts_ == 0 ? kRetryFirst : std::min(pause * 2, kRetryLast);
-    Report(end);
-    Pause(pause, stop);
-  }
+Nanoseconds Follower::Run(const std::stop_token& stop) {
+  const SteadyTime now = tools_.clock.Steady();
+  if (!stream_ && now < next_watch_) return next_watch_ - now;
+  const std::optional<Status> end = Follow(stop);
+  if (!end || stop.stop_requested()) return Rest();
+  pause_ = attempts_ == 0 ? kRetryFirst : std::clamp(pause_ * 2, 2 * kRetryFirst, kRetryLast);
+  Report(*end);
+  next_watch_ = tools_.clock.Steady() + pause_;
+  return pause_;
+}
+
+Nanoseconds Follower::Rest() const {
+  const SteadyTime now = tools_.clock.Steady();
+  const bool is_idle = watch_.began && now - watch_.last_message > kPatience &&
+                       !recorder_.waiting_since() && !tools_.board.NextAskedLease();
+  const Nanoseconds rest = is_idle ? kIdleRest : kBusyRest;
+  const std::optional<SteadyTime> due = recorder_.NextLook();
+  return due ? std::clamp<Nanoseconds>(*due - now, kRestMin, rest) : rest;
 }
 
 void Follower::Report(const Status& trouble) {
@@ -46,7 +63,11 @@ void Follower::Report(const Status& trouble) {
 
 Status Follower::Recording(Status result) {
   if (result.ok()) {
-    tools_.board.SetRecorded(recorder_.recorded());
+    const Recorded& now = recorder_.recorded();
+    tools_.board.SetRecorded(now);
+    const bool has_changed = now.chain != announced_.chain || now.covered != announced_.covered ||
+                             now.completed != announced_.completed;
+    if (has_changed && tools_.on_change) tools_.on_change(std::exchange(announced_, now), now);
   } else {
     is_resumed_ = false;
     watch_.failure = result;
@@ -127,7 +148,7 @@ Status Follower::CheckFreeSpace() const {
                                         FormatBytes(needed) + "; free some space"};
 }
 
-Status Follower::Follow(const std::stop_token& stop) {
+Status Follower::BeginWatch(const std::stop_token& stop) {
   ++attempts_;
   WARDEN_RETURN_IF_ERROR(Prepare());
   const auto in_time = [&] {
@@ -143,21 +164,38 @@ Status Follower::Follow(const std::stop_token& stop) {
   database_bytes_ = static_cast<std::uint64_t>(member.status.db_bytes);
   WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
   if (member.status.quota_bytes) recorder_.NoteQuota(*member.status.quota_bytes);
-  return Watch(member, newest, stop);
-}
-
-Status Follower::Watch(const snapshot::Source& member, std::int64_t newest,
-                       const std::stop_token& stop) {
-  watch_ = {.seen = newest, .fragments_until = needs_fragments_ ? newest : 0};
+  watch_ = {
+      .seen = newest, .fragments_until = needs_fragments_ ? newest : 0, .url = member.endpoint.url};
   const Result<std::int64_t> from = recorder_.WatchFrom(newest);
   WARDEN_RETURN_IF_ERROR(Recording(from.status()));
-  const etcd::RpcError end = tools_.watcher.Watch(
-      member.endpoint, {.from = *from, .in_fragments = needs_fragments_},
-      {.take = [this](const etcd::WatchMessage& message) { return Take(message); },
-       .look = [this] { return Look(); }},
-      stop);
+  stream_ = tools_.watcher.Watch(
+      member.endpoint, {.from = *from, .in_fragments = needs_fragments_, .on_news = tools_.wake});
+  return {};
+}
+
+std::optional<Status> Follower::Follow(const std::stop_token& stop) {
+  if (!stream_) {
+    if (Status begun = BeginWatch(stop); !begun.ok()) return begun;
+  }
+  const std::optional<etcd::RpcError> end =
+      stream_->Deliver([this](const etcd::WatchMessage& message) { return Take(message); }, stop);
+  if (end) return EndWatch(*end);
+  const Status looked = Look();
+  return looked.ok() ? std::nullopt : std::optional(EndWatch(EndedBy(looked)));
+}
+
+Status Follower::EndWatch(const etcd::RpcError& end) {
+  stream_.reset();
   WARDEN_RETURN_IF_ERROR(AfterWatch(end));
-  return etcd::ToStatus(end).WithContext(member.endpoint.url);
+  return etcd::ToStatus(end).WithContext(watch_.url);
+}
+
+void Follower::Finish() {
+  const std::stop_source stopped;
+  stopped.request_stop();
+  // The last look takes the last pulses.
+  if (!stream_ || Follow(stopped.get_token())) return;
+  EndWatch(EndedBy({Code::kCancelled, "cancelled"})).ok();
 }
 
 Status Follower::Take(const etcd::WatchMessage& message) {
@@ -191,7 +229,9 @@ Status Follower::TakePulses() {
 }
 
 void Follower::TakeLeases() {
-  tools_.board.AskForLeases(recorder_.TakeNewLeases());
+  const std::vector<std::int64_t> leases = recorder_.TakeNewLeases();
+  tools_.board.AskForLeases(leases);
+  if (!leases.empty()) tools_.on_leases();
   for (const LeaseLife& life : tools_.board.TakeLeaseLives()) recorder_.NoteLease(life);
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -37,6 +38,11 @@ struct FollowerTools {
   const Clock& clock;
   Logger& log;
   StandingBoard& board;
+  // These functions must not block.
+  std::function<void()> wake = [] {};       // asks for the next Run
+  std::function<void()> on_leases = [] {};  // the board has new leases to ask for
+  // The board has another chain, period or complete segment.
+  std::function<void(const Recorded& before, const Recorded& now)> on_change = {};
 };
 
 // For one thread.
@@ -47,11 +53,13 @@ class Follower {
         store_(store),
         recorder_(store, tools_.clock, std::move(options)) {}
 
-  // Follows until `stop` is requested.
-  void Run(const std::stop_token& stop);
-  // One watch, from its begin to its end. Returns why it has ended. Afterwards everything that has
-  // arrived is in complete segments, unless the disk fails.
-  Status Follow(const std::stop_token& stop);
+  // One round of a Background. It begins a new watch after a pause if the last watch has ended.
+  Nanoseconds Run(const std::stop_token& stop);
+  // Begins a watch if there is none, and records what has arrived. If the watch has ended, returns
+  // why. Everything that has arrived is then in complete segments, unless the disk fails.
+  std::optional<Status> Follow(const std::stop_token& stop);
+  // Ends the watch in the same way.
+  void Finish();
 
  private:
   // The state of the running watch.
@@ -63,6 +71,7 @@ class Follower {
     std::int64_t fragments_until = 0;
     bool has_stalled = false;
     Status failure;  // of the recorder
+    std::string url;
   };
 
   Status Prepare();
@@ -70,7 +79,9 @@ class Follower {
   Status CheckChain(const std::vector<snapshot::Source>& members, std::int64_t newest);
   Result<snapshot::Source> ChooseMember(std::vector<snapshot::Source> members) const;
   Status CheckFreeSpace() const;
-  Status Watch(const snapshot::Source& member, std::int64_t newest, const std::stop_token& stop);
+  Status BeginWatch(const std::stop_token& stop);
+  Status EndWatch(const etcd::RpcError& end);
+  Nanoseconds Rest() const;
   Status Take(const etcd::WatchMessage& message);
   Status Look();
   Status TakePulses();
@@ -94,6 +105,10 @@ class Follower {
   std::uint64_t database_bytes_ = 0;
   SteadyTime looked_for_space_{};
   std::string reported_;
+  Recorded announced_;
+  Milliseconds pause_{};
+  SteadyTime next_watch_{};
+  std::unique_ptr<etcd::WatchStream> stream_;
 };
 
 }  // namespace warden::archive

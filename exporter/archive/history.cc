@@ -1,6 +1,7 @@
 #include "exporter/archive/history.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "exporter/datadir/encode.h"
@@ -57,6 +58,8 @@ History::History(const ArchiveReader& archive, const Era& era) : archive_(&archi
     }
   }
   std::ranges::stable_sort(segments_, {}, &Usable::first);
+  std::int64_t highest = 0;
+  for (Usable& each : segments_) each.highest = highest = std::max(highest, each.last);
 }
 
 std::int64_t History::Reach(std::int64_t revision) const {
@@ -75,6 +78,15 @@ Status History::Prefetch(std::int64_t after, std::int64_t last) const {
     after = each.last;
   }
   return archive_->Prefetch(files);
+}
+
+void History::PrefetchPartsOf(const SegmentFile& merged, std::int64_t after) const {
+  std::vector<SegmentFile> parts;
+  for (auto each = std::ranges::upper_bound(segments_, after, {}, &Usable::highest);
+       each != segments_.end() && each->first <= merged.last; ++each) {
+    if (each->last > after && merged.Covers(*each->file)) parts.push_back(*each->file);
+  }
+  archive_->Prefetch(parts).ok();  // the read of a part reports a failure
 }
 
 void History::ForEachSegmentAfter(std::int64_t revision,
@@ -117,12 +129,14 @@ History::Step History::Follow(const Segment& segment, std::int64_t last, Positio
 std::optional<History::Step> History::FollowAny(
     Reading& reading, const std::function<bool(const ArchivedRevision&)>& visitor) const {
   Position& reached = reading.reached;
-  for (const auto& [file, first, last] : segments_) {
+  const auto begin = std::ranges::upper_bound(segments_, reached.revision, {}, &Usable::highest);
+  for (const auto& [file, first, last, highest] : std::span(begin, segments_.end())) {
     if (first > reached.revision + 1) break;
     if (last <= reached.revision) continue;
     const Result<Segment> segment = archive_->Read(*file);
     if (!segment.ok()) {
       reading.obstacle = segment.error();
+      if (IsFaultOfFile(segment.error())) PrefetchPartsOf(*file, reached.revision);
       continue;
     }
     const Step step = Follow(*segment, last, reached, visitor);

@@ -63,7 +63,10 @@ class History {
     const SegmentFile* file = nullptr;
     std::int64_t first = 0;  // the first revision that may be replayed
     std::int64_t last = 0;   // lower than that of the file if the rest is in quarantine
+    std::int64_t highest = 0;  // `last` of this and of all earlier segments
   };
+  // The destination can still have the parts of a merged segment that is damaged.
+  void PrefetchPartsOf(const SegmentFile& merged, std::int64_t after) const;
   // Whether the segment continues the position; visits its later revisions, and moves the position.
   struct Step {
     bool fits = false;

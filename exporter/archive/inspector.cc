@@ -28,6 +28,15 @@ void Inspector::Remember(const std::string& name, const Status& result) {
                    .fault = result.ok() ? "" : ToSingleLine(result.message())};
 }
 
+void Inspector::NoteGood(const SegmentFile& file, const SegmentFacts& facts) {
+  checks_[file.name] = {.due = clock_.Steady() + kGoodFileInterval, .fault = {}, .facts = facts};
+}
+
+std::optional<SegmentFacts> Inspector::FactsOf(const SegmentFile& file) const {
+  const auto check = checks_.find(file.name);
+  return check == checks_.end() ? std::nullopt : check->second.facts;
+}
+
 Condition Inspector::ConditionOf(const SegmentFile& file) const {
   if (file.is_open) return Condition::kGood;  // the reader has just read it
   const auto check = checks_.find(file.name);
@@ -59,7 +68,9 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
     existing.insert(file->name);
     const bool has_time = clock_.Steady() < deadline.at && !deadline.stop.stop_requested();
     if (!file->is_open && has_time && IsDue(file->name)) {
-      Remember(file->name, archive.Read(*file).status());
+      const Result<Segment> segment = archive.Read(*file);
+      Remember(file->name, segment.status());
+      if (segment.ok()) NoteGood(*file, SegmentFacts::Of(*segment));
     }
     ++(ConditionOf(*file) == Condition::kUnchecked ? inspection.unchecked : inspection.checked);
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/archive/coverage.h"
+#include "exporter/archive/merge.h"
 #include "exporter/archive/standing.h"
 
 namespace warden::archive {
@@ -33,13 +34,17 @@ class Inspector {
   // Checks the backup now, and returns whether it is intact.
   bool CheckBackup(const backup::Manifest& backup, const DigestKeys& keys,
                    const std::stop_token& stop);
+  // Counts the segment as good, because the caller has just read it.
+  void NoteGood(const SegmentFile& file, const SegmentFacts& facts);
+  std::optional<SegmentFacts> FactsOf(const SegmentFile& file) const;
   // Makes the segments with these revisions due.
   void Distrust(const ArchiveListing& listing, std::int64_t after, std::int64_t last);
 
  private:
   struct Check {
     SteadyTime due{};
-    std::string fault;  // empty: the file was good
+    std::string fault;                       // empty: the file was good
+    std::optional<SegmentFacts> facts = {};  // of a good segment
   };
 
   bool IsDue(const std::string& name) const;

@@ -2,20 +2,22 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "exporter/archive/bases.h"
 #include "exporter/archive/deleted.h"
 #include "exporter/archive/proof.h"
 #include "exporter/backup/changes.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 
 namespace warden::archive {
 namespace {
 
 constexpr Milliseconds kPoll{500};
-constexpr std::chrono::minutes kLookInterval{1};
-// One round reads segments for so long, so that new periods are published soon.
+constexpr Seconds kLookInterval{60};
+// One round reads and merges segments for so long, so that new periods are published soon.
 constexpr Seconds kReadingTime{1};
 constexpr Seconds kAskAgainFirst{20};
 constexpr Seconds kAskAgainLast{600};
@@ -41,44 +43,58 @@ void EraseHold(backup::Manifest& backup) {
 
 }  // namespace
 
-void Keeper::Run(const std::stop_token& stop) {
-  SteadyTime looked{};
-  SteadyTime watched = tools_.clock.Steady();
-  Recorded seen;
-  while (!stop.stop_requested()) {
-    const Recorded now = tools_.board.Get().recorded;
-    const SteadyTime steady = tools_.clock.Steady();
-    const bool is_due = steady - looked > kLookInterval || now.chain != seen.chain ||
-                        now.period_from != seen.period_from ||
-                        (awaits_range_ && now.covered != seen.covered) ||
-                        (!asked_for_.empty() && looked < ask_again_ && steady >= ask_again_);
-    if (is_woken_.exchange(false) || is_due) {
-      looked = steady;
-      seen = now;
-      const Status look = Look(stop);
-      const std::string text = look.ok() ? "" : ToSingleLine(look.message());
-      if (!look.ok() && !stop.stop_requested() && text != reported_) {
-        tools_.log.Log(LogLevel::kWarn, "cannot look after the archive",
-                       {{"etcd_cluster", tools_.cluster}, {"error", look}});
-      }
-      reported_ = text;
+Nanoseconds Keeper::Run(const std::stop_token& stop) {
+  const Recorded now = tools_.board.Get().recorded;
+  const SteadyTime steady = tools_.clock.Steady();
+  const Seconds interval = std::min(kLookInterval, tools_.merge_after);
+  const bool is_due = steady - looked_ >= interval || now.chain != seen_.chain ||
+                      now.period_from != seen_.period_from ||
+                      (awaits_range_ && now.covered != seen_.covered) ||
+                      (!asked_for_.empty() && looked_ < ask_again_ && steady >= ask_again_);
+  if (is_woken_.exchange(false) || is_due) {
+    looked_ = steady;
+    seen_ = now;
+    const Status look = Look(stop);
+    const std::string text = look.ok() ? "" : ToSingleLine(look.message());
+    if (!look.ok() && !stop.stop_requested() && text != reported_) {
+      tools_.log.Log(LogLevel::kWarn, "cannot look after the archive",
+                     {{"etcd_cluster", tools_.cluster}, {"error", look}});
     }
-    if (steady - watched > kSettingsInterval) {
-      watched = steady;
-      WatchSettings(stop);
-    }
-    Pause(kPoll, stop);
+    reported_ = text;
   }
+  if (!watched_) watched_ = steady;
+  if (steady - *watched_ >= kSettingsInterval) {
+    watched_ = steady;
+    WatchSettings(stop);
+  }
+  if (is_woken_ || awaits_range_ || !asked_for_.empty()) return kPoll;
+  return std::min(looked_ + interval, *watched_ + kSettingsInterval) - tools_.clock.Steady();
+}
+
+Result<std::vector<backup::Manifest>> Keeper::ListBackups(const ArchiveReader& archive) const {
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr summary,
+      backup::SummaryCache::Of(tools_.files, tools_.catalogue)->Read(backup::Freshness::kNames));
+  std::map<std::uint64_t, std::int64_t> lowest;  // by the id of the cluster
+  for (const Chain& chain : archive.listing().chains) {
+    const std::int64_t begin = std::max(chain.lowest_base(), archive.DeletedUntil(chain));
+    std::int64_t& known = lowest.try_emplace(chain.cluster_id, begin).first->second;
+    known = std::min(known, begin);
+  }
+  return summary->Expand([&](const backup::Brief& backup) {
+    const auto begin = lowest.find(backup.cluster_id);
+    return &backup == summary->backups.data() || !backup.holds.empty() ||
+           (begin != lowest.end() && backup.revision >= begin->second);
+  });
 }
 
 Status Keeper::Look(const std::stop_token& stop) {
   const Standing standing = tools_.board.Get();
   const DigestKeys keys = tools_.keys();
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                          backup::ListBackups(tools_.files, tools_.catalogue));
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store_, nullptr, keys));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> backups, ListBackups(archive));
   const Inspection inspection = inspector_.Inspect(
-      archive, listing.backups, keys, {.at = tools_.clock.Steady() + kReadingTime, .stop = stop});
+      archive, backups, keys, {.at = tools_.clock.Steady() + kReadingTime, .stop = stop});
   if (stop.stop_requested()) return {};
   const Kept kept = Summarize(archive.listing(), inspection);
   tools_.board.SetKept(kept);
@@ -89,20 +105,64 @@ Status Keeper::Look(const std::stop_token& stop) {
   }
   reported_holes_ = kept.holes;
   if (inspection.unchecked > 0) Wake();
-  const Status carried = Carry(PlanKeeping(inspection.intact_backups, archive.listing(),
-                                           archive.eras(), tools_.keep_within, tools_.clock.Now()));
+  const KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
+                                    tools_.keep_within, tools_.clock.Now());
+  const Status carried = Carry(plan);
   awaits_range_ = false;
   base_settings_.reset();
   const Chain* chain = archive.listing().Find(standing.recorded.chain);
-  if (chain == nullptr) return carried;
-  const Bases bases = BackupsOn(*chain, std::numeric_limits<std::int64_t>::max(),
-                                inspection.intact_backups, archive.eras());
-  if (!bases.empty()) base_settings_ = SettingsOf(*bases.back());
-  const std::string need = FindNeed(archive, *chain, bases, inspection);
-  awaits_range_ = need.empty() && (!kept.growth || kept.growth->chain != chain->id);
+  const bool is_growing = chain != nullptr && kept.growth && kept.growth->chain == chain->id;
+  const Status looked =
+      chain == nullptr ? Status() : LookAfterChain(archive, *chain, inspection, is_growing, stop);
+  // After a deletion, the listing is out of date.
+  if (!plan.old_segments.empty() && carried.ok()) Wake();
+  const bool can_merge = inspection.unchecked == 0 && plan.old_segments.empty();
+  const Status merged = can_merge ? MergeSegments(archive.listing(), keys, stop) : Status();
+  WARDEN_RETURN_IF_ERROR(looked);
+  WARDEN_RETURN_IF_ERROR(carried);
+  return merged;
+}
+
+Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
+                              const Inspection& inspection, bool is_growing,
+                              const std::stop_token& stop) {
+  Bases bases = BackupsOn(chain, std::numeric_limits<std::int64_t>::max(),
+                          inspection.intact_backups, archive.eras());
+  backup::Manifest newest;
+  if (!bases.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(newest,
+                            backup::Complete(tools_.files, tools_.catalogue, *bases.back()));
+    bases.back() = &newest;
+    base_settings_ = SettingsOf(newest);
+  }
+  const std::string need = FindNeed(archive, chain, bases, inspection);
+  awaits_range_ = need.empty() && !is_growing;
   WARDEN_RETURN_IF_ERROR(AskForBackup(need));
-  WARDEN_RETURN_IF_ERROR(Prove(archive, *chain, bases, stop));
-  return carried;
+  return Prove(archive, chain, bases, stop);
+}
+
+Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,
+                             const std::stop_token& stop) {
+  const SteadyTime end = tools_.clock.Steady() + kReadingTime;
+  const MergeRules rules{.merge_after = tools_.merge_after,
+                         .keep_within = tools_.keep_within,
+                         .can_sign = !keys.empty()};
+  const auto facts_of = [this](const SegmentFile& file) { return inspector_.FactsOf(file); };
+  Status failure;
+  for (const Merge& merge : PlanMerges(listing, facts_of, rules, tools_.clock.Now())) {
+    if (stop.stop_requested()) break;
+    const Result<SegmentFacts> facts = ExecuteMerge(store_, merge, keys);
+    if (!facts.ok()) {
+      inspector_.Distrust(listing, merge.merged.first - 1, merge.merged.last);
+      failure = facts.error().WithContext("merge segments");
+      continue;
+    }
+    inspector_.NoteGood(merge.merged, *facts);
+    if (tools_.clock.Steady() < end) continue;
+    Wake();
+    break;
+  }
+  return failure;
 }
 
 std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
@@ -189,6 +249,7 @@ Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
   }
   tools_.board.Judge(
       {.chain = chain.id, .revision = *after.revision, .backup = after.id, .fault = *fault});
+  tools_.on_judgement();
   return {};
 }
 

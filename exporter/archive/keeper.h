@@ -1,5 +1,5 @@
 // Looks after what the archive has: it checks its files, asks for the backups that it needs,
-// compares it with each later backup, and deletes what is older than the configuration asks for.
+// compares it with each later backup, merges small segments, and deletes what is old.
 #pragma once
 
 #include <atomic>
@@ -38,6 +38,8 @@ struct KeeperTools {
   std::function<DigestKeys()> keys;
   // Asks the cluster. `with_users` costs a raft entry.
   std::function<ClusterSettings(bool with_users, const std::stop_token&)> read_settings;
+  Seconds merge_after{300};
+  std::function<void()> on_judgement = [] {};  // the board has a new judgement
 };
 
 class Keeper {
@@ -47,9 +49,9 @@ class Keeper {
         store_(store),
         inspector_(tools_.files, tools_.clock, tools_.catalogue) {}
 
-  // Runs until `stop` is requested.
-  void Run(const std::stop_token& stop);
-  // One round.
+  // One round of a Background. Call it also when the board has another chain or period.
+  Nanoseconds Run(const std::stop_token& stop);
+  // Does all work that is due.
   Status Look(const std::stop_token& stop);
   // There is a new backup, or a file was repaired. Thread-safe.
   void Wake() { is_woken_ = true; }
@@ -68,6 +70,12 @@ class Keeper {
   Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& before,
                  const backup::Manifest& after, const std::stop_token& stop);
   Status Carry(const KeepPlan& plan);
+  // Only the backups that can belong to the archive; most are abridged.
+  Result<std::vector<backup::Manifest>> ListBackups(const ArchiveReader& archive) const;
+  Status LookAfterChain(const ArchiveReader& archive, const Chain& chain,
+                        const Inspection& inspection, bool is_growing, const std::stop_token& stop);
+  Status MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,
+                       const std::stop_token& stop);
 
   const KeeperTools tools_;
   const ArchiveStore& store_;
@@ -84,6 +92,9 @@ class Keeper {
   SteadyTime asked_for_users_{};
   std::vector<std::string> reported_holes_;
   std::string reported_;
+  Recorded seen_;
+  SteadyTime looked_{};
+  std::optional<SteadyTime> watched_;
 };
 
 }  // namespace warden::archive

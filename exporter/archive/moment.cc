@@ -69,7 +69,7 @@ Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& er
                                      std::int64_t revision) {
   for (auto backup = sources.backups.rbegin(); backup != sources.backups.rend(); ++backup) {
     if (!CanBeBase(*backup) || *backup->revision <= revision) continue;
-    const auto compacted = FindInteger(ParsedJson(backup->contents), "compact_revision");
+    const auto compacted = backup->CompactRevision();
     if (!compacted || *compacted > revision || sources.archive.EraOf(*backup) != era) continue;
     Result<Base> base = sources.open(*backup);
     if (base.status().code() == Code::kDataLoss) continue;
@@ -126,7 +126,7 @@ bool ArrivedBefore(const ArchiveReader& archive, std::int64_t revision, WallTime
     if (file.last != revision) return false;
     const Result<Segment> segment = archive.Read(file);
     return segment.ok() && segment->ForEach([&](const ArchivedRevision& each) {
-      return each.time + kTimeDoubtMax < time;
+      return each.revision != revision || each.time + kTimeDoubtMax < time;
     });
   });
 }
@@ -135,7 +135,8 @@ Result<FoundMoment> FindNewest(const MomentSources& sources) {
   const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now);
   if (latest == nullptr) return Status(Code::kNotFound, "there is no verified backup");
   const Era era = sources.archive.EraOf(*latest);
-  const bool is_abandoned = AreLaterChangesAbandoned(sources.archive, *latest, sources.now);
+  const bool is_abandoned =
+      AreLaterChangesAbandoned(sources.archive, sources.complete(*latest), sources.now);
   WARDEN_ASSIGN_OR_RETURN(FoundMoment found,
                           ReplayFromAny(sources, era, *latest->revision,
                                         is_abandoned ? *latest->revision : kEndOfArchive));

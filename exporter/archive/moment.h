@@ -54,6 +54,8 @@ struct MomentSources {
   std::function<Result<Base>(const backup::Manifest&)> open;
   WallTime now;
   std::stop_token stop = {};
+  // Returns the complete manifest of an abridged backup, if it can be read.
+  std::function<backup::Manifest(const backup::Manifest&)> complete = std::identity();
 };
 
 // Whether a restore has abandoned the changes that the archive has after the backup.

@@ -175,7 +175,8 @@ void AddRisks(const MomentSources& sources, FoundMoment& found) {
            sources.archive.EraOf(each) == era;
   });
   if (next == sources.backups.rend() || found.revision < found.position.revision) return;
-  const std::string changes = DescribeChanges(SettingsOf(base), SettingsOf(*next));
+  const std::string changes =
+      DescribeChanges(SettingsOf(base), SettingsOf(sources.complete(*next)));
   if (changes.empty()) return;
   found.risks.push_back(
       RiskOf("settings", "the members, the version and the users are those of backup " + base.id +

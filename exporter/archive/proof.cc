@@ -55,9 +55,10 @@ std::optional<std::int64_t> FirstDifference(const Digests& one, const Digests& o
 Result<std::string> CompareBackups(const ArchiveReader& archive, Files& files,
                                    const Files::Path& catalogue, const backup::Manifest& before,
                                    const backup::Manifest& after, const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot old, OpenSnapshotFile(files, catalogue / before.file));
+  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot old,
+                          OpenSnapshotFile(files, catalogue / backup::SnapshotName(before.id)));
   WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot fresh,
-                          OpenSnapshotFile(files, catalogue / after.file));
+                          OpenSnapshotFile(files, catalogue / backup::SnapshotName(after.id)));
   const History history(archive, archive.EraOf(after));
   WARDEN_ASSIGN_OR_RETURN(const Position start, PositionOf(*old.keys, before.cluster_id, stop));
   WARDEN_ASSIGN_OR_RETURN(const Position end, PositionOf(*fresh.keys, after.cluster_id, stop));

@@ -1,5 +1,5 @@
-// Asks the cluster for what a watch does not tell: its newest revision, once a second, and how long
-// new leases live.
+// Asks the cluster what a watch does not tell: its newest revision, and how long leases live. Both
+// functions make one round of a Background, and return its rest.
 #pragma once
 
 #include <stop_token>
@@ -10,8 +10,11 @@
 
 namespace warden::archive {
 
-// Puts the answers on the board until `stop` is requested.
-void AskForPulsesAndLeases(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
-                           const std::stop_token& stop);
+// Makes a linearizable read, and gives the answer to the board. The reads are a second apart.
+Nanoseconds AskForPulse(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
+                        const std::stop_token& stop);
+// Answers the leases that the board has.
+Nanoseconds AskForLeases(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
+                         const std::stop_token& stop);
 
 }  // namespace warden::archive

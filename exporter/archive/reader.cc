@@ -7,6 +7,13 @@
 #include "exporter/offsite/trust.h"
 
 namespace warden::archive {
+namespace {
+
+constexpr std::size_t kCachedMax = 2;
+constexpr std::size_t kCachedBytesMin = std::size_t{256} << 10;
+constexpr std::size_t kCachedBytesMax = std::size_t{5} << 20;
+
+}  // namespace
 
 Result<Segment> ReadSigned(const ArchiveStore& store, const SegmentFile& file,
                            const DigestKeys& keys) {
@@ -44,7 +51,8 @@ Status ArchiveReader::ListHere() {
   listing_.Sort();
   const auto repeated =
       std::unique(segments.begin(), segments.end(), [](const auto& one, const auto& other) {
-        return one.chain == other.chain && one.first == other.first;
+        return one.chain == other.chain && one.first == other.first &&
+               (other.is_open || one.last == other.last);
       });
   segments.erase(repeated, segments.end());
   for (SegmentFile& file : segments) {
@@ -125,17 +133,34 @@ Status ArchiveReader::Admit(const Chain& chain) const {
 
 Result<Segment> ArchiveReader::Read(const SegmentFile& file) const {
   if (const Chain* chain = listing_.Find(file.chain)) WARDEN_RETURN_IF_ERROR(Admit(*chain));
-  Result<Segment> segment = Status(Code::kNotFound, file.name + " is missing");
-  if (file.is_here) segment = ReadSigned(*here_, file, keys_);
-  if (!segment.ok() && file.is_there) {
-    segment = there_->Read(file);
-    provenance_.fetched_from = there_->destination().name;
+  const auto cached = std::ranges::find(cache_, file.name, &Cached::name);
+  Cached read = cached != cache_.end() ? *cached : ReadUncached(file);
+  Result<Segment>& segment = read.segment;
+  const bool is_worth_it = segment.ok() ? segment->size_bytes() >= kCachedBytesMin &&
+                                              segment->size_bytes() <= kCachedBytesMax
+                                        : segment.error().code() == Code::kDataLoss;
+  if (cached == cache_.end() && is_worth_it && !file.is_open) {
+    if (cache_.size() == kCachedMax) cache_.pop_front();
+    cache_.push_back(read);
   }
+  if (read.was_fetched) provenance_.fetched_from = there_->destination().name;
   // An open segment has no signature yet. Only this machine has one, and signs it later.
   if (segment.ok() && !file.is_open && segment->Prove(keys_) == backup::ManifestProof::kUnsigned) {
     provenance_.is_unsigned = true;
   }
-  return segment;
+  return std::move(segment);
+}
+
+ArchiveReader::Cached ArchiveReader::ReadUncached(const SegmentFile& file) const {
+  Cached read{.name = file.name, .segment = Status(Code::kNotFound, file.name + " is missing")};
+  if (file.is_here) read.segment = ReadSigned(*here_, file, keys_);
+  read.was_fetched = !read.segment.ok() && file.is_there;
+  if (read.was_fetched) read.segment = there_->Read(file);
+  return read;
+}
+
+std::optional<SegmentTimes> ArchiveReader::GuessTimes(const SegmentFile& file) const {
+  return file.is_here ? ReadIndexTimes(*here_, file) : std::nullopt;
 }
 
 Status ArchiveReader::Prefetch(const std::vector<SegmentFile>& files) const {

@@ -3,12 +3,15 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "exporter/archive/deleted.h"
 #include "exporter/archive/eras.h"
+#include "exporter/archive/index.h"
 #include "exporter/archive/remote.h"
 #include "exporter/archive/store.h"
 
@@ -48,12 +51,21 @@ class ArchiveReader {
 
   // Prefers the backup directory. Fails as ReadSigned and RemoteArchive::Read.
   Result<Segment> Read(const SegmentFile& file) const;
+  // As ReadIndexTimes; only the backup directory has indexes.
+  std::optional<SegmentTimes> GuessTimes(const SegmentFile& file) const;
   // Applies the rule of trust to the record of the chain.
   Status Admit(const Chain& chain) const;
   // Downloads the segments that only the destination has.
   Status Prefetch(const std::vector<SegmentFile>& files) const;
 
  private:
+  struct Cached {
+    std::string name;
+    Result<Segment> segment;
+    bool was_fetched = false;
+  };
+
+  Cached ReadUncached(const SegmentFile& file) const;
   Status ListHere();
   Status AddThere();
 
@@ -66,6 +78,8 @@ class ArchiveReader {
   Eras eras_;
   Status refusal_;
   mutable Provenance provenance_;
+  // A restore reads its few large segments several times.
+  mutable std::deque<Cached> cache_;
 };
 
 }  // namespace warden::archive

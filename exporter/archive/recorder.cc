@@ -73,10 +73,7 @@ Status Recorder::Close(Chain chain, const std::string& reason) const {
 }
 
 Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing) {
-  const SegmentFile* last = nullptr;
-  for (const SegmentFile& segment : listing.segments) {
-    if (segment.chain == chain.id && !segment.is_open) last = &segment;
-  }
+  const SegmentFile* last = listing.NewestCompleteOf(chain);
   // Nothing was written.
   if (last == nullptr && chain.covered_revision <= chain.RecordedAfter())
     return store_.Remove(chain);
@@ -102,7 +99,8 @@ void Recorder::UseChain(Chain chain, std::int64_t last, std::int64_t newest) {
                .cluster_id = chain.cluster_id,
                .after = chain.after,
                .revision = last,
-               .received = last};
+               .received = last,
+               .completed = last};
   chain_ = std::move(chain);
 }
 
@@ -277,7 +275,15 @@ Status Recorder::Complete() {
   WARDEN_RETURN_IF_ERROR(Sync());
   WARDEN_RETURN_IF_ERROR(file_->Close());
   file_.reset();
-  return store_.Complete(open_, options_.keys()).status();
+  WARDEN_RETURN_IF_ERROR(store_.Complete(open_, options_.keys()).status());
+  recorded_.completed = last_;
+  return {};
+}
+
+std::optional<SteadyTime> Recorder::NextLook() const {
+  if (!file_) return std::nullopt;
+  const SteadyTime end = opened_ + options_.segment_time;
+  return dirty_since_ ? std::min(end, *dirty_since_ + options_.sync_time) : end;
 }
 
 bool Recorder::ArePeriodsDue(SteadyTime now) const {

@@ -35,6 +35,7 @@ struct Recorded {
   std::int64_t after = 0;     // the revision before the first one of the chain
   std::int64_t revision = 0;  // the newest; `after` if the chain is still empty
   std::int64_t received = 0;  // the newest that came
+  std::int64_t completed = 0;  // the newest in a complete segment
   WallTime period_from{};     // the begin and the end of the newest period, as the file has them
   WallTime covered{};
   friend bool operator==(const Recorded&, const Recorded&) = default;
@@ -71,6 +72,8 @@ class Recorder {
   // Syncs, completes the segment and saves the periods when it is time. With `awaits_leases`, the
   // segment stays open a little longer, because the next write may be far away.
   Status Look(bool awaits_leases = false);
+  // When Look must sync or complete the segment; nullopt: there is no open segment.
+  std::optional<SteadyTime> NextLook() const;
   // Everything that came is on stable storage then.
   Status Sync();
   // After a watch: everything that came is in complete segments then.

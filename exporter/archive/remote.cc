@@ -1,8 +1,10 @@
 #include "exporter/archive/remote.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "exporter/archive/folders.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/mounted.h"
@@ -56,29 +58,93 @@ Result<std::unique_ptr<RemoteArchive>> RemoteArchive::Open(Files& files, RemoteO
   return archive;
 }
 
+void RemoteArchive::AddSegment(const offsite::RemoteFile& file, const std::string& folder) {
+  Result<SegmentFile> segment = ParseCopyName(file.name);
+  if (!segment.ok() || segment->is_open || file.is_directory) return;
+  const auto [known, is_new] = stored_.try_emplace(segment->name);
+  // A segment can be there in both forms after `age_recipients` has changed.
+  if (is_new || file.name.ends_with(kEncryptedSuffix) == destination().encrypts()) {
+    known->second = {.name = folder.empty() ? file.name : folder + "/" + file.name,
+                     .size_bytes = file.size_bytes};
+  }
+  if (!is_new) return;
+  segment->size_bytes = file.size_bytes;
+  segment->is_here = false;
+  segment->is_there = true;
+  (newer_ ? *newer_ : listing_.segments).push_back(*std::move(segment));
+}
+
 Status RemoteArchive::ReadListing() {
-  const auto there = offsite::MakeRclone(ArchiveAt(destination())).List(options_.deadline);
+  const auto there =
+      offsite::MakeRclone(ArchiveAt(destination())).ListWithDirectories(options_.deadline);
   if (!there.ok()) return there.error().code() == Code::kNotFound ? Status() : there.error();
   std::vector<std::string> chains;
+  std::vector<std::string> folders;
   for (const offsite::RemoteFile& file : *there) {
-    if (std::string id = offsite::IdOfManifest(file.name); !id.empty()) {
+    if (file.is_directory) {
+      folders.push_back(file.name);
+    } else if (std::string id = offsite::IdOfManifest(file.name); !id.empty()) {
       stored_[file.name] = file;
       chains.push_back(std::move(id));
     }
-    Result<SegmentFile> segment = ParseCopyName(file.name);
-    if (!segment.ok() || segment->is_open) continue;
-    const auto [known, is_new] = stored_.try_emplace(segment->name, file);
-    // A segment can be there in both forms after `age_recipients` has changed.
-    if (file.name.ends_with(kEncryptedSuffix) == destination().encrypts()) known->second = file;
-    if (!is_new) continue;
-    segment->size_bytes = file.size_bytes;
-    segment->is_here = false;
-    segment->is_there = true;
-    listing_.segments.push_back(*std::move(segment));
+    AddSegment(file, "");
   }
   WARDEN_RETURN_IF_ERROR(ReadChains(chains));
+  for (SegmentFile& folder : ParseFolders(folders)) {
+    const Chain* chain = listing_.Find(folder.chain);
+    const bool is_last = folder.last == std::numeric_limits<std::int64_t>::max();
+    const bool has_end = chain != nullptr && !chain->is_open() &&
+                         chain->covered_revision >= folder.first &&
+                         chain->id < *std::ranges::max_element(chains);
+    if (is_last && has_end) folder.last = chain->covered_revision;
+    if (!options_.lists_on_demand || (is_last && !has_end)) wanted_.insert(folder.name);
+    unlisted_.insert(folder.name);
+    listing_.segments.push_back(std::move(folder));
+  }
   listing_.Sort();
-  return {};
+  return ListWanted().status();
+}
+
+Result<bool> RemoteArchive::ListWanted() {
+  if (wanted_.empty()) return false;
+  const std::set<std::string> folders = std::exchange(wanted_, {});
+  std::erase_if(listing_.segments, [&](const SegmentFile& f) { return folders.contains(f.name); });
+  const auto newer = std::exchange(newer_, std::nullopt);
+  for (const std::string& folder : folders) {
+    config::DestinationConfig inside = ArchiveAt(destination());
+    inside.remote = offsite::AsDirectory(inside.remote) + folder;
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files,
+                            offsite::MakeRclone(inside).List(options_.deadline));
+    for (const offsite::RemoteFile& file : files) AddSegment(file, folder);
+    unlisted_.erase(folder);
+  }
+  newer_ = newer;
+  listing_.Sort();
+  return true;
+}
+
+Result<SegmentFile> RemoteArchive::FindReplacement(const SegmentFile& part) {
+  if (!newer_) {
+    newer_.emplace();
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files,
+                            offsite::MakeRclone(ArchiveAt(destination())).List(options_.deadline));
+    for (const offsite::RemoteFile& file : files) AddSegment(file, "");
+  }
+  for (const SegmentFile& file : *newer_) {
+    if (file.Covers(part)) return file;
+  }
+  return Status(Code::kNotFound, "no other segment has these revisions");
+}
+
+Status RemoteArchive::Remove(const std::set<std::string>& names, const Deadline& deadline) const {
+  std::vector<std::string> paths;
+  for (const std::string& name : names) {
+    if (const auto file = stored_.find(name); file != stored_.end()) {
+      paths.push_back(file->second.name);
+    }
+  }
+  if (paths.empty()) return {};
+  return offsite::MakeRclone(ArchiveAt(destination())).RemoveAll(paths, deadline);
 }
 
 Status RemoteArchive::ReadChains(const std::vector<std::string>& ids) {
@@ -107,15 +173,20 @@ Result<backup::ManifestProof> RemoteArchive::ProveChain(const std::string& id) c
 }
 
 Status RemoteArchive::Prefetch(const std::vector<std::string>& names) {
-  std::vector<std::string> wanted;
+  std::vector<offsite::RemoteFile> wanted;
   std::uint64_t bytes = 0;
+  Status listed;
   for (const std::string& name : names) {
+    if (unlisted_.contains(name)) {
+      wanted_.insert(name);
+      listed = {Code::kAborted, "the folder " + name + " was not listed"};
+    }
     const auto file = stored_.find(name);
     if (file == stored_.end() || downloaded_.contains(name)) continue;
-    wanted.push_back(file->second.name);
+    wanted.push_back(file->second);
     bytes += std::min(file->second.size_bytes, kCopyBytesMax);
   }
-  if (wanted.empty()) return {};
+  if (wanted.empty() || !listed.ok()) return listed;
   if (directory_ == nullptr) {
     WARDEN_ASSIGN_OR_RETURN(directory_, TemporaryDirectory::Create(files_, options_.scratch));
   }
@@ -126,15 +197,16 @@ Status RemoteArchive::Prefetch(const std::vector<std::string>& names) {
                                           FormatBytes(2 * bytes) + "; free some space"};
   }
   WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(destination()))
-                             .DownloadAll(wanted, directory_->path(), options_.deadline));
+                             .DownloadAll(wanted, directory_->path(), options_.deadline,
+                                          kCopyBytesMax, options_.fetch.Measure("the archive")));
   downloaded_.insert(names.begin(), names.end());
   return {};
 }
 
 Result<std::string> RemoteArchive::ReadStored(const std::string& name) {
+  WARDEN_RETURN_IF_ERROR(Prefetch({name}));
   const auto file = stored_.find(name);
   if (file == stored_.end()) return Status(Code::kDataLoss, "the file is missing");
-  WARDEN_RETURN_IF_ERROR(Prefetch({name}));
   auto bytes = files_.ReadAll(directory_->path() / file->second.name, kCopyBytesMax);
   if (bytes.status().code() != Code::kNotFound) return bytes;
   return Status(Code::kDataLoss, "the file is missing");
@@ -151,7 +223,7 @@ Result<RemoteArchive::Checked> RemoteArchive::Check(const SegmentFile& file) {
   WARDEN_ASSIGN_OR_RETURN(std::string bytes, ReadStored(file.name));
   if (options_.records.Has(file.name)) WARDEN_RETURN_IF_ERROR(CompareWithRecord(file));
   const std::string& stored = stored_.at(file.name).name;
-  const bool is_encrypted = stored != file.name;
+  const bool is_encrypted = stored.ends_with(kEncryptedSuffix);
   if (is_encrypted) {
     const Files::Path plain = directory_->path() / file.name;
     if (!files_.Stat(plain).ok()) {
@@ -176,9 +248,13 @@ Result<std::string> RemoteArchive::ReadFile(const SegmentFile& file) {
 }
 
 Result<Segment> RemoteArchive::Read(const SegmentFile& file) {
-  WARDEN_ASSIGN_OR_RETURN(Checked checked,
-                          Check(file).WithContext(file.name + " at " + destination().name));
-  return std::move(checked.segment);
+  Result<Checked> checked = Check(file);
+  if (checked.status().code() == Code::kDataLoss) {
+    const Result<SegmentFile> merged = FindReplacement(file);
+    if (merged.ok()) checked = Check(*merged);
+  }
+  if (!checked.ok()) return checked.error().WithContext(file.name + " at " + destination().name);
+  return std::move(checked->segment);
 }
 
 }  // namespace warden::archive

@@ -2,12 +2,14 @@
 //
 //   <chain>.json                        the record of a chain, with a keyed digest
 //   <chain>.<first>-<last>.seg.zst      a segment; with .age if copies are encrypted
+//   <date>.<chain>.<first>/             more segments, if the destination is put_only (folders.h)
 //
 // The record never names a revision that was not copied before it.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -39,6 +41,9 @@ struct RemoteOptions {
   Files::Path scratch;  // files are downloaded into a new directory in it
   CopyRecords records = {};
   Deadline deadline;
+  // Lists only the newest folders. For the others, the listing has one entry each. A read of such
+  // an entry fails with kAborted, and ListWanted then replaces the entry by its segments.
+  bool lists_on_demand = false;
 };
 
 // Downloads segments when they are needed, and removes them at its end. For one thread.
@@ -55,7 +60,13 @@ class RemoteArchive {
   // Applies the rule of trust to the record of the chain. kNotFound: there is no record.
   Result<backup::ManifestProof> ProveChain(const std::string& id) const;
 
-  // Downloads many segments with one call.
+  // Lists the folders that a read has needed. Returns false if there were none. Otherwise
+  // references into the listing are invalid.
+  Result<bool> ListWanted();
+  // Deletes these segments at the destination.
+  Status Remove(const std::set<std::string>& names, const Deadline& deadline) const;
+
+  // Downloads many segments with few calls.
   Status Prefetch(const std::vector<std::string>& names);
   void RemoveDownloads() {
     directory_.reset();
@@ -77,6 +88,9 @@ class RemoteArchive {
   };
 
   Status ReadListing();
+  void AddSegment(const offsite::RemoteFile& file, const std::string& folder);
+  // The merged segment that has replaced a part since the listing was made.
+  Result<SegmentFile> FindReplacement(const SegmentFile& part);
   Status ReadChains(const std::vector<std::string>& ids);
   Result<std::string> ReadStored(const std::string& name);
   Result<Checked> Check(const SegmentFile& file);
@@ -88,6 +102,9 @@ class RemoteArchive {
   std::map<std::string, offsite::RemoteFile> stored_;  // by the name of the segment or record
   std::map<std::string, backup::ManifestProof> chain_proofs_;
   std::set<std::string> downloaded_;
+  std::set<std::string> unlisted_;                 // folders
+  std::set<std::string> wanted_;                   // folders
+  std::optional<std::vector<SegmentFile>> newer_;  // segments that a second listing has added
 };
 
 }  // namespace warden::archive

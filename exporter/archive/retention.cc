@@ -78,9 +78,9 @@ KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const Archive
     } else if (cutoff && cutoff->chain == &chain && !bases.empty()) {
       old = CountOldBases(bases, *cutoff);
       // The recorder continues with the newest complete segment.
+      const SegmentFile* newest = archive.NewestCompleteOf(chain);
       for (const SegmentFile& segment : segments) {
-        const bool has_successor = &segment != &segments.back() && !(&segment + 1)->is_open;
-        if (has_successor && segment.last <= *bases[old]->revision) {
+        if (!segment.is_open && &segment != newest && segment.last <= *bases[old]->revision) {
           plan.old_segments.push_back(segment);
         }
       }

@@ -183,6 +183,7 @@ std::size_t Segment::ReadFrames() {
     if (IsRevision(frame->content)) {
       if (At<std::int64_t>(frame->content, 0) != last_ + 1) break;
       ++last_;
+      last_at_ = at;
     } else if (!IsLease(frame->content)) {
       break;
     }
@@ -222,7 +223,7 @@ Result<Segment> Segment::ParseUnfinished(std::string bytes) {
 backup::ManifestProof Segment::Prove(const DigestKeys& keys) const {
   using backup::ManifestProof;
   if (keys.empty()) return ManifestProof::kNoKey;
-  if (digest_.find_first_not_of('0') == std::string::npos) return ManifestProof::kUnsigned;
+  if (!is_signed()) return ManifestProof::kUnsigned;
   // Parse has compared this SHA-256 with the content.
   const std::string_view sha256 = std::string_view(bytes_).substr(frames_end_ + 12, kSha256Bytes);
   return keys.Match(SignedText(sha256), digest_) ? ManifestProof::kProven : ManifestProof::kForged;
@@ -254,6 +255,21 @@ std::vector<LeaseLife> Segment::leases() const {
   return leases;
 }
 
+bool Segment::Append(const Segment& next) {
+  if (last_ < first() || next.first() != last_ + 1 || next.last_ < next.first()) return false;
+  std::size_t at = last_at_;
+  const std::string& link = next.header_.link;
+  const bool is_linked = link.empty() || link == LinkTo(FrameAt(at)->content);
+  if (!is_linked || next.header_.cluster_id != header_.cluster_id) return false;
+  bytes_.resize(frames_end_);
+  bytes_.append(next.bytes_, kHeaderBytes, next.frames_end_ - kHeaderBytes);
+  last_ = next.last_;
+  last_at_ = frames_end_ + next.last_at_ - kHeaderBytes;
+  frames_end_ = bytes_.size();
+  digest_.clear();
+  return true;
+}
+
 std::string Segment::Finish(const DigestKeys& keys) const {
   std::string file;
   file.reserve(frames_end_ + kFooterBytes);
@@ -280,7 +296,7 @@ Result<std::string> Compress(std::string_view bytes) {
   }
 }
 
-Result<Segment> Decompress(std::string_view file) {
+Result<std::string> Uncompress(std::string_view file) {
   std::string bytes;
   offsite::Decompressor decompressor([&](std::span<const std::byte> piece) -> Status {
     if (piece.size() > kSegmentBytesMax - bytes.size()) return Damaged("it is too large");
@@ -289,6 +305,11 @@ Result<Segment> Decompress(std::string_view file) {
   });
   WARDEN_RETURN_IF_ERROR(decompressor.Add(std::as_bytes(std::span(file))));
   WARDEN_RETURN_IF_ERROR(decompressor.Finish());
+  return bytes;
+}
+
+Result<Segment> Decompress(std::string_view file) {
+  WARDEN_ASSIGN_OR_RETURN(std::string bytes, Uncompress(file));
   return Segment::Parse(std::move(bytes));
 }
 

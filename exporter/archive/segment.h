@@ -91,6 +91,8 @@ class Segment {
   const SegmentHeader& header() const { return header_; }
   std::int64_t last() const { return last_; }  // below first(): it has no revision
   std::int64_t first() const { return header_.first; }
+  std::size_t size_bytes() const { return frames_end_; }  // without the footer
+  bool is_signed() const { return digest_.find_first_not_of('0') != std::string::npos; }
   // Checks the keyed digest of a complete segment.
   backup::ManifestProof Prove(const DigestKeys& keys) const;
 
@@ -99,6 +101,9 @@ class Segment {
   bool ForEach(const std::function<bool(const ArchivedRevision&)>& visitor) const;
   std::vector<LeaseLife> leases() const;
 
+  // Adds the frames of the next segment, and drops the signature. Returns false if `next` does not
+  // continue this segment.
+  bool Append(const Segment& next);
   // The whole file, with a footer.
   std::string Finish(const DigestKeys& keys) const;
 
@@ -118,12 +123,14 @@ class Segment {
   std::string bytes_;
   SegmentHeader header_;
   std::int64_t last_ = 0;
+  std::size_t last_at_ = 0;  // where the frame of the last revision begins
   std::size_t frames_end_ = 0;
   std::string digest_;  // keyed, as in the footer
 };
 
 // The file of a complete segment, and back. kDataLoss: it is not such a file.
 Result<std::string> Compress(std::string_view bytes);
+Result<std::string> Uncompress(std::string_view file);
 Result<Segment> Decompress(std::string_view file);
 
 }  // namespace warden::archive

@@ -46,15 +46,25 @@ std::span<const SegmentFile> ArchiveListing::SegmentsOf(const Chain& chain) cons
 }
 
 std::int64_t ArchiveListing::NewestOf(const Chain& chain) const {
-  const std::span<const SegmentFile> own = SegmentsOf(chain);
-  return std::max({chain.lowest_base(), chain.covered_revision, own.empty() ? 0 : own.back().last});
+  std::int64_t newest = std::max(chain.lowest_base(), chain.covered_revision);
+  for (const SegmentFile& segment : SegmentsOf(chain)) newest = std::max(newest, segment.last);
+  return newest;
+}
+
+const SegmentFile* ArchiveListing::NewestCompleteOf(const Chain& chain) const {
+  const SegmentFile* newest = nullptr;
+  for (const SegmentFile& segment : SegmentsOf(chain)) {
+    if (!segment.is_open && (newest == nullptr || segment.last > newest->last)) newest = &segment;
+  }
+  return newest;
 }
 
 void ArchiveListing::Sort() {
   std::ranges::sort(chains, {}, &Chain::id);
   // A complete segment comes before the open segment that it was made of.
-  std::ranges::sort(segments, {}, [](const SegmentFile& segment) {
-    return std::tie(segment.chain, segment.first, segment.is_open, segment.last);
+  std::ranges::sort(segments, [](const SegmentFile& a, const SegmentFile& b) {
+    return std::tie(a.chain, a.first, a.is_open, b.last) <
+           std::tie(b.chain, b.first, b.is_open, a.last);
   });
 }
 
@@ -99,6 +109,11 @@ Result<SegmentFile> ParseSegmentName(const std::string& name) {
 
 Files::Path ArchiveStore::OpenPath(std::string_view chain, std::int64_t first) const {
   return directory_ / (std::string(chain) + "." + Digits(first) + std::string(kOpenSuffix));
+}
+
+Files::Path ArchiveStore::IndexPath(const SegmentFile& segment) const {
+  return directory_ / "index" /
+         (segment.chain + "." + Digits(segment.first) + "-" + Digits(segment.last) + ".index");
 }
 
 Result<ArchiveListing> ArchiveStore::List() const {
@@ -151,10 +166,12 @@ Result<Segment> ArchiveStore::Read(const SegmentFile& file) const {
                          : ParseSegmentFile(file, *bytes))
         .WithContext(path.string());
   }
-  if (!file.is_open || bytes.error().code() != Code::kNotFound) return bytes.error();
+  if (bytes.error().code() != Code::kNotFound) return bytes.error();
   WARDEN_ASSIGN_OR_RETURN(const ArchiveListing listing, List());
   for (const SegmentFile& each : listing.segments) {
-    if (!each.is_open && each.chain == file.chain && each.first == file.first) return Read(each);
+    const bool has_first = each.chain == file.chain && each.first <= file.first &&
+                           file.first <= each.last && !each.is_open;
+    if (file.is_open ? has_first : each.Covers(file)) return Read(each);
   }
   return bytes.error();
 }
@@ -175,8 +192,8 @@ Result<SegmentFile> ArchiveStore::Complete(const SegmentFile& open, const Digest
 }
 
 Status ArchiveStore::Remove(const SegmentFile& segment) const {
-  const Status removed = files_->Remove(directory_ / segment.name);
-  return removed.code() == Code::kNotFound ? Status() : removed;
+  WARDEN_RETURN_IF_ERROR(RemoveIfThere(*files_, directory_ / segment.name));
+  return segment.is_open ? Status() : RemoveIfThere(*files_, IndexPath(segment));
 }
 
 Status ArchiveStore::Remove(const Chain& chain) const {

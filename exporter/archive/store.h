@@ -3,6 +3,9 @@
 //   <chain>.json                       what is known of a chain
 //   <chain>.<first>-<last>.seg.zst     a complete segment; revisions have 20 digits
 //   <chain>.<first>.open               the segment that is being written
+//   index/                             the keys and times of merged segments (index.h)
+//
+// Segments can overlap: a merged segment and its parts exist together for a while (merge.h).
 #pragma once
 
 #include <cstdint>
@@ -31,6 +34,13 @@ struct SegmentFile {
   bool is_open = false;
   bool is_here = true;    // in the backup directory
   bool is_there = false;  // at the destination that is being read
+  bool is_folder = false;  // it stands for the segments in a folder that was not listed (folders.h)
+
+  // Whether this is another, complete segment that has all revisions of `part`.
+  bool Covers(const SegmentFile& part) const {
+    return !is_open && chain == part.chain && first <= part.first && part.last <= last &&
+           name != part.name;
+  }
 };
 
 // Revisions that a chain once had, and that no good file has now.
@@ -44,10 +54,12 @@ struct Hole {
 
 struct ArchiveListing {
   std::vector<Chain> chains;          // the oldest first
-  std::vector<SegmentFile> segments;  // by chain, then by revision
+  std::vector<SegmentFile> segments;  // by chain, then by first revision, the longest first
 
   const Chain* Find(std::string_view id) const;
   std::span<const SegmentFile> SegmentsOf(const Chain& chain) const;
+  // nullptr: the chain has no complete segment.
+  const SegmentFile* NewestCompleteOf(const Chain& chain) const;
   // The newest revision that the chain has, or had before a file was lost.
   std::int64_t NewestOf(const Chain& chain) const;
   void Sort();
@@ -73,7 +85,7 @@ class ArchiveStore {
   Result<Chain> Load(const std::string& id) const;
   Status Save(const Chain& chain) const;
 
-  // Finds an open segment also if it was completed meanwhile.
+  // If the file was completed or merged meanwhile, returns the segment that has its revisions now.
   Result<Segment> Read(const SegmentFile& file) const;
   // Makes a complete segment of an open one, durably, and removes the open one. Returns it; without
   // a revision, it is only removed.
@@ -86,6 +98,7 @@ class ArchiveStore {
   // For files on their way to or from a destination.
   Files::Path spool() const { return directory_ / backup::kSpoolName; }
   Files::Path OpenPath(std::string_view chain, std::int64_t first) const;
+  Files::Path IndexPath(const SegmentFile& segment) const;
   Files& files() const { return *files_; }
 
  private:

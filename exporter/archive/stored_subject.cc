@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "exporter/archive/inspector.h"
+#include "exporter/backup/summary_cache.h"
 
 namespace warden::archive {
 namespace {
@@ -16,7 +17,7 @@ Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& st
   WARDEN_RETURN_IF_ERROR(CheckNewestIsHere(backup, store.files()));
   if (archive.listing().chains.empty()) return Kept();
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                          backup::ListBackups(store.files(), backup.directory));
+                          backup::ListAbridged(store.files(), backup.directory));
   return Summarize(archive.listing(),
                    Inspector(store.files(), clock, backup.directory)
                        .Inspect(archive, listing.backups, keys,

@@ -37,6 +37,8 @@ struct Boundary {
   WallTime after_time{};
   std::int64_t late_until = 0;  // the last of the late revisions that begin with `after`
   Status unreadable = {};
+  // The revision of the first backup after the time.
+  std::int64_t next_backup = std::numeric_limits<std::int64_t>::max();
 };
 
 // The candidates that contain the time, or else those that precede it; the newest chain first.
@@ -75,8 +77,8 @@ Status CheckUnambiguous(const std::vector<Candidate>& candidates) {
   return {};
 }
 
-// Returns whether the segment has a revision after the time.
-bool Narrow(const Segment& segment, std::int64_t highest, WallTime time, Boundary& boundary) {
+// Moves the sides of the boundary to the revisions of the segment.
+void Narrow(const Segment& segment, std::int64_t highest, WallTime time, Boundary& boundary) {
   bool has_later = false;
   segment.ForEach([&](const ArchivedRevision& each) {
     if (each.revision > highest) return false;
@@ -94,7 +96,27 @@ bool Narrow(const Segment& segment, std::int64_t highest, WallTime time, Boundar
     if (each.is_late) boundary.late_until = each.revision;
     return each.is_late;
   });
-  return has_later;
+}
+
+// Guesses which segment has the time, without opening a segment: it is not after the next backup,
+// and indexes tell the times of merged segments. A wrong guess costs only a further read.
+std::size_t GuessSegment(const ArchiveReader& archive, const std::vector<const SegmentFile*>& files,
+                         WallTime time, std::int64_t next_backup) {
+  std::vector<std::size_t> likely;
+  const bool any_is_here = std::ranges::any_of(files, &SegmentFile::is_here);
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const bool is_early = files[i]->first - 1 <= next_backup;
+    if (is_early && (files[i]->is_here || !any_is_here)) likely.push_back(i);
+  }
+  if (likely.empty()) return files.size() / 2;
+  std::size_t begin = 0;
+  for (std::size_t end = likely.size(); end - begin > 1;) {
+    const std::size_t middle = (begin + end) / 2;
+    const std::optional<SegmentTimes> times = archive.GuessTimes(*files[likely[middle]]);
+    if (!times) return likely[middle];
+    (time < times->first ? end : begin) = middle;
+  }
+  return likely[begin];
 }
 
 Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate, WallTime time,
@@ -105,7 +127,8 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
   }
   int unreadable = 0;
   while (!files.empty() && boundary.after != boundary.before + 1) {
-    const auto middle = files.begin() + std::ssize(files) / 2;
+    const auto middle = files.begin() + static_cast<std::ptrdiff_t>(GuessSegment(
+                                            archive, files, time, boundary.next_backup));
     const Result<Segment> segment = archive.Read(**middle);
     if (!segment.ok()) {
       // A bad segment matters only if it has the time.
@@ -114,12 +137,13 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
                             code == Code::kFailedPrecondition;
       if (!is_local || ++unreadable == kUnreadableMax) return segment.error();
       boundary.unreadable = segment.error();
-      files.erase(middle);
-    } else if (Narrow(*segment, candidate.highest(), time, boundary)) {
-      files.erase(middle, files.end());
     } else {
-      files.erase(files.begin(), middle + 1);
+      Narrow(*segment, candidate.highest(), time, boundary);
     }
+    files.erase(middle);
+    std::erase_if(files, [&](const SegmentFile* file) {
+      return file->last <= boundary.before || (boundary.after > 0 && file->first >= boundary.after);
+    });
   }
   return boundary;
 }
@@ -129,12 +153,15 @@ Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Mani
                     const Candidate& candidate, WallTime time) {
   const Period& period = *candidate.period;
   Boundary lowest{.before = period.first_revision, .before_time = period.from};
+  std::int64_t next_backup = lowest.next_backup;
   for (const backup::Manifest* backup :
        BackupsOn(*candidate.chain, candidate.highest(), backups, archive.eras())) {
+    if (backup->started > time) next_backup = std::min(next_backup, *backup->revision);
     if (*backup->revision < lowest.before || backup->created > time) continue;
     if (backup->created < period.from) continue;
     lowest = {.before = *backup->revision, .before_time = backup->created};
   }
+  lowest.next_backup = next_backup;
   return lowest;
 }
 

@@ -83,6 +83,13 @@ constexpr Field<ArchiveConfig> kArchiveFields[] = {
        if (*time < kKeepWithinMin) reading.Fail(node, "must be 1h or more");
        archive.keep_within = *time;
      }},
+    {"merge_after", false,
+     [](Reading& reading, const TreeNode& node, ArchiveConfig& archive) {
+       const auto time = ReadSeconds(reading, node);
+       if (!time) return;
+       if (*time < Seconds(1) || *time > Seconds(3600)) reading.Fail(node, "must be from 1s to 1h");
+       archive.merge_after = *time;
+     }},
 };
 
 // clusters[].backup

@@ -73,6 +73,7 @@ struct DrillConfig {
 // The continuous archive.
 struct ArchiveConfig {
   Seconds keep_within{24L * 3600};  // every moment of this time can be restored
+  Seconds merge_after{300};         // the shortest span whose segments are merged
 
   friend bool operator==(const ArchiveConfig&, const ArchiveConfig&) = default;
 };

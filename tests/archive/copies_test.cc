@@ -62,6 +62,24 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
     return found.revision;
   }
   Result<std::int64_t> RestoreFromThere() { return RestoreFromThere(history_.last(), {}); }
+  // Merges all segments but the newest.
+  SegmentFile MergeHere() {
+    clock_.Advance(std::chrono::hours(48));
+    EXPECT_TRUE(MergeAll(store_).ok());
+    EXPECT_EQ(store_.List()->segments.size(), 2U);
+    return store_.List()->segments[0];
+  }
+  Status ReplaceParts() const {
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    return there.ReplaceParts(there.LoadState(), InAMinute()).status();
+  }
+  std::unique_ptr<RemoteArchive> OpenThere(bool lists_on_demand) {
+    return *RemoteArchive::Open(files_, {.destination = destination_,
+                                         .keys = keys_,
+                                         .scratch = dir_ / "scratch",
+                                         .deadline = InAMinute(),
+                                         .lists_on_demand = lists_on_demand});
+  }
   Files::Path Here(std::size_t i) const { return store_.directory() / segments_[i].name; }
   Files::Path There(std::size_t i) const {
     return Files::Path(destination_.remote) / "archive" / segments_[i].name;
@@ -108,6 +126,64 @@ TEST_F(ArchiveCopiesTest, ASegmentThatBothSidesLackIsAHole) {
   std::filesystem::remove(There(1));
   EXPECT_EQ(Check().holes.at(0).first, segments_[1].first);
   EXPECT_EQ(*RestoreFromThere(segments_[0].last, {}), segments_[0].last);
+}
+
+TEST_F(ArchiveCopiesTest, AMergedSegmentReplacesItsPartsAlsoForAReaderThatHasListedThem) {
+  const SegmentFile merged = MergeHere();
+  EXPECT_TRUE(Check().repairs.empty()) << "the parts are as good";
+  const std::unique_ptr<RemoteArchive> early = OpenThere(false);
+  ASSERT_EQ(ReplaceParts().message(), "");
+  EXPECT_EQ(OpenThere(false)->listing().segments.size(), 2U);
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(early->Read(segments_[1])->last(), merged.last);
+  EXPECT_TRUE(Check().repairs.empty());
+}
+
+TEST_F(ArchiveCopiesTest, ThePartsThereRepairADamagedMergedSegment) {
+  Damage(store_.directory() / MergeHere().name);
+  ASSERT_TRUE(ReplaceParts().ok());
+  EXPECT_EQ(OpenThere(false)->listing().segments.size(), segments_.size());
+  EXPECT_TRUE(Check().faults.empty());
+  EXPECT_EQ(Find({})->revision, history_.last());
+  EXPECT_TRUE(store_.Read(MergeHere()).ok());
+}
+
+TEST_F(ArchiveCopiesTest, AMergedSegmentRepairsItsPartsThere) {
+  const SegmentFile merged = MergeHere();
+  Damage(There(0));
+  EXPECT_TRUE(Check().faults.empty());
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  // A part that both sides lack is a hole, although a file here has its name.
+  std::filesystem::remove(There(0).parent_path() / merged.name);
+  Damage(store_.directory() / merged.name);
+  EXPECT_EQ(Check().holes.at(0).last, segments_[0].last);
+}
+
+TEST_F(ArchiveCopiesTest, ADestinationThatIsPutOnlyHasAFolderForEachLaterDay) {
+  MoveTo("append");
+  destination_.put_only = true;
+  testing::FakeClock days;
+  days.Advance(real_clock_.Steady() - days.Steady());
+  for (const SegmentFile& each : segments_) {
+    std::filesystem::rename(store_.directory() / each.name, dir_ / each.name);
+  }
+  for (const SegmentFile& each : segments_) {
+    std::filesystem::rename(dir_ / each.name, store_.directory() / each.name);
+    SegmentCopier copier({"prod", catalogue_, days, log_, board_, [&] { return keys_; }, [] {}},
+                         store_, destination_);
+    ASSERT_EQ(copier.Look({}).message(), "");
+    days.Advance(std::chrono::hours(25));
+  }
+  EXPECT_FALSE(std::filesystem::exists(There(1)));
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  const std::unique_ptr<RemoteArchive> there = OpenThere(true);
+  const SegmentFile folder = there->listing().segments[1];
+  ASSERT_TRUE(folder.is_folder);
+  EXPECT_EQ(folder.last, segments_[1].last);
+  EXPECT_EQ(there->Read(folder).status().code(), Code::kAborted);
+  EXPECT_TRUE(*there->ListWanted());
+  EXPECT_EQ(there->listing().segments[1].name, segments_[1].name);
+  EXPECT_FALSE(*there->ListWanted());
 }
 
 TEST_F(ArchiveCopiesTest, AQuarantineReachesTheDestination) {

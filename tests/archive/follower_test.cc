@@ -12,22 +12,38 @@ class ScriptedWatcher final : public etcd::Watcher {
  public:
   ScriptedWatcher(testing::FakeClock& clock, StandingBoard& board) : clock_(clock), board_(board) {}
 
-  etcd::RpcError Watch(const config::Endpoint& member, const etcd::WatchOptions& options,
-                       const etcd::WatchVisitor& visitor,
-                       const std::stop_token& /*stop*/) override {
+  class Stream final : public etcd::WatchStream {
+   public:
+    Stream(ScriptedWatcher& script, std::int64_t from) : script_(script), from_(from) {}
+
+    std::optional<etcd::RpcError> Deliver(const Visitor& visitor,
+                                          const std::stop_token& /*stop*/) override {
+      const testing::History& all = script_.history;
+      Status status =
+          std::exchange(has_begun_, true) ? Status() : visitor(FirstMessage(all.last()));
+      if (status.ok() && script_.hangs) {
+        testing::FakeClock& clock = script_.clock_;
+        clock.Advance(Seconds(1));
+        script_.board_.AddPulse(kClusterId, {all.last(), clock.Now(), clock.Steady()});
+        return std::nullopt;
+      }
+      if (status.ok()) status = visitor(MessageWith(all, from_, all.last()));
+      if (status.ok()) return etcd::RpcError{.code = script_.end, .message = "the watch has ended"};
+      return etcd::RpcError{
+          .reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
+    }
+
+   private:
+    ScriptedWatcher& script_;
+    const std::int64_t from_;
+    bool has_begun_ = false;
+  };
+
+  std::unique_ptr<etcd::WatchStream> Watch(const config::Endpoint& member,
+                                           etcd::WatchOptions options) override {
     url = member.url;
     in_fragments = options.in_fragments;
-    Status status = visitor.take(FirstMessage(history.last()));
-    if (status.ok() && !hangs) {
-      status = visitor.take(MessageWith(history, options.from, history.last()));
-    }
-    while (status.ok() && hangs) {
-      clock_.Advance(Seconds(1));
-      board_.AddPulse(kClusterId, {history.last(), clock_.Now(), clock_.Steady()});
-      status = visitor.look();
-    }
-    if (status.ok()) return {.code = end, .message = "the watch has ended"};
-    return {.reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
+    return std::make_unique<Stream>(*this, options.from);
   }
   Result<std::int64_t> Newest(std::uint64_t /*cluster_id*/, const Deadline& /*until*/) override {
     return history.last();
@@ -68,7 +84,9 @@ class FollowerTest : public ArchiveTest {
   void Play(int transactions) {
     watcher_.history.Play(transactions);
     clock_.Advance(Seconds(1));
-    EXPECT_FALSE(follower_.Follow({}).ok());
+    std::optional<Status> end;
+    while (!end) end = follower_.Follow({});
+    EXPECT_FALSE(end->ok());
   }
   std::vector<Chain> Chains() const { return store_.List()->chains; }
   void ExpectAllInCompleteSegments() const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "exporter/archive/assemble.h"
+#include "exporter/archive/merge.h"
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/store.h"
 #include "exporter/backup/manifest.h"
@@ -92,6 +93,20 @@ class ArchiveWriter {
     if (!found.is_replayed()) return found.base.manifest;
     return AssembleBackup(catalogue_, reader, found,
                           {.files = store_.files(), .clock = clock_, .keys = keys_});
+  }
+
+  // Makes all merges that are due.
+  Status MergeAll(const ArchiveStore& store) const {
+    WARDEN_ASSIGN_OR_RETURN(const ArchiveListing listing, store_.List());
+    const auto facts_of = [&](const SegmentFile& file) {
+      const Result<Segment> segment = store_.Read(file);
+      return segment.ok() ? std::optional(SegmentFacts::Of(*segment)) : std::nullopt;
+    };
+    const MergeRules rules{Seconds(300), Seconds(864'000), !keys_.empty()};
+    for (const Merge& merge : PlanMerges(listing, facts_of, rules, clock_.Now())) {
+      WARDEN_RETURN_IF_ERROR(ExecuteMerge(store, merge, keys_).status());
+    }
+    return {};
   }
 
   // Changes a byte in the middle of the file.

@@ -60,7 +60,7 @@ class Warden:
         backup: dict[str, Any] = {
             "directory": str(directory),
             "schedules": [{"every": installation.backup_every}],
-            "archive": {},
+            "archive": {"merge_after": "2s"},
             "destinations": [self._destination.config],
         }
         cluster: dict[str, Any] = {

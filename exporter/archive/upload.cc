@@ -1,0 +1,108 @@
+#include "exporter/archive/upload.h"
+
+#include <span>
+
+#include "exporter/archive/copy_records.h"
+#include "exporter/archive/remote.h"
+#include "exporter/offsite/mounted.h"
+
+namespace warden::archive {
+namespace {
+
+constexpr std::size_t kUploadBytesMax = std::size_t{1} << 30;
+constexpr std::size_t kUploadBatchFiles = 200;
+constexpr std::uint64_t kUploadBatchBytes = std::uint64_t{32} << 20;
+
+Status WriteToSpool(Files& files, const Files::Path& path, std::string_view bytes) {
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(path));
+  WARDEN_RETURN_IF_ERROR(file->Append(std::as_bytes(std::span(bytes))));
+  return file->Close();
+}
+
+}  // namespace
+
+bool UploadBatch::is_full() const {
+  // A slow line must finish a batch within its time limit.
+  const std::uint64_t rate = destination_.bandwidth_limit;
+  return paths_.size() >= kUploadBatchFiles ||
+         bytes_ >= (rate == 0 ? kUploadBatchBytes : std::min(kUploadBatchBytes, 60 * rate));
+}
+
+Result<Files::Path> UploadBatch::PrepareFile(const std::string& path) {
+  if (spool_ == nullptr) {
+    WARDEN_ASSIGN_OR_RETURN(spool_, TemporaryDirectory::Create(store_.files(), store_.spool()));
+  }
+  const Files::Path file = spool_->path() / path;
+  WARDEN_RETURN_IF_ERROR(store_.files().MakeDirectories(file.parent_path()));
+  return file;
+}
+
+Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
+                        const Deadline& deadline) {
+  Files& files = store_.files();
+  const Files::Path source = store_.directory() / segment.name;
+  Result<std::string> bytes = files.ReadAll(source, kUploadBytesMax);
+  if (bytes.status().code() == Code::kNotFound) return bytes.error();
+  const Result<Segment> parsed = bytes.ok() ? ParseSegmentFile(segment, *bytes) : bytes.error();
+  if (!parsed.ok()) return {Code::kAborted, parsed.error().WithContext(source.string()).message()};
+  if (parsed->Prove(keys_) == backup::ManifestProof::kForged) {
+    return {Code::kAborted, offsite::ForgedFile(source.string()).message()};
+  }
+  std::string path = (Files::Path(folder) / segment.name).string();
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path plain, PrepareFile(path));
+  WARDEN_RETURN_IF_ERROR(WriteToSpool(files, plain, *bytes));
+  if (destination_.encrypts()) {
+    path += kEncryptedSuffix;
+    const offsite::PackOptions options = offsite::PackOptionsOf(ArchiveAt(destination_));
+    WARDEN_RETURN_IF_ERROR(
+        offsite::Pack(files, plain, "", spool_->path() / path, options, deadline).status());
+    bytes = files.ReadAll(spool_->path() / path, kUploadBytesMax);
+    WARDEN_RETURN_IF_ERROR(bytes.status());
+  }
+  if (!destination_.put_only) {
+    WARDEN_RETURN_IF_ERROR(
+        CopyRecords::Add(files, catalogue_, destination_.name, segment.name, *bytes));
+  }
+  paths_.push_back(std::move(path));
+  bytes_ += bytes->size();
+  return {};
+}
+
+Status UploadBatch::Add(const Chain& record) {
+  const std::string name = backup::ManifestName(record.id);
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path file, PrepareFile(name));
+  WARDEN_RETURN_IF_ERROR(WriteToSpool(store_.files(), file, FormatChainCopy(record, keys_)));
+  paths_.push_back(name);
+  return {};
+}
+
+Status UploadBatch::ReadBack(const Deadline& deadline) const {
+  Files& files = store_.files();
+  std::vector<offsite::RemoteFile> segments;
+  for (const std::string& path : paths_) {
+    if (offsite::IdOfManifest(path).empty()) segments.push_back({.name = path});
+  }
+  const Files::Path back = spool_->path() / "back";
+  WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(destination_))
+                             .DownloadAll(segments, back, deadline, kUploadBytesMax));
+  for (const offsite::RemoteFile& each : segments) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string sent,
+                            files.ReadAll(spool_->path() / each.name, kUploadBytesMax));
+    const Result<std::string> copy = files.ReadAll(back / each.name, kUploadBytesMax);
+    if (copy.ok() && *copy == sent) continue;
+    return {Code::kDataLoss, each.name + " at the destination differs from the uploaded file"};
+  }
+  return {};
+}
+
+Status UploadBatch::Send(const Deadline& deadline) {
+  if (paths_.empty()) return {};
+  const offsite::DestinationStore copies(store_.files(), catalogue_, destination_.name);
+  WARDEN_RETURN_IF_ERROR(offsite::CheckIsMounted(destination_, copies, store_.files()));
+  const offsite::Rclone rclone = offsite::MakeRclone(ArchiveAt(destination_));
+  WARDEN_RETURN_IF_ERROR(rclone.UploadAll(spool_->path(), paths_, deadline));
+  const bool reads_back = destination_.proof != config::CopyProof::kHash && !destination_.put_only;
+  return reads_back && rclone.NeedsProcess() ? ReadBack(deadline) : Status();
+}
+
+}  // namespace warden::archive
