@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/lookup.h"
@@ -87,7 +88,7 @@ Status NotFound(const std::string& id, const std::string& where) {
 
 Result<DrillSources> FindSources(Files& files, const config::BackupConfig& backup,
                                  const config::DrillConfig& drill) {
-  WARDEN_ASSIGN_OR_RETURN(backup::Listing listing, backup::ListBackups(files, backup.directory));
+  WARDEN_ASSIGN_OR_RETURN(backup::Listing listing, backup::ListAbridged(files, backup.directory));
   DrillSources sources{.backups = std::move(listing.backups), .destinations = {}};
   if (!drill.copies) return sources;
   for (const config::DestinationConfig& each : backup.destinations) {
@@ -108,7 +109,7 @@ Result<DestinationCopies> FindCopies(Files& files, const config::BackupConfig& b
                   "destination " + destination + " is not in the configuration");
   }
   const offsite::DestinationStore store(files, backup.directory, destination);
-  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.List());
+  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.ListAbridged());
   return DestinationCopies{.destination = destination, .copies = std::move(copies)};
 }
 

@@ -8,6 +8,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/process.h"
@@ -100,6 +101,8 @@ std::span<const DrillSteps::Step> DrillSteps::All() {
 
 Result<DrillSteps::Found> DrillSteps::Choose() {
   WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseBackup());
+  WARDEN_ASSIGN_OR_RETURN(chosen_.backup,
+                          backup::Complete(tools_.files, ManifestDirectory(), chosen_.backup));
   receipt_.backup_id = chosen_.backup.id;
   receipt_.destination = chosen_.destination;
   receipt_.choice = chosen_.choice;
@@ -114,21 +117,24 @@ Result<DrillSteps::Found> DrillSteps::Choose() {
 
 // Notes which newer backups the drill cannot test.
 void DrillSteps::NoteNewer() {
-  const auto listing = backup::ListBackups(tools_.files, request_.backup.directory);
+  const auto listing = backup::ListAbridged(tools_.files, request_.backup.directory);
   if (!listing.ok()) return;
   for (const backup::Unusable& each : listing->UnusableAfter(chosen_.backup)) {
     receipt_.notes.push_back("backup " + each.id + " is newer, but " + each.fault);
   }
 }
 
+Files::Path DrillSteps::ManifestDirectory() const {
+  const Files::Path& catalogue = request_.backup.directory;
+  if (chosen_.destination.empty()) return catalogue;
+  return offsite::DestinationStore(tools_.files, catalogue, chosen_.destination).directory();
+}
+
 // Refuses a forged manifest. A backup without proof is drilled, and the receipt says so.
 Status DrillSteps::CheckManifest() {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
-  const offsite::DestinationStore copies(tools_.files, request_.backup.directory,
-                                         chosen_.destination);
-  const Files::Path& directory =
-      chosen_.destination.empty() ? request_.backup.directory : copies.directory();
+  const Files::Path directory = ManifestDirectory();
   WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
                           backup::ProveStored(tools_.files, directory, chosen_.backup.id, keys));
   if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(chosen_.backup.id);
@@ -143,7 +149,7 @@ Result<ChosenBackup> DrillSteps::ChooseBackup() {
   if (request_.backup_id.empty()) return ChooseByRota();
   if (request_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                            backup::ListBackups(tools_.files, request_.backup.directory));
+                            backup::ListAbridged(tools_.files, request_.backup.directory));
     return ChooseNamed(listing.backups, request_.backup_id, tools_.clock.Now());
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,

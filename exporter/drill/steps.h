@@ -61,6 +61,7 @@ class DrillSteps {
   Result<Found> Remove();
 
   Result<Found> UseMoment(const archive::ArchiveReader& reader, const archive::FoundMoment& moment);
+  Files::Path ManifestDirectory() const;
   Status CheckManifest();
   void NoteNewer();
   Result<ChosenBackup> ChooseBackup();

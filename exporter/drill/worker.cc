@@ -25,7 +25,7 @@ DrillWorker::DrillWorker(std::string cluster, config::BackupConfig backup, Drill
 
 void DrillWorker::Start(const std::stop_token& stop) {
   if (backup_.drill->schedule) LoadState();
-  thread_.Start(stop, [this](const std::stop_token& own) { Run(own); });
+  thread_.Start(stop, {.round = [this](const std::stop_token& own) { return Run(own); }});
 }
 
 void DrillWorker::LoadState() {
@@ -35,21 +35,20 @@ void DrillWorker::LoadState() {
   if (found != states.end()) Remember(found->second);
 }
 
-void DrillWorker::Run(const std::stop_token& stop) {
-  // The next drill would do it, too, but that may be a week away, and databases are large.
-  RemoveLeftOvers(tools_.files, ScratchDirectory(backup_, *backup_.drill), tools_.log, stop);
-  if (!backup_.drill->schedule) return;
-  SayWhatThereIs(stop);
-  while (!stop.stop_requested()) {
-    const Status look = Look(stop);
-    if (!look.ok()) {
-      tools_.log.Log(LogLevel::kError, "cannot start a drill",
-                     {{"etcd_cluster", cluster_},
-                      {"next_try_in", Nanoseconds(tools_.trouble_pause)},
-                      {"error", look}});
-    }
-    thread_.Rest(stop, look.ok() ? tools_.poll : tools_.trouble_pause);
+Nanoseconds DrillWorker::Run(const std::stop_token& stop) {
+  if (!std::exchange(has_begun_, true)) {
+    // The next drill would do it, too, but that may be a week away, and databases are large.
+    RemoveLeftOvers(tools_.files, ScratchDirectory(backup_, *backup_.drill), tools_.log, stop);
+    if (backup_.drill->schedule) SayWhatThereIs(stop);
   }
+  if (!backup_.drill->schedule || stop.stop_requested()) return kUntilWoken;
+  const Status look = Look(stop);
+  if (look.ok()) return tools_.poll;
+  tools_.log.Log(LogLevel::kError, "cannot start a drill",
+                 {{"etcd_cluster", cluster_},
+                  {"next_try_in", Nanoseconds(tools_.trouble_pause)},
+                  {"error", look}});
+  return tools_.trouble_pause;
 }
 
 void DrillWorker::SayWhatThereIs(const std::stop_token& stop) {

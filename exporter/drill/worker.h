@@ -65,7 +65,7 @@ class DrillWorker {
   std::optional<Seconds> Interval() const;
 
  private:
-  void Run(const std::stop_token& stop);
+  Nanoseconds Run(const std::stop_token& stop);
   void LoadState() WARDEN_EXCLUDES(mutex_);
   void SayWhatThereIs(const std::stop_token& stop);
   // Runs a drill if one is due and nothing stands in its way. A failure will not pass by itself.
@@ -86,6 +86,7 @@ class DrillWorker {
 
   mutable Mutex mutex_;
   backup::ScheduleState state_ WARDEN_GUARDED_BY(mutex_);
+  bool has_begun_ = false;
   Background thread_;
 };
 

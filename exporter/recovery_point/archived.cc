@@ -1,6 +1,8 @@
 #include "exporter/recovery_point/archived.h"
 
 #include <algorithm>
+#include <string_view>
+#include <unordered_map>
 #include <utility>
 
 #include "exporter/archive/assemble.h"
@@ -19,16 +21,19 @@ ArchivedStates::ArchivedStates(ArchiveAccess access, Tools tools)
       target_(offsite::CopySourceOf(access_.cluster)),
       store_(tools_.files, catalogue_) {
   if (!access_.scratch.empty()) target_.directory = access_.scratch;
+  access_.fetch.progress = &tools_.progress;
+  summary_ = backup::SummaryCache::Of(tools_.files, catalogue_);
 }
 
 Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess access,
                                                              const Tools& tools) {
   auto states = std::make_unique<ArchivedStates>(std::move(access), tools);
+  WARDEN_RETURN_IF_ERROR(states->OpenRemote());
   WARDEN_RETURN_IF_ERROR(states->OpenReader());
   return states;
 }
 
-Status ArchivedStates::OpenReader() {
+Status ArchivedStates::OpenRemote() {
   WARDEN_ASSIGN_OR_RETURN(keys_, DigestKeys::Read(target_.manifest_key_file));
   if (!access_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(destination_,
@@ -38,15 +43,66 @@ Status ArchivedStates::OpenReader() {
         .keys = keys_,
         .fetch = access_.fetch,
         .scratch = access_.scratch.empty() ? store_.spool() : access_.scratch,
-        .deadline = tools_.After(kFetchTime)};
+        .deadline = tools_.After(kFetchTime),
+        .lists_on_demand = access_.search.has_value()};
     if (access_.reads_catalogue) {
       options.records = archive::CopyRecords::Read(tools_.files, catalogue_, destination_->name);
     }
     WARDEN_ASSIGN_OR_RETURN(remote_, archive::RemoteArchive::Open(tools_.files, options));
+    copies_.emplace(tools_.files, target_.directory, destination_->name);
   }
-  WARDEN_ASSIGN_OR_RETURN(reader_,
-                          archive::ArchiveReader::Open(access_.reads_catalogue ? &store_ : nullptr,
-                                                       remote_.get(), keys_));
+  return {};
+}
+
+Status ArchivedStates::OpenReader() {
+  for (bool has_listed = true; has_listed;) {
+    WARDEN_ASSIGN_OR_RETURN(
+        reader_, archive::ArchiveReader::Open(access_.reads_catalogue ? &store_ : nullptr,
+                                              remote_.get(), keys_));
+    if (remote_ == nullptr) break;
+    WARDEN_ASSIGN_OR_RETURN(has_listed, remote_->ListWanted());
+  }
+  return {};
+}
+
+template <typename Attempt>
+auto ArchivedStates::WithFolders(const Attempt& attempt) -> decltype(attempt()) {
+  while (true) {
+    auto result = attempt();
+    if (remote_ == nullptr) return result;
+    WARDEN_ASSIGN_OR_RETURN(const bool has_listed, remote_->ListWanted());
+    if (!has_listed) return result;
+    WARDEN_RETURN_IF_ERROR(OpenReader());
+  }
+}
+
+Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
+  WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(target_.directory));
+  metrics::Instruments instruments;
+  WARDEN_ASSIGN_OR_RETURN(
+      offsite::Rebuilt rebuilt,
+      offsite::RebuildStore(target_, *destination_,
+                            {.unproven = access_.fetch.unproven,
+                             .only = access_.search,
+                             .progress = &tools_.progress},
+                            {tools_.files, tools_.clock, tools_.log, instruments},
+                            tools_.After(kFetchTime)));
+  complaints_ = std::move(rebuilt.complaints);
+  is_partial_ = rebuilt.is_partial;
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
+                          copies_->summary().Read(backup::Freshness::kNames));
+  all.reserve(all.size() + copies->backups.size());  // `here` refers to the ids
+  std::unordered_map<std::string_view, backup::Manifest*> here;
+  for (backup::Manifest& backup : all) here[backup.id] = &backup;
+  std::vector<std::pair<backup::Manifest*, const backup::Brief*>> replaced;
+  for (const backup::Brief& copy : copies->backups) {
+    const auto own = here.find(copy.id);
+    if (own == here.end()) all.push_back(copy.Expand());
+    // The copy of a backup that a drill has found damaged may be good.
+    if (own != here.end() && own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
+  }
+  for (const auto& [backup, copy] : replaced) *backup = copy->Expand();
+  std::ranges::stable_sort(all, std::greater(), &backup::Manifest::created);
   return {};
 }
 
@@ -54,30 +110,23 @@ Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
   if (backups_) return &*backups_;
   std::vector<backup::Manifest> all;
   if (access_.reads_catalogue) {
-    Result<backup::Listing> here = backup::ListBackups(tools_.files, catalogue_);
+    const Result<backup::SummaryPtr> here = summary_->Read(backup::Freshness::kNames);
     if (!here.ok() && here.error().code() != Code::kNotFound) return here.error();
-    if (here.ok()) all = std::move(here->backups);
+    if (here.ok()) all = (*here)->Expand();
   }
-  if (destination_ != nullptr) {
-    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(target_.directory));
-    metrics::Instruments instruments;
-    WARDEN_ASSIGN_OR_RETURN(
-        offsite::Rebuilt rebuilt,
-        offsite::RebuildStore(target_, *destination_, {.unproven = access_.fetch.unproven},
-                              {tools_.files, tools_.clock, tools_.log, instruments},
-                              tools_.After(kFetchTime)));
-    complaints_ = std::move(rebuilt.complaints);
-    const offsite::DestinationStore store(tools_.files, target_.directory, destination_->name);
-    WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.List());
-    for (backup::Manifest& copy : copies) {
-      const auto here = std::ranges::find(all, copy.id, &backup::Manifest::id);
-      // The copy of a backup that a drill has found damaged may be good.
-      if (here != all.end() && here->failed_drill()) *here = copy;
-      if (here == all.end()) all.push_back(std::move(copy));
-    }
-  }
-  std::ranges::stable_sort(all, std::greater(), &backup::Manifest::created);
-  return &backups_.emplace(std::move(all));
+  if (destination_ != nullptr) WARDEN_RETURN_IF_ERROR(AddCopies(all));
+  const WallTime now = tools_.clock.Now();
+  const backup::Manifest* latest = archive::FindLatestBase(all, now);
+  const bool is_in_doubt = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
+  if (!is_partial_ || !is_in_doubt) return &backups_.emplace(std::move(all));
+  access_.search.reset();
+  return Backups();
+}
+
+backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const {
+  const Files::Path& directory = backup.stored && copies_ ? copies_->directory() : catalogue_;
+  const Result<backup::Manifest> whole = backup::Complete(tools_.files, directory, backup);
+  return whole.ok() ? *whole : backup;
 }
 
 Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
@@ -88,6 +137,12 @@ Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
     const bool may_fetch = code == Code::kDataLoss || code == Code::kUnauthenticated;
     if (destination_ == nullptr || !may_fetch) return here;
   }
+  const auto known = fetched_.find(backup.id);
+  return known != fetched_.end() ? known->second : FetchBase(backup);
+}
+
+Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) {
+  Files& files = tools_.files;
   metrics::Instruments instruments;
   Result<backup::Manifest> fetched = offsite::FetchBackup(
       target_, backup.id, *destination_, access_.fetch,
@@ -103,23 +158,43 @@ Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
     WARDEN_RETURN_IF_ERROR(CompareWithCatalogue(files, catalogue_, destination_->name, *fetched));
   }
   tools_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
-  fetched_.insert(backup.id);
-  return archive::OpenBase(files, target_.directory, *fetched, keys_, tools_.stop);
+  WARDEN_ASSIGN_OR_RETURN(archive::Base base, archive::OpenBase(files, target_.directory, *fetched,
+                                                                keys_, tools_.stop));
+  return fetched_[backup.id] = std::move(base);
 }
 
 Files::Path ArchivedStates::DirectoryOf(const archive::Base& base) const {
   return fetched_.contains(base.manifest.id) ? target_.directory : catalogue_;
 }
 
+bool ArchivedStates::NeedsAllCopies(const archive::Moment& moment,
+                                    const Result<archive::FoundMoment>& found) const {
+  if (!is_partial_) return false;
+  if (!found.ok()) return archive::IsFaultOfFile(found.error());
+  // After a restore, the cluster can have had a revision twice.
+  const archive::Era era = reader_->EraOf(found->base.manifest);
+  return moment.revision &&
+         std::ranges::any_of(reader_->listing().chains, [&](const archive::Chain& chain) {
+           return reader_->eras().Of(chain) != era;
+         });
+}
+
 Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, Backups());
-  Result<archive::FoundMoment> found =
-      archive::FindMoment({.archive = *reader_,
-                           .backups = *backups,
-                           .open = [this](const backup::Manifest& each) { return OpenBase(each); },
-                           .now = tools_.clock.Now(),
-                           .stop = tools_.stop},
-                          moment);
+  Result<archive::FoundMoment> found = WithFolders([&] {
+    return archive::FindMoment({.archive = *reader_,
+                                .backups = *backups,
+                                .open = std::bind_front(&ArchivedStates::OpenBase, this),
+                                .now = tools_.clock.Now(),
+                                .stop = tools_.stop,
+                                .complete = std::bind_front(&ArchivedStates::Complete, this)},
+                               moment);
+  });
+  if (NeedsAllCopies(moment, found)) {
+    access_.search.reset();
+    backups_.reset();
+    return Find(moment);
+  }
   if (found.ok() || complaints_.empty()) return found;
   return Status(found.error().code(),
                 found.error().message() + "; a copy was not used: " + complaints_.front());
@@ -162,13 +237,16 @@ std::vector<backup::RevisionMark> ArchivedStates::Marks() const {
 }
 
 Result<std::map<std::string, std::int64_t>> ArchivedStates::ListNewerValues(
-    const archive::Base& base) const {
+    const archive::Base& base) {
   WARDEN_ASSIGN_OR_RETURN(
       const archive::Position position,
       archive::PositionOf(*base.snapshot->keys, base.manifest.cluster_id, tools_.stop));
+  WARDEN_RETURN_IF_ERROR(WithFolders([&] {
+    const archive::History listed(*reader_, reader_->EraOf(base.manifest));
+    return listed.Prefetch(position.revision, archive::kEndOfArchive);
+  }));
   const archive::History history(*reader_, reader_->EraOf(base.manifest));
   const std::int64_t last = history.Reach(position.revision);
-  WARDEN_RETURN_IF_ERROR(history.Prefetch(position.revision, last));
   std::map<std::string, std::int64_t> keys;
   const auto visit = [&](std::int64_t revision, const archive::ArchivedRecord& record) {
     std::string key(record.key());

@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "exporter/base/scratch_file.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
+#include "exporter/offsite/manifests.h"
 #include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
@@ -28,6 +28,8 @@ struct ArchiveAccess {
   // Copies are fetched into this directory instead of the catalogue; empty: into the catalogue.
   Files::Path scratch = {};
   bool reads_catalogue = true;  // otherwise only the destination is read, as by a new machine
+  // The only state that is wanted, so that less is read at the destination; nullopt: any state.
+  std::optional<offsite::CopySearch> search = {};
 };
 
 // For one thread. The cluster and the tools outlive it.
@@ -40,7 +42,8 @@ class ArchivedStates {
   bool empty() const { return reader_->listing().chains.empty(); }
   // Why copies at the destination were not used.
   const std::vector<std::string>& complaints() const { return complaints_; }
-  // Lists the catalogue and the destination, the newest first. Only the first call asks there.
+  // Lists the catalogue and the destination, the newest first; most manifests are abridged. Only
+  // the first call asks there. The result is valid until Find.
   Result<const std::vector<backup::Manifest>*> Backups();
 
   // As archive::OpenBase. Fetches the backup if it is missing or damaged here.
@@ -60,12 +63,22 @@ class ArchivedStates {
   std::vector<backup::RevisionMark> Marks() const;
   // The keys that were written after the base. Each has the revision of its deletion, or 0 if it
   // exists at the end of the archive.
-  Result<std::map<std::string, std::int64_t>> ListNewerValues(const archive::Base& base) const;
+  Result<std::map<std::string, std::int64_t>> ListNewerValues(const archive::Base& base);
 
  private:
+  Status OpenRemote();
   Status OpenReader();
+  // Repeats `attempt` until it has needed no further folder of the destination.
+  template <typename Attempt>
+  auto WithFolders(const Attempt& attempt) -> decltype(attempt());
+  Status AddCopies(std::vector<backup::Manifest>& all);
+  // Whether the copies whose manifests were not read could give a better result.
+  bool NeedsAllCopies(const archive::Moment& moment,
+                      const Result<archive::FoundMoment>& found) const;
+  backup::Manifest Complete(const backup::Manifest& backup) const;
+  Result<archive::Base> FetchBase(const backup::Manifest& backup);
 
-  const ArchiveAccess access_;
+  ArchiveAccess access_;
   const Tools tools_;
   const Files::Path catalogue_;
   offsite::CopySource target_;  // where copies are fetched to
@@ -76,7 +89,11 @@ class ArchivedStates {
   std::optional<archive::ArchiveReader> reader_;
   std::optional<std::vector<backup::Manifest>> backups_;
   std::vector<std::string> complaints_;
-  std::set<std::string> fetched_;
+  std::map<std::string, archive::Base> fetched_;
+  bool is_partial_ = false;  // `backups_` lacks some copies
+  // They keep the summaries in memory between the steps.
+  std::shared_ptr<backup::SummaryCache> summary_;
+  std::optional<offsite::DestinationStore> copies_;
 };
 
 }  // namespace warden::recovery_point

@@ -23,8 +23,7 @@ void UseBase(const ArchivedStates& states, const archive::Base& base, Location& 
   found.path = states.DirectoryOf(base) / base.manifest.file;
 }
 
-void AddNewerValues(const ArchivedStates& states, const Result<archive::Base>& base,
-                    Location& found) {
+void AddNewerValues(ArchivedStates& states, const Result<archive::Base>& base, Location& found) {
   auto newer = base.ok() ? states.ListNewerValues(*base) : base.error();
   if (newer.ok()) {
     found.newer_values = *std::move(newer);
@@ -75,10 +74,12 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
                             TemporaryDirectory::Create(tools.files, ScratchDirectory()));
   }
+  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
   auto opened = ArchivedStates::Open({.cluster = *request.cluster,
                                       .destination = destination,
                                       .fetch = request.fetch,
-                                      .scratch = found.scratch ? found.scratch->path() : ""},
+                                      .scratch = found.scratch ? found.scratch->path() : "",
+                                      .search = offsite::CopySearch{wanted.revision, wanted.time}},
                                      tools);
   const bool is_configured = request.cluster->backup->archive.has_value();
   if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
@@ -99,7 +100,6 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     AddNewerValues(states, base, found);
     return true;
   }
-  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
   const Result<archive::FoundMoment> moment = states.Find(wanted);
   // Files of an archive that was switched off do not hide the times of the backups.
   if (!is_configured && moment.status().code() == Code::kNotFound) return false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/store.h"
 
@@ -55,8 +56,10 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
                                     const std::string& name, WallTime now) {
   WARDEN_RETURN_IF_ERROR(CheckNamesBackup(name));
   if (name == kLatest) {
-    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(files, directory));
-    if (const backup::Manifest* latest = SelectBackup(listing.backups, name, now)) return *latest;
+    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListAbridged(files, directory));
+    if (const backup::Manifest* latest = SelectBackup(listing.backups, name, now)) {
+      return backup::Complete(files, directory, *latest);
+    }
     return Status(
         Code::kNotFound,
         directory.string() + ": the catalogue has no verified backup; take one with `backup take`");
@@ -79,7 +82,7 @@ Result<backup::Manifest> FindBackupAndWarn(const Files::Path& directory, const s
                                            const Tools& tools) {
   Result<backup::Manifest> found = FindBackup(tools.files, directory, name, tools.clock.Now());
   if (!found.ok() || name != kLatest) return found;
-  const Result<backup::Listing> listing = backup::ListBackups(tools.files, directory);
+  const Result<backup::Listing> listing = backup::ListAbridged(tools.files, directory);
   if (!listing.ok()) return found;
   for (const backup::Unusable& each : listing->UnusableAfter(*found)) {
     tools.progress.Note("warning: backup " + each.id + " is newer, but " + each.fault);
@@ -165,7 +168,7 @@ Status CompareWithCatalogue(Files& files, const Files::Path& directory,
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now) {
   const offsite::DestinationStore store(files, directory, destination);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.ListAbridged());
   if (copies.empty()) {
     return Status(Code::kNotFound,
                   "destination " + destination +

@@ -115,8 +115,10 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, L
   metrics::Instruments instruments;
   const offsite::CopyTools copy_tools{tools.files, tools.clock, tools.log, instruments};
   WARDEN_RETURN_IF_ERROR(offsite::RecordFound(source, copy, *destination, unproven, copy_tools));
+  offsite::FetchOptions fetch = request.fetch;
+  fetch.progress = &tools.progress;
   Result<backup::Manifest> fetched = offsite::FetchBackup(
-      source, copy.manifest.id, *destination, request.fetch, copy_tools, tools.After(kFetchTime));
+      source, copy.manifest.id, *destination, fetch, copy_tools, tools.After(kFetchTime));
   if (fetched.status().code() == Code::kAlreadyExists) {
     return backup::ReadManifest(tools.files, source.directory, copy.manifest.id);
   }

@@ -10,6 +10,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/revision_marks.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/backup/timeline.h"
 #include "exporter/base/text.h"
 #include "exporter/restore/run/apart.h"
@@ -99,7 +100,7 @@ Result<Findings> RemarkOnOrigin(Files& files, const recovery_point::Location& so
 Findings RemarkOnNewer(Files& files, const recovery_point::Location& source) {
   Findings remarks;
   if (!source.refused.empty()) remarks.push_back(Risk(source.refused));
-  const auto listing = backup::ListBackups(files, source.catalogue);
+  const auto listing = backup::ListAbridged(files, source.catalogue);
   if (listing.ok()) RemarkOnCatalogue(*listing, source, remarks);
   RemarkOnOthers(files, source, remarks);
   return remarks;
@@ -186,7 +187,7 @@ void AddBeginnings(Files& files, const Files::Path& catalogue, std::vector<Revis
 // Adds what the catalogue knows of the cluster's revisions. If the catalogue cannot be read, the
 // plan warns and expects more revisions.
 void AddSeen(Files& files, const Files::Path& catalogue, PlanWishes& wishes) {
-  const Result<backup::Listing> listing = backup::ListBackups(files, catalogue);
+  const Result<backup::Listing> listing = backup::ListAbridged(files, catalogue);
   if (!listing.ok()) {
     wishes.unseen = listing.error().message();
     return;
