@@ -172,7 +172,8 @@ warden_test(backup_test
           backup/fault_loop_test.cc backup/jobs_test.cc backup/lineage_test.cc backup/manifest_proof_test.cc
           backup/manifest_test.cc backup/origins_test.cc backup/queue_test.cc backup/render_test.cc
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
-          backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/timeline_test.cc
+          backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
+          backup/timeline_test.cc
           backup/worker_claims_test.cc backup/worker_orders_test.cc backup/worker_requests_test.cc
           backup/worker_restart_test.cc backup/worker_schedule_test.cc backup/worker_space_test.cc
           backup/worker_test.cc
@@ -180,7 +181,7 @@ warden_test(backup_test
 
 warden_test(archive_test
   SOURCES archive/copies_test.cc archive/deleted_test.cc archive/follower_test.cc
-          archive/inspector_test.cc archive/leases_test.cc archive/moment_test.cc
+          archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
           archive/recorder_test.cc archive/render_test.cc archive/retention_test.cc
           archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc
   DEPENDS warden_archive warden_test_databases)
@@ -250,7 +251,7 @@ warden_test(upkeep_test
   DEPENDS warden_upkeep warden_test_databases)
 
 warden_test(health_test
-  SOURCES health/assess_backups_test.cc health/assess_test.cc health/thresholds_test.cc
+  SOURCES health/assess_backups_test.cc health/disk_reader_test.cc health/assess_test.cc health/thresholds_test.cc
   DEPENDS warden_health warden_test_databases)
 
 warden_test(page_test

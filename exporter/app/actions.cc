@@ -162,6 +162,7 @@ http::Response Act(Runtime& runtime, const http::Request& request, std::string_v
   http::Response response = action == page::kTake
                                 ? AnswerBackupForm(runtime, *cluster, who)
                                 : ChangeHolds(runtime, *cluster, *form, action, who);
+  cluster->worker->summary().Expire();
   tools.looks.Forget();
   return response;
 }

@@ -20,19 +20,17 @@ constexpr std::size_t kClassBytesMax = 128;
 constexpr std::string_view kApiUser = "api";  // a program that sent the token
 constexpr std::chrono::hours kHour{1};
 
-// By backup: the destinations that have a copy.
-std::map<std::string, Json> CopiesOf(const ClusterRuntime& cluster) {
-  std::map<std::string, Json> copies;
+// The destinations that have a copy of the backup.
+Json CopiesOf(const ClusterRuntime& cluster, const std::string& id) {
+  Json copies = Json::array();
   if (!cluster.copier) return copies;
   for (const auto& destination : cluster.copier->destinations()) {
-    const auto list = destination->store().List();
-    if (!list.ok()) continue;
-    for (const backup::Manifest& copy : *list) {
-      copies[copy.id].push_back({{"destination", destination->config().name},
-                                 {"file", copy.stored->file},
-                                 {"size_bytes", copy.stored->size_bytes},
-                                 {"proof", copy.stored->proof}});
-    }
+    const Result<backup::Manifest> copy = destination->store().Find(id);
+    if (!copy.ok()) continue;
+    copies.push_back({{"destination", destination->config().name},
+                      {"file", copy->stored->file},
+                      {"size_bytes", copy->stored->size_bytes},
+                      {"proof", copy->stored->proof}});
   }
   return copies;
 }
@@ -72,25 +70,24 @@ Result<BackupPage> ReadPage(const http::Request& request) {
 
 // Returns the index of the first backup of the next page: it follows `after_id`, or is the newest
 // older backup if `after_id` has been deleted.
-std::size_t FindBegin(const backup::Listing& listing, const std::string& after_id) {
+std::size_t FindBegin(const backup::Summary& listing, const std::string& after_id) {
   if (after_id.empty()) return 0;
-  const std::vector<backup::Manifest>& all = listing.backups;
-  const auto last = std::ranges::find(all, after_id, &backup::Manifest::id);
+  const std::vector<backup::Brief>& all = listing.backups;
+  const auto last = std::ranges::find(all, after_id, &backup::Brief::id);
   if (last != all.end()) return static_cast<std::size_t>(last - all.begin()) + 1;
   const auto older =
-      std::ranges::find_if(all, [&](const backup::Manifest& each) { return each.id < after_id; });
+      std::ranges::find_if(all, [&](const backup::Brief& each) { return each.id < after_id; });
   return static_cast<std::size_t>(older - all.begin());
 }
 
-Json DescribeBackup(const backup::Manifest& backup, const backup::Listing& listing,
-                    std::map<std::string, Json>& copies, bool with_names) {
+Json DescribeBackup(const backup::Manifest& backup, const backup::Summary& listing, Json copies,
+                    bool with_names) {
   Json json = backup::ToJson(backup);
   if (!with_names && json.contains("contents")) {
     json["contents"] = snapshot::WithoutNames(std::move(json["contents"]));
   }
-  const auto found = copies.find(backup.id);
-  json["copies"] = found == copies.end() ? Json::array() : std::move(found->second);
-  if (const backup::Manifest* original = listing.OriginalOf(backup)) {
+  json["copies"] = std::move(copies);
+  if (const backup::Brief* original = listing.OriginalOf(backup::Brief::Of(backup))) {
     json["duplicate_of"] = original->id;
   }
   return json;
@@ -105,21 +102,24 @@ void AppendStranger(const ClusterRuntime& cluster, const backup::Stranger& stran
                             {"damaged", stranger.damaged}});
 }
 
-void AppendBackups(const ClusterRuntime& cluster, BackupPage& page) {
+void AppendBackups(const ClusterRuntime& cluster, Files& files, BackupPage& page) {
   const std::string after_id = std::exchange(page.after_id, "");
-  const Result<backup::Listing> listing = cluster.worker->List();
-  if (!listing.ok()) {
+  const auto summary = cluster.worker->summary().Read(backup::Freshness::kNames);
+  if (!summary.ok()) {
     const std::string directory = cluster.worker->directory().string();
-    return AppendStranger(cluster, {directory, listing.error().message(), true}, page);
+    return AppendStranger(cluster, {directory, summary.error().message(), true}, page);
   }
-  std::map<std::string, Json> copies = CopiesOf(cluster);
+  const backup::SummaryPtr& listing = *summary;
   const std::size_t begin = FindBegin(*listing, after_id);
   for (std::size_t i = begin; i < listing->backups.size(); ++i) {
-    const backup::Manifest& backup = listing->backups[i];
     page.has_more = page.backups.size() == page.room;
     if (page.has_more) return;
-    page.backups.push_back(DescribeBackup(backup, *listing, copies, page.with_names));
-    page.last = cluster.config.name + "/" + backup.id;
+    const std::string& id = listing->backups[i].id;
+    const auto backup = backup::ReadManifest(files, cluster.worker->directory(), id);
+    if (!backup.ok()) continue;  // it was deleted just now
+    page.backups.push_back(
+        DescribeBackup(*backup, *listing, CopiesOf(cluster, id), page.with_names));
+    page.last = cluster.config.name + "/" + id;
   }
   // The earlier page with the last backup of this cluster has the strangers.
   if (!after_id.empty() && begin == listing->backups.size()) return;
@@ -196,7 +196,7 @@ http::Response ListBackups(Runtime& runtime, const http::Request& request) {
     begun = begun || cluster->config.name == page->after_cluster;
     const bool is_wanted = wanted.empty() || cluster->config.name == wanted;
     if (!begun || !is_wanted || !cluster->worker || page->has_more) continue;
-    AppendBackups(*cluster, *page);
+    AppendBackups(*cluster, runtime.env().files, *page);
   }
   Json json{{"backups", std::move(page->backups)}, {"strangers", std::move(page->strangers)}};
   if (page->has_more) json["next"] = page->last;

@@ -50,10 +50,7 @@ page::Model LookAt(Runtime& runtime) {
     observed.push_back(cluster->Observe(deadline, ClusterObserver::Sharing::kJoinOnly));
   }
   // The disk is read while the members answer.
-  std::vector<std::optional<health::BackupFacts>> backups(clusters.size());
-  for (std::size_t i = 0; i < clusters.size(); ++i) {
-    if (clusters[i]->config.backup) backups[i] = GatherBackups(SourcesOf(*clusters[i], env));
-  }
+  const auto backups = ReadBackups(runtime, budget);
   for (std::size_t i = 0; i < clusters.size(); ++i) {
     // A person can wait a moment for the first figures, unlike a scrape.
     clusters[i]->monitor->AwaitFirstReadings(began + std::min<Milliseconds>(budget, Seconds(1)));

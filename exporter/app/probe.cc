@@ -39,9 +39,11 @@ Result<Question> ReadQuestion(const http::Request& request) {
 http::Response Answer(Runtime& runtime, ClusterRuntime& cluster, const Deadline& deadline,
                       Milliseconds budget, bool debug) {
   const collector::Observed observed = cluster.Observe(deadline);
+  // The disk is read while the members answer.
+  const auto backups = ReadBackups({&cluster}, runtime.env(), budget);
   metrics::Page page;
   const collector::Subject subject = RenderCluster(page, runtime, cluster, observed, budget);
-  RenderAtRisk(page, cluster, observed, RenderBackups(page, runtime.env(), cluster));
+  RenderAtRisk(page, cluster, observed, RenderBackups(page, runtime.env(), cluster, backups[0]));
   if (!debug) return PageResponse(page);
   const std::string account = DescribeObservation(subject);
   return {.code = 200, .body = account + "\nMetrics:\n" + page.Text()};

@@ -5,6 +5,7 @@
 
 #include "exporter/app/space.h"
 #include "exporter/app/targets.h"
+#include "exporter/base/descriptors.h"
 #include "exporter/base/host.h"
 #include "exporter/drill/drill.h"
 #include "exporter/drill/programs.h"
@@ -24,14 +25,32 @@ bool LooksTheSame(const config::ClusterConfig& one, const config::ClusterConfig&
                      });
 }
 
+void ProvideDescriptors(const config::Config& config, Logger& log) {
+  std::uint64_t needed = 128;  // for listeners, requests and other programs
+  for (const config::ClusterConfig& cluster : config.clusters) {
+    // Each member has a connection for calls and one for its metrics page.
+    needed += 2 * cluster.endpoints.size();
+    if (!cluster.backup) continue;
+    needed += 4 + 4 * cluster.backup->destinations.size() + (cluster.backup->archive ? 4 : 0);
+  }
+  const std::uint64_t limit = RaiseDescriptorLimit();
+  if (limit >= needed) return;
+  log.Log(LogLevel::kWarn,
+          "the hard limit of open files is too low for this configuration; raise it with "
+          "LimitNOFILE in the unit, or with --ulimit nofile for a container",
+          {{"limit", limit}, {"needed", needed}});
+}
+
 }  // namespace
 
 std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config, const Env& env,
                                             metrics::Instruments& instruments) {
   if (!config.backup || config.backup->destinations.empty()) return nullptr;
-  return std::make_shared<offsite::Copier>(
+  auto copier = std::make_shared<offsite::Copier>(
       offsite::CopySourceOf(config), config.backup->destinations,
       offsite::CopyTools{env.files, env.clock, env.log, instruments});
+  for (const auto& each : copier->destinations()) each->store().summary().Maintain();
+  return copier;
 }
 
 collector::Observed ClusterRuntime::Observe(const Deadline& deadline, Sharing sharing) const {
@@ -43,6 +62,7 @@ collector::Observed ClusterRuntime::Observe(const Deadline& deadline, Sharing sh
 Result<std::shared_ptr<Runtime>> Runtime::Build(config::ValidConfig config, Common& common,
                                                 const Runtime* previous) {
   std::shared_ptr<Runtime> runtime(new Runtime(std::move(config), common));  // NOLINT: private
+  ProvideDescriptors(*runtime->config(), common.env.log);
   for (const config::ClusterConfig& cluster : runtime->config()->clusters) {
     WARDEN_RETURN_IF_ERROR(runtime->Add(cluster, previous).WithContext("cluster " + cluster.name));
   }

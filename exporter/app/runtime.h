@@ -23,11 +23,15 @@
 #include "exporter/drill/history.h"
 #include "exporter/drill/worker.h"
 #include "exporter/etcd/cluster.h"
+#include "exporter/health/disk_reader.h"
 #include "exporter/offsite/copier.h"
 
 namespace warden::app {
 
 class Targets;
+struct ClusterRuntime;
+
+std::unique_ptr<health::DiskReader> MakeDiskReader(const ClusterRuntime& cluster, const Env& env);
 
 // Null without a backup section, or one without destinations.
 std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config, const Env& env,
@@ -60,7 +64,8 @@ struct ClusterRuntime {
         drill_history(config.backup ? std::make_unique<drill::DrillHistory>(
                                           env.files, config.backup->directory, env.log)
                                     : nullptr),
-        endpoint_log(config.name) {}
+        endpoint_log(config.name),
+        disk(MakeDiskReader(*this, env)) {}
 
   using Sharing = collector::ClusterObserver::Sharing;
   // Observes the cluster as ClusterObserver::Observe does, and has the members' pages read.
@@ -82,6 +87,7 @@ struct ClusterRuntime {
   const std::shared_ptr<drill::DrillWorker> drills;
   const std::unique_ptr<drill::DrillHistory> drill_history;  // null without a backup section
   EndpointLog endpoint_log;
+  const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
 };
 
 // Thread-safe. Nothing of it waits for etcd but an observation.

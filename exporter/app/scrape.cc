@@ -91,6 +91,35 @@ health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env) {
           .drill_history = cluster.drill_history.get()};
 }
 
+std::unique_ptr<health::DiskReader> MakeDiskReader(const ClusterRuntime& cluster, const Env& env) {
+  if (!cluster.config.backup) return nullptr;
+  return std::make_unique<health::DiskReader>(
+      [&cluster, env] { return health::ReadDisk(SourcesOf(cluster, env)); });
+}
+
+std::vector<std::optional<health::BackupFacts>> ReadBackups(
+    const std::vector<const ClusterRuntime*>& clusters, const Env& env, Milliseconds budget) {
+  const SteadyTime until = SystemClock().Steady() + budget;
+  std::vector<std::uint64_t> readings;
+  readings.reserve(clusters.size());
+  for (const ClusterRuntime* cluster : clusters) {
+    readings.push_back(cluster->disk ? cluster->disk->Request() : 0);
+  }
+  std::vector<std::optional<health::BackupFacts>> facts(clusters.size());
+  for (std::size_t i = 0; i < clusters.size(); ++i) {
+    if (!clusters[i]->disk) continue;
+    facts[i] = health::GatherBackups(SourcesOf(*clusters[i], env),
+                                     clusters[i]->disk->Await(readings[i], until));
+  }
+  return facts;
+}
+
+std::vector<std::optional<health::BackupFacts>> ReadBackups(Runtime& runtime, Milliseconds budget) {
+  std::vector<const ClusterRuntime*> clusters;
+  for (const auto& cluster : runtime.clusters()) clusters.push_back(cluster.get());
+  return ReadBackups(clusters, runtime.env(), budget);
+}
+
 collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
                                  const collector::Observed& observed, Milliseconds budget) {
   const etcd::ClusterView& view = observed.observation->Wait();
@@ -108,9 +137,10 @@ collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterR
 }
 
 std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
-                                        const ClusterRuntime& cluster) {
-  if (!cluster.config.backup) return std::nullopt;
-  const health::BackupFacts facts = health::GatherBackups(SourcesOf(cluster, env));
+                                        const ClusterRuntime& cluster,
+                                        const std::optional<health::BackupFacts>& found) {
+  if (!found) return std::nullopt;
+  const health::BackupFacts& facts = *found;
   const backup::Subject& catalogue = facts.catalogue;
   if (!catalogue.listing) {
     env.log.Log(LogLevel::kError, "cannot read the catalogue of backups",
@@ -123,8 +153,9 @@ std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
   drill::RenderDrills(
       page, {.cluster = catalogue.cluster, .plan = facts.drill_plan, .now = catalogue.now},
       *facts.drills);
-  const backup::Manifest* newest = catalogue.listing ? catalogue.listing->NewestGood() : nullptr;
-  if (newest == nullptr || !newest->revision) return std::nullopt;
+  if (!catalogue.listing) return std::nullopt;
+  const std::optional<backup::Manifest>& newest = catalogue.listing->newest_good;
+  if (!newest || !newest->revision) return std::nullopt;
   return SavedState{.cluster_id = newest->cluster_id, .revision = *newest->revision};
 }
 
@@ -166,8 +197,11 @@ metrics::Page Scrape(Runtime& runtime, const Selection& selection, Milliseconds 
   }
   // The disk is read while the clusters answer.
   std::vector<std::optional<SavedState>> saved(runtime.clusters().size());
-  for (std::size_t i = 0; selection.backups && i < saved.size(); ++i) {
-    saved[i] = RenderBackups(page, runtime.env(), *runtime.clusters()[i]);
+  if (selection.backups) {
+    const auto facts = ReadBackups(runtime, budget);
+    for (std::size_t i = 0; i < saved.size(); ++i) {
+      saved[i] = RenderBackups(page, runtime.env(), *runtime.clusters()[i], facts[i]);
+    }
   }
   for (std::size_t i = 0; i < observed.size(); ++i) {
     RenderCluster(page, runtime, *runtime.clusters()[i], observed[i], budget);

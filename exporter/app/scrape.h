@@ -40,6 +40,12 @@ health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env);
 collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
                                  const collector::Observed& observed, Milliseconds budget);
 
+// Returns the facts of each cluster that has a backup section. What the disk has not told within
+// the budget is unknown.
+std::vector<std::optional<health::BackupFacts>> ReadBackups(
+    const std::vector<const ClusterRuntime*>& clusters, const Env& env, Milliseconds budget);
+std::vector<std::optional<health::BackupFacts>> ReadBackups(Runtime& runtime, Milliseconds budget);
+
 // What the newest good backup holds.
 struct SavedState {
   std::uint64_t cluster_id = 0;
@@ -48,7 +54,8 @@ struct SavedState {
 // Adds what the cluster's catalogue, jobs, copies and drills say; nothing without a backup section.
 // Returns the state of the newest good backup, if there is one that tells.
 std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
-                                        const ClusterRuntime& cluster);
+                                        const ClusterRuntime& cluster,
+                                        const std::optional<health::BackupFacts>& found);
 // What a restore of that would lose now; nothing if either is unknown, or the cluster is another.
 void RenderAtRisk(metrics::Page& page, const ClusterRuntime& cluster,
                   const collector::Observed& observed, const std::optional<SavedState>& saved);

@@ -1,5 +1,6 @@
 #include "exporter/app/serve.h"
 
+#include <atomic>
 #include <csignal>
 #include <ctime>
 #include <optional>
@@ -49,29 +50,32 @@ class Signals {
   sigset_t before_{};
 };
 
-// Reads the configuration again whenever asked to, on a thread of its own, so that a reload which
-// takes long delays no SIGTERM.
+// Reads the configuration again whenever asked to, in the background, so that a reload which takes
+// long delays no SIGTERM.
 class Reloads {
  public:
   Reloads(Host& host, Supervision& supervision) : host_(host), supervision_(supervision) {
-    thread_.Start({}, [this](const std::stop_token& stop) { Run(stop); });
+    work_.Start({}, {.round = [this](const std::stop_token& /*stop*/) { return Reload(); }});
   }
 
   // Requests during a reload are answered by one more after it: the file may have changed since.
-  void Request() { thread_.Wake(); }
+  void Request() {
+    is_requested_ = true;
+    work_.Wake();
+  }
 
  private:
-  void Run(const std::stop_token& stop) {
-    while (!stop.stop_requested()) {
-      if (!thread_.Rest(stop)) continue;
-      supervision_.Reloading();
-      supervision_.Reloaded(host_.Reload());  // A failure is logged and counted there.
-    }
+  Nanoseconds Reload() {
+    if (!is_requested_.exchange(false)) return kUntilWoken;
+    supervision_.Reloading();
+    supervision_.Reloaded(host_.Reload());  // A failure is logged and counted there.
+    return kUntilWoken;
   }
 
   Host& host_;
   Supervision& supervision_;
-  Background thread_;  // its end waits for the reload under way, which Host::RequestStop cuts short
+  std::atomic<bool> is_requested_ = false;
+  Background work_;  // its end waits for the reload under way, which Host::RequestStop cuts short
 };
 
 void LogServing(const Host& host, const http::Server& server, const ServeOptions& options,

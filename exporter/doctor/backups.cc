@@ -96,8 +96,8 @@ Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
 }
 
 Findings CheckNewest(const health::Sources& sources) {
-  const health::BackupFacts facts = health::GatherBackups(sources);
-  const std::optional<backup::Listing>& listing = facts.catalogue.listing;
+  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  const backup::SummaryPtr& listing = facts.catalogue.listing;
   const bool is_new = facts.unreadable.code() == Code::kNotFound;
   const bool is_empty = listing && listing->backups.empty() && listing->strangers.empty();
   const bool is_shared =
@@ -125,20 +125,20 @@ Findings CheckNewest(const health::Sources& sources) {
   const std::string when =
       Relative(std::max(backups.saved, backups.saved_elsewhere).value(), facts.catalogue.now);
   if (backups.saved_elsewhere) {
-    checks.push_back({.severity = backups.backups.empty() ? Severity::kNote : Severity::kOk,
+    checks.push_back({.severity = backups.backups().empty() ? Severity::kNote : Severity::kOk,
                       .subject = "backups",
-                      .found = Count(backups.backups.size(), "backup") +
+                      .found = Count(backups.backups().size(), "backup") +
                                " on this machine; according to its record in etcd, another "
                                "etcd-warden has the newest backup, which was due " +
                                when,
-                      .advice = backups.backups.empty()
+                      .advice = backups.backups().empty()
                                     ? "check on the other machine that this backup exists"
                                     : ""});
     return checks;
   }
-  checks.push_back(
-      {.subject = "backups",
-       .found = Count(backups.backups.size(), "backup") + ", the newest verified backup " + when});
+  checks.push_back({.subject = "backups",
+                    .found = Count(backups.backups().size(), "backup") +
+                             ", the newest verified backup " + when});
   return checks;
 }
 

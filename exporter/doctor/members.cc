@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/etcd/membership.h"
@@ -88,7 +89,7 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
                       Files& files) {
   const auto members = etcd::AgreedMembers(view);
   if (!cluster.backup || !members || !RunsBeforeUpgrade(view)) return {};
-  const auto listing = backup::ListBackups(files, cluster.backup->directory);
+  const auto listing = backup::ListAbridged(files, cluster.backup->directory);
   const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
   if (newest == nullptr) return {};
   const auto in_database =

@@ -44,11 +44,8 @@ void AddListing(Cluster& cluster, const BackupFacts& facts) {
                "EtcdBackupUnknown");
     return;
   }
-  backups.backups = catalogue.listing->backups;
-  for (backup::Manifest& each : backups.backups) {
-    std::erase_if(each.holds,
-                  [&](const backup::Hold& hold) { return !hold.IsActive(catalogue.now); });
-  }
+  backups.stored = catalogue.listing;
+  backups.at = catalogue.now;
   backups.stored_bytes = catalogue.listing->stored_bytes;
   backups.damaged = static_cast<std::size_t>(
       std::ranges::count(catalogue.listing->strangers, true, &backup::Stranger::damaged));
@@ -108,9 +105,6 @@ void AddJobs(Cluster& cluster, const backup::Subject& catalogue) {
 void AddDestinations(Cluster& cluster, const BackupFacts& facts) {
   cluster.backups->destinations = facts.destinations;
   for (const offsite::DestinationSubject& each : facts.destinations) {
-    for (const backup::Manifest& copy : each.copies) {
-      cluster.backups->copies[copy.id].push_back(each.name);
-    }
     if (!each.state.last_attempt || each.state.up()) continue;
     AddFinding(cluster, Severity::kWarning, "copies to " + each.name + " fail: " + each.state.error,
                "EtcdBackupCopyFailing");

@@ -28,12 +28,15 @@ std::string Member::Label() const {
 
 std::size_t Backups::CountQuarantined() const {
   return static_cast<std::size_t>(std::ranges::count_if(
-      backups, [](const backup::Manifest& backup) { return !backup.quarantined.empty(); }));
+      backups(), [](const backup::Brief& backup) { return !backup.quarantined.empty(); }));
 }
 
 std::vector<std::string> Backups::CopiesOf(const std::string& id) const {
-  const auto found = copies.find(id);
-  return found == copies.end() ? std::vector<std::string>() : found->second;
+  std::vector<std::string> names;
+  for (const offsite::DestinationSubject& each : destinations) {
+    if (each.copies->Find(id) != nullptr) names.push_back(each.name);
+  }
+  return names;
 }
 
 const drill::DrillReceipt* Backups::LastDrill() const {

@@ -67,7 +67,8 @@ struct Consistency {
 
 struct Backups {
   std::string unreadable;                 // why the catalogue cannot be read; empty: it was
-  std::vector<backup::Manifest> backups;  // newest first, with the holds that are in force
+  backup::SummaryPtr stored = backup::Summarize({});
+  WallTime at{};  // of these facts; it decides which holds are in force
   std::size_t damaged = 0;
   // By the newest good backup, or by a run that found nothing changed since.
   std::optional<WallTime> saved;
@@ -77,8 +78,6 @@ struct Backups {
   std::uint64_t stored_bytes = 0;
   std::optional<std::uint64_t> free_bytes;
   std::vector<offsite::DestinationSubject> destinations;
-  // By the id of the backup: the names of the destinations that have it.
-  std::map<std::string, std::vector<std::string>> copies;
   std::optional<archive::Standing> archive;  // nullopt: there is no continuous archive
   // By the destination: the newest time that can be restored from there alone.
   std::map<std::string, std::optional<WallTime>> archive_copied;
@@ -87,7 +86,9 @@ struct Backups {
   std::vector<drill::DrillReceipt> drills;  // newest first
   std::optional<drill::DrillPlan> drill_plan;
 
+  const std::vector<backup::Brief>& backups() const { return stored->backups; }  // newest first
   std::size_t CountQuarantined() const;
+  // The names of the destinations that have the backup.
   std::vector<std::string> CopiesOf(const std::string& id) const;
   const drill::DrillReceipt* LastDrill() const;  // nullptr: there was none
 };

@@ -29,19 +29,20 @@ std::vector<backup::Job> LoadJobs(const Sources& sources) {
   return jobs.ok() ? *std::move(jobs) : std::vector<backup::Job>();
 }
 
-std::vector<offsite::DestinationSubject> GatherDestinations(
-    const Sources& sources, const std::optional<backup::Listing>& listing) {
+std::vector<offsite::DestinationSubject> GatherDestinations(const Sources& sources,
+                                                            const backup::SummaryPtr& listing) {
   const config::BackupConfig& backup = *sources.config.backup;
   std::vector<offsite::DestinationSubject> subjects;
   for (const config::DestinationConfig& destination : backup.destinations) {
     const offsite::DestinationStore store(sources.files, backup.directory, destination.name);
     subjects.push_back({.name = destination.name, .state = store.State()});
-    if (auto copies = store.List(); copies.ok()) subjects.back().copies = *std::move(copies);
+    const auto copies = store.summary().Read(backup::Freshness::kRecent);
+    if (copies.ok()) subjects.back().copies = *copies;
   }
   if (sources.copier == nullptr || !listing) return subjects;
   for (std::size_t i = 0; i < subjects.size(); ++i) {
-    const auto pending = sources.copier->destinations().at(i)->Pending(*listing);
-    if (pending.ok()) subjects[i].pending = pending->size();
+    subjects[i].pending =
+        sources.copier->destinations().at(i)->CountPending(listing, subjects[i].copies);
   }
   return subjects;
 }
@@ -97,7 +98,24 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
   return facts;
 }
 
-BackupFacts GatherBackups(const Sources& sources) {
+DiskFacts DiskFacts::Unknown(const Status& cause) {
+  return {.listing = nullptr,
+          .unreadable = cause,
+          .drills = std::make_shared<const Result<std::vector<drill::DrillReceipt>>>(cause)};
+}
+
+DiskFacts ReadDisk(const Sources& sources) {
+  const Files::Path& directory = sources.config.backup->directory;
+  const Result<backup::SummaryPtr> listing =
+      backup::SummaryCache::Of(sources.files, directory)->Read(backup::Freshness::kRecent);
+  DiskFacts disk{.listing = listing.ok() ? *listing : nullptr, .unreadable = listing.status()};
+  if (const auto free = sources.files.FreeBytes(directory); free.ok()) disk.free_bytes = *free;
+  disk.destinations = GatherDestinations(sources, disk.listing);
+  disk.drills = LoadDrills(sources);
+  return disk;
+}
+
+BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
   const config::BackupConfig& backup = *sources.config.backup;
   const WallTime now = sources.clock.Now();
   BackupFacts facts{
@@ -107,22 +125,17 @@ BackupFacts GatherBackups(const Sources& sources) {
                     .due = backup::LatestDue(backup.schedules, now),
                     .now = now},
       .drill_plan = PlanOfDrills(sources)};
-  Result<backup::Listing> listing = sources.worker
-                                        ? sources.worker->List()
-                                        : backup::ListBackups(sources.files, backup.directory);
-  facts.unreadable = listing.status();
-  if (listing.ok()) facts.catalogue.listing = *std::move(listing);
+  facts.unreadable = std::move(disk.unreadable);
+  facts.catalogue.listing = std::move(disk.listing);
   if (sources.worker != nullptr) facts.catalogue.next_run = sources.worker->NextRun();
-  if (const auto free = sources.files.FreeBytes(backup.directory); free.ok()) {
-    facts.catalogue.free_bytes = *free;
-  }
-  facts.destinations = GatherDestinations(sources, facts.catalogue.listing);
+  facts.catalogue.free_bytes = disk.free_bytes;
+  facts.destinations = std::move(disk.destinations);
   if (backup.archive) {
     facts.archive = sources.archiver != nullptr
                         ? sources.archiver->Subject()
                         : archive::ReadStoredSubject(backup, sources.files, sources.clock);
   }
-  facts.drills = LoadDrills(sources);
+  facts.drills = std::move(disk.drills);
   return facts;
 }
 

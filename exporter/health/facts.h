@@ -64,7 +64,22 @@ struct BackupFacts {
   drill::DrillHistory::Receipts drills;
   std::optional<drill::DrillPlan> drill_plan;
 };
-// Reads the disk. The cluster has a section `backup`.
-BackupFacts GatherBackups(const Sources& sources);
+
+// The part of the facts that is on the disk.
+struct DiskFacts {
+  backup::SummaryPtr listing;
+  Status unreadable;  // why there is no listing
+  std::optional<std::uint64_t> free_bytes = {};
+  std::vector<offsite::DestinationSubject> destinations = {};
+  drill::DrillHistory::Receipts drills = {};
+
+  // Nothing is known, for this reason.
+  static DiskFacts Unknown(const Status& cause);
+};
+
+// For both functions, the cluster has a section `backup`.
+DiskFacts ReadDisk(const Sources& sources);
+// In a daemon, it does not read the disk.
+BackupFacts GatherBackups(const Sources& sources, DiskFacts disk);
 
 }  // namespace warden::health

@@ -34,11 +34,11 @@ Html Options(std::initializer_list<std::pair<std::string_view, std::string_view>
 }
 
 // The forms to pin and unpin one backup. They open in the row of the backup.
-Html PinForm(const Cluster& cluster, const backup::Manifest& backup, const Reader& reader) {
+Html PinForm(const Cluster& cluster, const backup::Brief& backup, const Reader& reader) {
   const std::string id = cluster.name + "-" + backup.id;
   const Html which = Hidden("cluster", cluster.name) + Hidden("backup", backup.id);
   Html unpin;
-  if (!backup.holds.empty()) {
+  if (backup.pinned(cluster.backups->at)) {
     unpin =
         Form(kUnpin, which + Hidden("token", reader.unpin_token) +
                          Tag("button",
@@ -65,27 +65,27 @@ Html PinForm(const Cluster& cluster, const backup::Manifest& backup, const Reade
                          "Pin the backup of " + Absolute(backup.created));
 }
 
-Html ProofOf(const backup::Manifest& backup) {
+Html ProofOf(const backup::Brief& backup) {
   if (!backup.quarantined.empty()) {
     return Mark("bad", "quarantined") + Tag("span", {{"class", "sub"}}, backup.quarantined);
   }
   const std::string level = "level " + std::to_string(backup.verification_level);
   return Mark(backup.verification_level >= 2 ? "ok" : "warn", level) +
-         Tag("span", {{"class", "sub"}}, snapshot::Describe(backup.attestation));
+         Tag("span", {{"class", "sub"}}, backup.attestation);
 }
 
-Html HoldsOf(const backup::Manifest& backup, WallTime now) {
+Html HoldsOf(const backup::Brief& backup, WallTime now) {
   Html html;
-  for (const backup::Hold& hold : backup.holds) {
+  for (const backup::Hold& hold : backup.ActiveHolds(now)) {
     Html text = "by " + hold.by;
     if (hold.until) text += ", ends " + RelativeTime(*hold.until, now);
     if (!hold.reason.empty()) text += ": " + hold.reason;
     html += Tag("span", {{"class", "sub"}}, text);
   }
-  return backup.holds.empty() ? Html("") : Mark("pin", "pinned") + html;
+  return !backup.pinned(now) ? Html("") : Mark("pin", "pinned") + html;
 }
 
-Html BackupTable(const Cluster& cluster, std::span<const backup::Manifest> backups,
+Html BackupTable(const Cluster& cluster, std::span<const backup::Brief> backups,
                  const Reader& reader) {
   Table table{.id = "backups-" + cluster.name,
               .caption = "Newest backups of " + cluster.name + "; times in UTC",
@@ -99,12 +99,12 @@ Html BackupTable(const Cluster& cluster, std::span<const backup::Manifest> backu
                           {"Pinned"}}};
   if (reader.may_act) table.columns.push_back({"Action"});
   Html rows;
-  for (const backup::Manifest& backup : backups) {
+  for (const backup::Brief& backup : backups) {
     const std::vector<std::string> copies = cluster.backups->CopiesOf(backup.id);
     const Html cells[] = {ProofOf(backup),
                           FormatBytes(backup.size_bytes),
                           backup.backup_class,
-                          AskedBy(backup.trigger),
+                          backup.asked_by,
                           backup.revision ? std::to_string(*backup.revision) : "unknown",
                           copies.empty() ? "none" : Join(copies, ", "),
                           HoldsOf(backup, reader.now)};
@@ -129,11 +129,9 @@ Html Destinations(const Backups& backups, WallTime now) {
     } else {
       text += each.state.up() ? Mark("ok", "works") : Mark("bad", "fails");
     }
-    text +=
-        " " + (each.copies.size() == 1 ? "1 copy" : std::to_string(each.copies.size()) + " copies");
-    if (!each.copies.empty()) {
-      text += ", the newest " + RelativeTime(each.copies.front().created, now);
-    }
+    const std::vector<backup::Brief>& copies = each.copies->backups;
+    text += " " + (copies.size() == 1 ? "1 copy" : std::to_string(copies.size()) + " copies");
+    if (!copies.empty()) text += ", the newest " + RelativeTime(copies.front().created, now);
     if (each.pending > 0) text += ", " + std::to_string(each.pending) + " not copied yet";
     if (!each.state.up() && !each.state.error.empty()) {
       text += Tag("span", {{"class", "sub"}}, each.state.error);
@@ -171,7 +169,7 @@ Html Facts(const Backups& backups, WallTime now) {
   facts += Fact("Next backup",
                 backups.next_run ? RelativeTime(*backups.next_run, now) : "not scheduled");
   std::string kept =
-      Count(backups.backups.size(), "backup") + ", " + FormatBytes(backups.stored_bytes);
+      Count(backups.backups().size(), "backup") + ", " + FormatBytes(backups.stored_bytes);
   if (backups.free_bytes) kept += "; " + FormatBytes(*backups.free_bytes) + " free";
   facts += Fact("On this machine", kept);
   if (backups.archive) facts += Fact("Continuous archive", ArchiveOf(backups, now));
@@ -186,9 +184,9 @@ Html BackupsPart(const Cluster& cluster, const Reader& reader, bool alone) {
   const Backups& backups = *cluster.backups;
   Html html = Tag("div", {{"class", "bar"}}, Tag("h3", "Backups") + TakeForm(cluster, reader)) +
               Facts(backups, reader.now);
-  if (backups.backups.empty()) return html;
+  if (backups.backups().empty()) return html;
   html += Timeline(cluster, reader.now);
-  const std::span<const backup::Manifest> all = backups.backups;
+  const std::span<const backup::Brief> all = backups.backups();
   const std::size_t shown = std::min(all.size(), alone ? kRowsAlone : kRows);
   html += BackupTable(cluster, all.first(shown), reader);
   if (shown < all.size()) {

@@ -24,18 +24,6 @@ Html MarkOf(JobState state) {
   return Mark("note", name);
 }
 
-std::string AskedBy(const backup::Trigger& trigger) {
-  switch (trigger.kind) {
-    case backup::TriggerKind::kWebhook:
-      return "alert " + trigger.alertname;
-    case backup::TriggerKind::kSchedule:
-      return "schedule " + trigger.schedule;
-    case backup::TriggerKind::kManual:
-      break;
-  }
-  return trigger.by.empty() ? "by hand" : trigger.by;
-}
-
 Html OutcomeOf(const Job& job, WallTime now) {
   if (job.state == JobState::kQueued) return "waits in the queue";
   if (job.is_freeing_space()) {
@@ -72,7 +60,7 @@ Html JobsTable(const Cluster& cluster, WallTime now) {
     const Html id = Tag("a", {{"href", "api/v1/jobs/" + EscapeQuery(job.id)}}, job.id);
     const Html row = HeadCell(FullTime(job.created, now) + Tag("span", {{"class", "sub id"}}, id)) +
                      Cell(table.columns[1], MarkOf(job.state)) +
-                     Cell(table.columns[2], AskedBy(job.trigger)) +
+                     Cell(table.columns[2], job.trigger.Describe()) +
                      Cell(table.columns[3], OutcomeOf(job, now)) + Cell(table.columns[4], took);
     rows += Tag("tr", {{"id", "job-" + cluster.name + "-" + job.id}, {"role", "row"}}, row);
   }

@@ -58,9 +58,9 @@ Json ToJson(const Member& member) {
   return json;
 }
 
-Json ToJson(const backup::Manifest& backup, const Backups& backups) {
+Json ToJson(const backup::Brief& backup, const Backups& backups) {
   Json holds = Json::array();
-  for (const backup::Hold& hold : backup.holds) {
+  for (const backup::Hold& hold : backup.ActiveHolds(backups.at)) {
     holds.push_back({{"by", hold.by}, {"until", TimeOrNull(hold.until)}, {"reason", hold.reason}});
   }
   return {{"id", backup.id},
@@ -69,14 +69,14 @@ Json ToJson(const backup::Manifest& backup, const Backups& backups) {
           {"size_bytes", backup.size_bytes},
           {"revision", OrNull(backup.revision)},
           {"class", backup.backup_class},
-          {"asked_by", AskedBy(backup.trigger)},
+          {"asked_by", backup.asked_by},
           {"quarantined", backup.quarantined},
           {"holds", std::move(holds)},
           {"copies", backups.CopiesOf(backup.id)}};
 }
 
 Json ToJson(const offsite::DestinationSubject& each) {
-  const auto& copies = each.copies;
+  const auto& copies = each.copies->backups;
   return {{"name", each.name},
           {"up", each.state.last_attempt ? Json(each.state.up()) : Json(nullptr)},
           {"error", each.state.error},
@@ -118,7 +118,7 @@ Json ToJson(const Backups& backups) {
   Json drills = Json::array();
   for (const drill::DrillReceipt& drill : backups.drills) drills.push_back(ToJson(drill));
   Json stored = Json::array();
-  for (const backup::Manifest& backup : backups.backups) stored.push_back(ToJson(backup, backups));
+  for (const backup::Brief& backup : backups.backups()) stored.push_back(ToJson(backup, backups));
   Json jobs = Json::array();
   for (const backup::Job& job : backups.jobs) jobs.push_back(backup::ToJson(job));
   return {

@@ -88,18 +88,6 @@ std::string Several(const std::vector<std::string>& names, std::size_t shown) {
   return text;
 }
 
-std::string AskedBy(const backup::Trigger& trigger) {
-  switch (trigger.kind) {
-    case backup::TriggerKind::kWebhook:
-      return "alert " + (trigger.alertname.empty() ? trigger.fingerprint : trigger.alertname);
-    case backup::TriggerKind::kSchedule:
-      return "schedule " + trigger.schedule;
-    case backup::TriggerKind::kManual:
-      break;
-  }
-  return trigger.by.empty() ? "by hand" : trigger.by;
-}
-
 Html SavedTimes(const Backups& backups, WallTime now) {
   Html text = backups.saved ? RelativeTime(*backups.saved, now) : Html("none on this machine");
   if (!backups.saved_elsewhere) return text;

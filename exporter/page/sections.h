@@ -34,8 +34,6 @@ Html RelativeTime(WallTime time, WallTime now);  // "5 min ago", the other as a 
 Html FullTime(WallTime time, WallTime now);      // "5 min ago", and the other below
 // "alice", "alice and bob", "alice, bob and 3 more".
 std::string Several(const std::vector<std::string>& names, std::size_t shown);
-// "schedule hourly", "alert etcdNoLeader", "user alice"
-std::string AskedBy(const backup::Trigger& trigger);
 // When the newest backup was taken here, and a newer one that another warden says it has.
 Html SavedTimes(const Backups& backups, WallTime now);
 // A table in a region of its own, which scrolls if it has to; on a narrow page each row is a card.

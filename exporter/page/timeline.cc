@@ -55,6 +55,12 @@ class Scale {
     const double part = Place(age) / Place(longest_);
     return Number(kNow - std::min(part, 1.0) * (kNow - kLeft)) + "%";
   }
+  // The time that is so many percent of the width to the left of `time`.
+  WallTime LeftOf(WallTime time, double percent) const {
+    const double place =
+        Place(std::max(now_ - time, Nanoseconds(0))) + percent / (kNow - kLeft) * Place(longest_);
+    return now_ - std::chrono::duration_cast<Nanoseconds>(std::expm1(place) * kHour);
+  }
   Nanoseconds longest() const { return longest_; }
 
  private:
@@ -68,19 +74,19 @@ Html Use(const std::string& symbol, const std::string& x, int y, const std::stri
                       Tag("use", {{"href", "#" + symbol}, {"x", x}, {"y", std::to_string(y)}}, {}));
 }
 
-std::string SymbolOf(const backup::Manifest& backup) {
+std::string SymbolOf(const backup::Brief& backup) {
   if (!backup.quarantined.empty()) return "mark-bad";
   if (backup.verification_level >= 3) return "mark-3";
   return backup.verification_level == 2 ? "mark-2" : "mark-0";
 }
 
-std::string Describe(const backup::Manifest& backup) {
+std::string Describe(const backup::Brief& backup, WallTime now) {
   std::string text =
       Absolute(backup.created) + " UTC, " +
       (backup.quarantined.empty() ? "level " + std::to_string(backup.verification_level)
                                   : "quarantined") +
-      ", " + FormatBytes(backup.size_bytes) + ", " + AskedBy(backup.trigger);
-  if (!backup.holds.empty()) text += ", pinned";
+      ", " + FormatBytes(backup.size_bytes) + ", " + backup.asked_by;
+  if (backup.pinned(now)) text += ", pinned";
   return text;
 }
 
@@ -117,16 +123,32 @@ Html Axis(const Scale& scale, int height) {
   return html;
 }
 
+// Of many backups, those whose marks would cover each other are left out, unless they are special.
+// The newest comes last, so that its mark is on top.
+std::vector<const backup::Brief*> ChooseMarks(const Backups& backups, const Scale& scale) {
+  constexpr std::size_t kFew = 50;
+  constexpr double kMarkPercent = 2;
+  std::vector<const backup::Brief*> marks;
+  WallTime free_until = WallTime::max();
+  for (const backup::Brief& backup : backups.backups()) {
+    const bool is_special = !backup.verified() || backup.pinned(backups.at);
+    if (backups.backups().size() > kFew && backup.created > free_until && !is_special) continue;
+    marks.push_back(&backup);
+    free_until = scale.LeftOf(backup.created, kMarkPercent);
+    if (marks.size() == kMarksMax) break;
+  }
+  std::ranges::reverse(marks);
+  return marks;
+}
+
 Html CatalogueLane(const Backups& backups, const Scale& scale, int top) {
   const int y = top + 26;
   Html html = LaneName("this machine", top) + LaneLine(y);
-  const std::size_t count = std::min(backups.backups.size(), kMarksMax);
-  // Draws the newest backup last, so that its mark is on top.
-  for (std::size_t i = count; i-- > 0;) {
-    const backup::Manifest& backup = backups.backups[i];
-    const std::string x = scale.At(backup.created);
-    html += Use(SymbolOf(backup), x, y, Describe(backup));
-    if (!backup.holds.empty()) html += Use("mark-pin", x, y, Describe(backup));
+  for (const backup::Brief* backup : ChooseMarks(backups, scale)) {
+    const std::string x = scale.At(backup->created);
+    const std::string title = Describe(*backup, backups.at);
+    html += Use(SymbolOf(*backup), x, y, title);
+    if (backup->pinned(backups.at)) html += Use("mark-pin", x, y, title);
   }
   if (backups.next_run) {
     html += Use("mark-next", Number(kRight) + "%", y, "next: " + Absolute(*backups.next_run));
@@ -138,12 +160,10 @@ Html DestinationLane(const Backups& backups, const offsite::DestinationSubject& 
                      const Scale& scale, int top) {
   const int y = top + 26;
   Html html = LaneName("copies: " + destination.name, top) + LaneLine(y);
-  const std::size_t count = std::min(backups.backups.size(), kMarksMax);
-  for (std::size_t i = count; i-- > 0;) {
-    const backup::Manifest& backup = backups.backups[i];
-    if (std::ranges::count(backups.CopiesOf(backup.id), destination.name) == 0) continue;
-    html += Use("mark-copy", scale.At(backup.created), y,
-                "copy of " + Absolute(backup.created) + " UTC");
+  for (const backup::Brief* backup : ChooseMarks(backups, scale)) {
+    if (destination.copies->Find(backup->id) == nullptr) continue;
+    html += Use("mark-copy", scale.At(backup->created), y,
+                "copy of " + Absolute(backup->created) + " UTC");
   }
   return html;
 }
@@ -194,9 +214,9 @@ Html Legend() {
 }
 
 std::string Summary(const Backups& backups, WallTime now) {
-  std::string text = Count(backups.backups.size(), "backup") + ", the oldest " +
-                     Relative(backups.backups.back().created, now) + ", the newest " +
-                     Relative(backups.backups.front().created, now);
+  std::string text = Count(backups.backups().size(), "backup") + ", the oldest " +
+                     Relative(backups.backups().back().created, now) + ", the newest " +
+                     Relative(backups.backups().front().created, now);
   if (backups.next_run) text += ", the next " + Relative(*backups.next_run, now);
   return text + ". The table below lists the newest backups.";
 }
@@ -205,9 +225,7 @@ std::string Summary(const Backups& backups, WallTime now) {
 
 Html Timeline(const Cluster& cluster, WallTime now) {
   const Backups& backups = *cluster.backups;
-  WallTime oldest = backups.backups.back().created;
-  for (const backup::Manifest& backup : backups.backups) oldest = std::min(oldest, backup.created);
-  const Scale scale(now - oldest, now);
+  const Scale scale(now - backups.backups().back().created, now);
   const bool failures = std::ranges::any_of(
       backups.jobs, [](const backup::Job& job) { return job.state == backup::JobState::kFailed; });
   const bool has_archive = backups.archive && backups.archive->kept;

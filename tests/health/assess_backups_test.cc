@@ -191,13 +191,15 @@ TEST(AddBackups, SaysWhereTheCopiesAreAndWhoHoldsWhat) {
   backup::Manifest& newest = backups.listing.backups[0];
   newest.holds = {{.by = "user alice", .since = kNow},
                   {.by = "alert X", .since = kNow, .until = kNow - Seconds(1)}};
-  backups.destinations = {{.name = "s3", .copies = {newest}}, {.name = "nas", .copies = {newest}}};
+  const backup::SummaryPtr copies = backup::Summarize({.backups = {newest}});
+  backups.destinations = {{.name = "s3", .copies = copies}, {.name = "nas", .copies = copies}};
   const Cluster cluster = ClusterWith(backups);
-  const backup::Manifest& shown = cluster.backups->backups[0];
-  ASSERT_EQ(shown.holds.size(), 1U);
-  EXPECT_EQ(shown.holds[0].by, "user alice");
+  const backup::Brief& shown = cluster.backups->backups()[0];
+  const std::vector<backup::Hold> holds = shown.ActiveHolds(cluster.backups->at);
+  ASSERT_EQ(holds.size(), 1U);
+  EXPECT_EQ(holds[0].by, "user alice");
   EXPECT_EQ(cluster.backups->CopiesOf(shown.id), (std::vector<std::string>{"s3", "nas"}));
-  EXPECT_TRUE(cluster.backups->CopiesOf(cluster.backups->backups[1].id).empty());
+  EXPECT_TRUE(cluster.backups->CopiesOf(cluster.backups->backups()[1].id).empty());
 }
 
 TEST(AddBackups, KeepsTheJobsThatGoOnAndTheLastThatEnded) {

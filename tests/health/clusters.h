@@ -48,13 +48,12 @@ struct BackupsOf {
       manifest.attestation = {.verdict = snapshot::Verdict::kAttested, .agreed = 2, .voters = 3};
       listing.backups.push_back(std::move(manifest));
     }
-    listing.stored_bytes = 20'480'000UL * static_cast<unsigned>(count);
   }
   // Adds them to the cluster.
   void AddTo(Cluster& cluster) const {
     AddBackups(cluster,
                {.catalogue = {.cluster = cluster.name,
-                              .listing = listing,
+                              .listing = backup::Summarize(listing),
                               .jobs = jobs,
                               .objective = objective,
                               .free_bytes = 50'000'000'000,

@@ -61,7 +61,7 @@ Cluster DegradedCluster(const std::string& name = "prod") {
   backups.listing.backups[4].holds = {{.by = "manual", .since = kNow, .reason = "before upgrade"}};
   backups.destinations = {{.name = "s3",
                            .state = {.last_attempt = kNow, .failures = 3, .error = "403 Forbidden"},
-                           .copies = {backups.listing.backups[2]},
+                           .copies = backup::Summarize({.backups = {backups.listing.backups[2]}}),
                            .pending = 2}};
   backups.jobs = {{.id = backup::IdOfBackup(48),
                    .state = backup::JobState::kSucceeded,
@@ -175,7 +175,7 @@ TEST(Page, NamesFromElsewhereStayText) {
   newest.holds = {{.by = kHostile, .since = kNow, .reason = kHostile}};
   backups.destinations = {{.name = kHostile,
                            .state = {.last_attempt = kNow, .failures = 1, .error = kHostile},
-                           .copies = {newest}}};
+                           .copies = backup::Summarize({.backups = {newest}})}};
   backups.jobs = {{.id = kHostile,
                    .state = backup::JobState::kFailed,
                    .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = kHostile},
