@@ -112,6 +112,7 @@ foreach(program lock_claimer restore_formats rewrite_database snapshot_hash)
 endforeach()
 warden_version_tests(archive "3.4;3.6" WARDEN_HASHER=$<TARGET_FILE:snapshot_hash>)
 warden_version_tests(archive_faults "3.4;3.7")
+warden_version_tests(age "3.4")
 warden_version_tests(defragment "3.4;3.7")
 warden_version_tests(space "3.4;3.7")
 warden_version_tests(slow_backup "${every_minor}")
@@ -170,7 +171,7 @@ warden_set_for_subjects(ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore kill_campaign lock
                         member_changes member_service restore_kill_campaign space)
-warden_set_for_subjects(COST 100 repairs)
+warden_set_for_subjects(COST 100 age repairs)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)
