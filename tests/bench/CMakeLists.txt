@@ -7,6 +7,9 @@ foreach(name fleet fleet_calls status_calls)
   target_link_libraries(${name} PRIVATE warden_proto warden_options)
 endforeach()
 
+add_executable(age_history age_history.cc)
+target_link_libraries(age_history PRIVATE warden_archive warden_options)
+
 # load writes to etcd, which the program's own slice of the API cannot.
 set(load_out ${CMAKE_CURRENT_BINARY_DIR}/proto_out)
 set(load_sources)
@@ -38,5 +41,5 @@ if(WARDEN_TESTS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
   set_tests_properties(bench.short soak.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON
                        ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:)
 else()
-  set_target_properties(fleet fleet_calls status_calls load PROPERTIES EXCLUDE_FROM_ALL ON)
+  set_target_properties(age_history fleet fleet_calls status_calls load PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

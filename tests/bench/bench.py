@@ -11,6 +11,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "deploy" / "quickstart")]
 
+import age  # noqa: E402
 import archive  # noqa: E402
 import archive_deletion  # noqa: E402
 import burst  # noqa: E402
@@ -45,6 +46,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "archive-deletion": archive_deletion.run,
     "archive-restore": archive.restore,
     "defragment": upkeep.run,
+    "age": age.run,
 }
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
 # No matter how busy the machine is.

@@ -1,7 +1,6 @@
 """Times, percentiles, and the rows of the table."""
 
 import math
-import os
 import re
 import socket
 import subprocess
@@ -121,8 +120,8 @@ def endpoints_up(answer: Answer) -> int:
 
 def processor_seconds(pid: int) -> float:
     """What a running process used since its start, in the kernel too."""
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    # The clock of the process, as clock_getcpuclockid(3) makes it.
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def peak_resident_bytes(pid: int) -> int:

@@ -1,0 +1,218 @@
+// Ages an installation with the writers of the product and a fast clock.
+//
+//   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS_OF_BACKUPS HOURS_OF_ARCHIVE
+//
+// The catalogue has one real backup. The installation gets hourly backups with copies, and an
+// archive with a change every second. Both end now. Only the bases of the first and of the last
+// hour have their own snapshot; the other backups are hard links. Prints the times of these two
+// bases.
+#include <filesystem>
+#include <iostream>
+#include <random>
+#include <span>
+
+#include "exporter/archive/bases.h"
+#include "exporter/archive/copies.h"
+#include "exporter/archive/merge.h"
+#include "exporter/archive/recorder.h"
+#include "exporter/base/number.h"
+#include "exporter/base/text.h"
+#include "exporter/config/config.h"
+#include "exporter/datadir/database.h"
+#include "exporter/datadir/encode.h"
+#include "exporter/snapshot/verify.h"
+
+namespace warden::bench {
+namespace {
+
+constexpr std::int64_t kHour = 3'600;
+constexpr std::int64_t kFirstRevision = 1'000'000;
+
+class FastClock final : public Clock {
+ public:
+  explicit FastClock(WallTime begin) : begin_(begin) {}
+  WallTime Now() const override { return begin_ + passed_; }
+  SteadyTime Steady() const override { return SystemClock().Steady() + passed_; }
+  void Set(std::int64_t second) { passed_ = Seconds(second); }
+
+ private:
+  WallTime begin_;
+  Seconds passed_{};
+};
+
+// A node of Kubernetes renews its lease.
+etcd::KeyEvent ChangeOf(std::int64_t revision) {
+  std::minstd_rand random(static_cast<std::uint32_t>(revision));
+  const std::string node = "node-" + std::to_string(revision % 10);
+  const std::string value = "k8s coordination.k8s.io/v1 Lease " + node + " kube-node-lease " +
+                            std::string(100, ' ') + FormatId(random()) + FormatId(random());
+  const auto number = static_cast<std::uint64_t>(revision);
+  return {.revision = revision,
+          .record = datadir::MessageWriter()
+                        .Bytes(1, "/registry/leases/kube-node-lease/" + node)
+                        .Varint(2, number)
+                        .Varint(3, number)
+                        .Varint(4, 1)
+                        .Bytes(5, value)
+                        .bytes()};
+}
+
+class Installation {
+ public:
+  Installation(const config::ClusterConfig& cluster, Files::Path originals, std::int64_t seconds)
+      : cluster_(cluster),
+        originals_(std::move(originals)),
+        clock_(std::chrono::floor<Seconds>(SystemClock().Now()) - Seconds(seconds)) {}
+
+  Status Age(std::int64_t hours, std::int64_t archived_hours) {
+    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(files_, originals_));
+    original_ = listing.backups.at(0);
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory()));
+    const std::int64_t first = hours - archived_hours;
+    for (std::int64_t hour = 0; hour < hours; ++hour) {
+      clock_.Set(hour * kHour);
+      const bool is_real = hour == 0 || hour == first || hour == hours - 1;
+      WARDEN_RETURN_IF_ERROR(is_real ? AddBase(hour * kHour) : AddLinkedBackup(hour * kHour));
+      if (hour == first || hour == hours - 1) std::cout << FormatTime(clock_.Now()) << "\n";
+    }
+    return Record(first * kHour, hours * kHour);
+  }
+
+ private:
+  const Files::Path& directory() const { return cluster_.backup->directory; }
+  const config::DestinationConfig& destination() const { return cluster_.backup->destinations[0]; }
+
+  backup::Manifest Dated(backup::Manifest manifest, std::int64_t second) const {
+    manifest.id = backup::MakeId(clock_.Now(), static_cast<std::uint32_t>(second));
+    manifest.file = backup::SnapshotName(manifest.id);
+    manifest.started = manifest.created = clock_.Now();
+    manifest.revision = manifest.revision_before = kFirstRevision + second;
+    manifest.trigger = {.kind = backup::TriggerKind::kSchedule, .schedule = "every 1h"};
+    return manifest;
+  }
+
+  Status AddBase(std::int64_t second) {
+    base_ = Dated(original_, second);
+    const Files::Path path = directory() / (base_.file + std::string(kPartialSuffix));
+    WARDEN_ASSIGN_OR_RETURN(const archive::OpenSnapshot from,
+                            archive::OpenSnapshotFile(files_, originals_ / original_.file));
+    WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Create(path));
+    datadir::RecordEdits records;
+    records.more = [&](const datadir::RecordEdits::Add& add) {
+      return add(datadir::RevisionKey(*base_.revision, 0), ChangeOf(*base_.revision).record);
+    };
+    datadir::BucketEdits none;
+    WARDEN_RETURN_IF_ERROR(
+        datadir::WriteDatabase({*from.file, from.database_bytes}, none, *file, {}, {}, records)
+            .status());
+    WARDEN_ASSIGN_OR_RETURN(const auto written, files_.Open(path));
+    WARDEN_ASSIGN_OR_RETURN(const std::string trailer, archive::HashFile(*written, {}));
+    WARDEN_RETURN_IF_ERROR(file->Append(std::as_bytes(std::span(trailer))));
+    WARDEN_ASSIGN_OR_RETURN(const auto verified, snapshot::VerifyFile(files_, path, {}));
+    base_.size_bytes = verified.size_bytes;
+    base_.sha256 = verified.sha256;
+    base_.database_sha256 = verified.database_sha256;
+    WARDEN_RETURN_IF_ERROR(backup::PublishBackup(files_, directory(), base_));
+    WARDEN_ASSIGN_OR_RETURN(
+        copy_,
+        offsite::CopyBackup(offsite::CopySourceOf(cluster_), base_, destination(), copies_,
+                            {files_, clock_, *log_, instruments_}, {.at = SteadyTime::max()}));
+    return {};
+  }
+
+  Status AddLinkedBackup(std::int64_t second) {
+    const backup::Manifest backup = Dated(base_, second);
+    std::filesystem::create_hard_link(directory() / base_.file, directory() / backup.file);
+    WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files_, directory(), backup));
+    backup::Manifest copy = Dated(copy_, second);
+    copy.stored->file.replace(0, copy.id.size(), copy.id);
+    const Files::Path there = destination().remote;
+    std::filesystem::create_hard_link(there / copy_.stored->file, there / copy.stored->file);
+    WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files_, there, copy));
+    return copies_.Record(copy);
+  }
+
+  // Before the last day, a segment has five minutes, as it has after its first merge.
+  Status Record(std::int64_t first, std::int64_t end) {
+    archive::Recorder recorder(store_, clock_, {.segment_time = Seconds(0)});
+    clock_.Set(first);
+    const std::uint64_t id = original_.cluster_id;
+    WARDEN_RETURN_IF_ERROR(
+        recorder.Accept({.cluster_id = id, .revision = kFirstRevision + first, .is_first = true}));
+    for (std::int64_t second = first + 1; second <= end; ++second) {
+      const std::int64_t revision = kFirstRevision + second;
+      recorder.NotePulse({.revision = revision - 1, .at = clock_.Now(), .steady = clock_.Steady()});
+      clock_.Set(second);
+      WARDEN_RETURN_IF_ERROR(recorder.Accept(
+          {.cluster_id = id, .ends_a_revision = true, .events = {ChangeOf(revision)}}));
+      const bool is_last_day = end - second <= 24 * kHour;
+      if (second % (is_last_day ? 10 : 300) == 0) WARDEN_RETURN_IF_ERROR(recorder.Look());
+      if (second % (is_last_day ? 6 * kHour : 240 * kHour) != 0 && second != end) continue;
+      // The small segments reach the destination first, as they do in a daemon.
+      if (is_last_day) WARDEN_RETURN_IF_ERROR(copier_.Look({}));
+      WARDEN_RETURN_IF_ERROR(MergeAll());
+    }
+    WARDEN_RETURN_IF_ERROR(recorder.Change(recorder.recorded().chain, [&](archive::Chain& chain) {
+      chain.proven = kFirstRevision + end;
+    }));
+    WARDEN_RETURN_IF_ERROR(recorder.End("the installation was aged"));
+    WARDEN_RETURN_IF_ERROR(copier_.Look({}));
+    const archive::ArchiveDestination there(store_, directory(), destination(), {});
+    for (bool has_more = true; has_more;) {
+      WARDEN_ASSIGN_OR_RETURN(has_more, there.ReplaceParts(copier_.state(), {SteadyTime::max()}));
+    }
+    return {};
+  }
+
+  Status MergeAll() {
+    WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveListing listing, store_.List());
+    const auto facts_of = [&](const archive::SegmentFile& file) {
+      if (!facts_.contains(file.name)) {
+        facts_[file.name] = archive::SegmentFacts::Of(*store_.Read(file));
+      }
+      return facts_[file.name];
+    };
+    const config::ArchiveConfig& rules = *cluster_.backup->archive;
+    for (const archive::Merge& merge : archive::PlanMerges(
+             listing, facts_of, {rules.merge_after, rules.keep_within}, clock_.Now())) {
+      WARDEN_RETURN_IF_ERROR(archive::ExecuteMerge(store_, merge, {}).status());
+    }
+    return {};
+  }
+
+  const config::ClusterConfig& cluster_;
+  const Files::Path originals_;
+  FastClock clock_;
+  PosixFiles files_;
+  const std::unique_ptr<Logger> log_ = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+  metrics::Instruments instruments_;
+  backup::Manifest original_;
+  backup::Manifest base_;
+  backup::Manifest copy_;
+  offsite::DestinationStore copies_{files_, directory(), destination().name};
+  const archive::ArchiveStore store_{files_, directory()};
+  std::map<std::string, archive::SegmentFacts> facts_;
+  archive::StandingBoard board_;
+  archive::SegmentCopier copier_{
+      {cluster_.name, directory(), clock_, *log_, board_, [] { return DigestKeys(); }, [] {}},
+      store_,
+      destination()};
+};
+
+Status AgeInstallation(std::span<char*> arguments) {
+  if (arguments.size() != 5) return {Code::kInvalidArgument, "four arguments are required"};
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(arguments[1]));
+  const std::int64_t hours = ParseNumber<std::int64_t>(arguments[3]).value_or(1);
+  return Installation(config->clusters[0], arguments[2], hours * kHour)
+      .Age(hours, ParseNumber<std::int64_t>(arguments[4]).value_or(1));
+}
+
+}  // namespace
+}  // namespace warden::bench
+
+int main(int count, char** arguments) {
+  const warden::Status aged =
+      warden::bench::AgeInstallation({arguments, static_cast<std::size_t>(count)});
+  if (!aged.ok()) std::cerr << "age_history: " << aged.message() << "\n";
+  return aged.ok() ? 0 : 1;
+}
