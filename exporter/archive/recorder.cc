@@ -131,7 +131,16 @@ Status Recorder::Begin(const etcd::WatchMessage& message) {
   return store_.Save(*chain_);
 }
 
+void Recorder::NoteArrival(const etcd::WatchMessage& message) {
+  const SteadyTime now = clock_.Steady();
+  const WallTime arrived = clock_.Now() - (now - message.arrived.value_or(now));
+  // The two clocks are read one after the other, which must not put the times out of order.
+  const bool is_jitter = arrived < arrived_ && arrived_ - arrived < Milliseconds(50);
+  if (!is_jitter) arrived_ = arrived;
+}
+
 Status Recorder::Accept(const etcd::WatchMessage& message) {
+  NoteArrival(message);
   if (message.is_first) {
     // What came of a revision over an earlier connection comes again.
     pending_revision_ = 0;
@@ -211,8 +220,7 @@ Status Recorder::AppendRevision() {
 
 Status Recorder::Append(std::int64_t revision, std::string content) {
   if (!file_) WARDEN_RETURN_IF_ERROR(Open(revision));
-  const WallTime arrived = clock_.Now();
-  buffer_ += EncodeFrameHead(arrived, content, tracker_->Arrive(revision));
+  buffer_ += EncodeFrameHead(arrived_, content, tracker_->Arrive(revision));
   if (content.size() < kBufferBytes) {
     buffer_ += content;
   } else {

@@ -106,6 +106,7 @@ class Recorder {
   bool ArePeriodsDue(SteadyTime now) const;
   // Whether the newest revision, which came again, is what the archive has.
   bool IsKnown(std::string_view content) const;
+  void NoteArrival(const etcd::WatchMessage& message);
   Status Append(std::int64_t revision, std::string content);
   Status Open(std::int64_t first);
   Status Flush();
@@ -135,6 +136,7 @@ class Recorder {
   SteadyTime opened_{};
   std::string buffer_;
   std::optional<SteadyTime> dirty_since_;
+  WallTime arrived_{};  // of the newest message
   Recorded recorded_;
   std::set<std::int64_t> known_leases_;
   std::vector<std::int64_t> new_leases_;

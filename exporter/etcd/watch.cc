@@ -34,12 +34,14 @@ KeyEvent ToKeyEvent(const etcdserverpb::Event& event) {
 }
 
 // Gives the events of a response to the visitor, some thousands at a time.
-Status HandOver(const etcdserverpb::WatchResponse& response, const WatchStream::Visitor& visitor) {
+Status HandOver(const etcdserverpb::WatchResponse& response, SteadyTime arrived,
+                const WatchStream::Visitor& visitor) {
   constexpr std::size_t kEventsAtOnce = 4'096;
   WatchMessage message{.cluster_id = response.header().cluster_id(),
                        .revision = response.header().revision(),
                        .is_first = response.created(),
-                       .events = {}};
+                       .events = {},
+                       .arrived = arrived};
   etcdserverpb::Event event;
   for (const std::string& bytes : response.events()) {
     if (message.events.size() == kEventsAtOnce) {
@@ -91,15 +93,16 @@ class GrpcWatchStream final : public WatchStream {
     create.set_start_revision(options_.from);
     create.set_fragment(options_.in_fragments);
     token_ = connections_.TokenFor(connection_->endpoint, connections_.backup_tokens());
-    call_ = std::make_unique<WatchCall>(*connection_, token_.text, request, options_.on_news);
+    call_ = std::make_unique<WatchCall>(*connection_, token_.text, connections_.clock(), request,
+                                        options_.on_news);
   }
 
   std::optional<RpcError> TakeArrived(const Visitor& visitor) {
     const WatchCall::Arrived arrived = call_->Take();
-    for (const etcdserverpb::WatchResponse& response : arrived.responses) {
+    for (const auto& [response, at] : arrived.responses) {
       if (response.canceled()) return ExplainCancellation(response);
       has_begun_ = true;
-      if (Status taken = HandOver(response, visitor); !taken.ok()) return ToRpcError(taken);
+      if (Status taken = HandOver(response, at, visitor); !taken.ok()) return ToRpcError(taken);
     }
     if (arrived.end && !arrived.end->ok()) return Classify(*arrived.end, connection_->endpoint);
     if (arrived.end) {

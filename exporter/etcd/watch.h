@@ -29,6 +29,7 @@ struct WatchMessage {
   bool is_first = false;         // without events: from now on, none is left out
   bool ends_a_revision = false;  // false: the next message has more events of the last revision
   std::vector<KeyEvent> events;  // in the order of their transactions
+  std::optional<SteadyTime> arrived = {};  // a message can wait for its delivery; nullopt: just now
 };
 
 // A running watch, which has no thread of its own. Its end cancels the watch. For one thread.

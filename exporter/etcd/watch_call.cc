@@ -41,9 +41,12 @@ class WatchQueue {
   std::jthread thread_{[this] { Run(); }};
 };
 
-WatchCall::WatchCall(const Connection& member, const std::string& token,
+WatchCall::WatchCall(const Connection& member, const std::string& token, const Clock& clock,
                      etcdserverpb::WatchRequest request, std::function<void()> on_news)
-    : queue_(GetShared<WatchQueue>()), request_(std::move(request)), on_news_(std::move(on_news)) {
+    : clock_(clock),
+      queue_(GetShared<WatchQueue>()),
+      request_(std::move(request)),
+      on_news_(std::move(on_news)) {
   Prepare(context_, kWatchTime, token);
   // A member without a leader ends the watch. Otherwise it would send nothing.
   context_.AddMetadata("hasleader", "true");
@@ -84,7 +87,8 @@ void WatchCall::Continue(bool has_succeeded) {
   if (step_ == Step::kRead && !is_cancelled_) {
     for (const std::string& event : incoming_.events()) bytes_ += event.size();
     // A response that is used again would keep its largest size.
-    responses_.emplace_back().Swap(&incoming_);
+    responses_.push_back({.message = {}, .arrived = clock_.Steady()});
+    responses_.back().message.Swap(&incoming_);
     on_news_();
   }
   step_ = Step::kPaused;

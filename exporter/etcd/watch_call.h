@@ -20,14 +20,18 @@ class WatchQueue;
 // Reads only a little ahead of Take, so etcd waits for a slow disk. Thread-safe.
 class WatchCall {
  public:
+  struct Response {
+    etcdserverpb::WatchResponse message;
+    SteadyTime arrived;
+  };
   struct Arrived {
-    std::vector<etcdserverpb::WatchResponse> responses;
+    std::vector<Response> responses;
     std::optional<grpc::Status> end;  // follows the responses
   };
 
   // `on_news` is called when Take has something to return. It must not block, or call this object.
-  WatchCall(const Connection& member, const std::string& token, etcdserverpb::WatchRequest request,
-            std::function<void()> on_news);
+  WatchCall(const Connection& member, const std::string& token, const Clock& clock,
+            etcdserverpb::WatchRequest request, std::function<void()> on_news);
   // Cancels the call, and waits for its end.
   ~WatchCall();
   WatchCall(const WatchCall&) = delete;
@@ -43,6 +47,7 @@ class WatchCall {
   void Continue(bool has_succeeded) WARDEN_EXCLUDES(mutex_);
   void Read() WARDEN_REQUIRES(mutex_);
 
+  const Clock& clock_;
   const std::shared_ptr<WatchQueue> queue_;
   const etcdserverpb::WatchRequest request_;
   const std::function<void()> on_news_;
@@ -57,7 +62,7 @@ class WatchCall {
   CondVar ended_;
   Step step_ WARDEN_GUARDED_BY(mutex_) = Step::kStart;
   bool is_cancelled_ WARDEN_GUARDED_BY(mutex_) = false;
-  std::vector<etcdserverpb::WatchResponse> responses_ WARDEN_GUARDED_BY(mutex_);
+  std::vector<Response> responses_ WARDEN_GUARDED_BY(mutex_);
   std::size_t bytes_ WARDEN_GUARDED_BY(mutex_) = 0;  // of `responses_`
 };
 

@@ -1,5 +1,6 @@
 #include "exporter/archive/recorder.h"
 
+#include "exporter/archive/index.h"
 #include "tests/archive/recorded.h"
 
 namespace warden::archive {
@@ -37,6 +38,17 @@ class RecorderTest : public ArchiveTest {
   History history_{1};
   Recorder recorder_{store_, clock_, {.segment_time = Seconds(10)}};
 };
+
+TEST_F(RecorderTest, RecordsWhenAMessageArrivedAndNotWhenItWasDelivered) {
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(10)).ok());
+  etcd::WatchMessage message = MessageWith(history_, 11, 11);
+  message.arrived = clock_.Steady();
+  const WallTime arrived = clock_.Now();
+  clock_.Advance(Seconds(3));
+  ASSERT_TRUE(recorder_.Accept(message).ok());
+  ASSERT_TRUE(recorder_.Finish().ok());
+  EXPECT_EQ(TimesOf(*store_.Read(store_.List()->segments.at(0))).last, arrived);
+}
 
 TEST_F(RecorderTest, LosesNothingThatWasSyncedWhenThePowerFails) {
   for (std::uint32_t seed = 0; seed < 40; ++seed) {
