@@ -33,39 +33,12 @@ struct ClusterRuntime;
 
 std::unique_ptr<health::DiskReader> MakeDiskReader(const ClusterRuntime& cluster, const Env& env);
 
-// Null without a backup section, or one without destinations.
-std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config, const Env& env,
-                                            metrics::Instruments& instruments);
-
 // One cluster under one configuration of it; runtimes share it for as long as that stays the same.
 struct ClusterRuntime {
   ClusterRuntime(config::ClusterConfig its_config, std::shared_ptr<etcd::Cluster> its_cluster,
                  const Env& env, metrics::Instruments& instruments,
                  std::shared_ptr<backup::Worker> its_worker,
-                 std::shared_ptr<drill::DrillWorker> its_drills, TaskPool* readers)
-      : config(std::move(its_config)),
-        cluster(std::move(its_cluster)),
-        observer(std::make_unique<collector::ClusterObserver>(config.name, *cluster, instruments,
-                                                              config.discover)),
-        monitor(std::make_shared<collector::Monitor>(config, cluster, env.clock, readers)),
-        certificates(std::make_unique<collector::CertificateFiles>(config.tls)),
-        hash_checker(config.hashkv ? std::make_unique<collector::HashChecker>(
-                                         config.name, config.hashkv->interval,
-                                         collector::HashTools{*cluster, env.clock, instruments,
-                                                              [known_to = observer.get()] {
-                                                                return known_to->Known();
-                                                              }},
-                                         env.log)
-                                   : nullptr),
-        worker(std::move(its_worker)),
-        copier(MakeCopier(config, env, instruments)),
-        archiver(MakeArchiver(config, cluster, worker, env)),
-        drills(std::move(its_drills)),
-        drill_history(config.backup ? std::make_unique<drill::DrillHistory>(
-                                          env.files, config.backup->directory, env.log)
-                                    : nullptr),
-        endpoint_log(config.name),
-        disk(MakeDiskReader(*this, env)) {}
+                 std::shared_ptr<drill::DrillWorker> its_drills, TaskPool* readers);
 
   using Sharing = collector::ClusterObserver::Sharing;
   // Observes the cluster as ClusterObserver::Observe does, and has the members' pages read.
