@@ -76,7 +76,7 @@ TEST(Merge, APowerCutAtAnyStepLosesNothing) {
         [step](std::size_t change) { return (change + static_cast<std::size_t>(step)) % 2 == 0; });
     ASSERT_EQ(archive.ReadAll(), before) << step;
     ASSERT_TRUE(archive.MergeAll(archive.store_).ok()) << step;
-    ASSERT_EQ(archive.Segments().size(), 2U) << step;
+    ASSERT_EQ(std::ranges::count(archive.Segments(), false, &SegmentFile::is_open), 2) << step;
     ASSERT_EQ(archive.ReadAll(), before) << step;
   }
 }

@@ -11,6 +11,7 @@
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/store.h"
 #include "exporter/backup/manifest.h"
+#include "tests/archive/mentions.h"
 #include "tests/backup/backups.h"
 #include "tests/mvcc/history.h"
 #include "tests/support/fake_clock.h"
@@ -150,15 +151,5 @@ class ArchiveTest : public ::testing::Test, protected FilesInMemory, protected A
  protected:
   ArchiveTest() : ArchiveWriter(files_, backup::kDirectory) {}
 };
-
-inline bool Mentions(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
-inline bool HasRisk(const Findings& findings, const std::string& subject) {
-  return std::ranges::any_of(findings, [&](const Finding& each) {
-    return each.severity == Severity::kWarning && each.subject == subject;
-  });
-}
 
 }  // namespace warden::archive

@@ -170,8 +170,12 @@ class MemberReplace(VersionTest):
     def test_not_while_another_member_is_away(self) -> None:
         nodes = self.start("two-away")
         first, second, _ = nodes.all
-        for node in (first, second):
-            self.lose_data(node)
+        for node in (first, second):  # a restarted etcd without data can vote for a moment
+            (node.manifests / "etcd.yaml").rename(node.directory / "etcd.yaml")
+            port = node.member.client_port
+            wait_until(lambda port=port: ports.is_free(port), 20, f"{node.name} has ended")
+            shutil.rmtree(node.member.data / "member")
+        (first.directory / "etcd.yaml").rename(first.manifests / "etcd.yaml")
         done = self.command.run(*self.flags(nodes, first), "--command-timeout=2s")
         self.assertEqual(1, done.returncode, done.stdout)
         self.assertIn("restore a backup with `restore plan`", done.stderr)

@@ -14,12 +14,13 @@ namespace warden::offsite {
 
 class FussyRclone {
  public:
-  // `file` is a part of the path that cannot be read; `error` is what rclone prints then.
+  // `file` is a part of the path that cannot be read; `error` is what rclone prints then. Every
+  // download of a batch fails, too.
   FussyRclone(const std::string& file, const std::string& error) {
     const auto real = FindProgram("rclone");
     EXPECT_TRUE(real.has_value());
     const std::filesystem::path program = dir_.Write(
-        "rclone", "#!/bin/sh\ncase \"$1 $2\" in \"cat \"*'" + file +
+        "rclone", "#!/bin/sh\ncase \"$*\" in copy*--no-traverse*|\"cat \"*'" + file +
                       "'*) echo '2026/11/23 10:15:00 ERROR : " + error +
                       "' >&2; exit 1;; esac\nexec '" + real.value_or("").string() + "' \"$@\"\n");
     std::filesystem::permissions(program, std::filesystem::perms::owner_all);

@@ -67,7 +67,7 @@ TEST(MemberChange, DoesNotRiskTheQuorumForAnAddressOrALeader) {
   Look moving = MakeLook(3);
   moving.closed_urls = {update.peer_urls[0]};
   EXPECT_TRUE(PlanChange(update, moving).ok()) << "the member listens there after its restart";
-  moving.closed_urls.insert(moving.members[2].peer_urls.begin(), moving.members[2].peer_urls.end());
+  moving.closed_urls.insert(testing::MakeMember(3).peer_urls.front());
   EXPECT_TRUE(IsRefused(update, moving, "a restart could end the quorum"));
   EXPECT_TRUE(IsRefused({ChangeKind::kPromote, "m2"}, MakeLook(3, {2}), "does not answer"));
   EXPECT_TRUE(IsRefused({ChangeKind::kMoveLeader, "m2"}, MakeLook(3, {2}), "does not answer"));
