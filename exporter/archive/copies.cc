@@ -168,7 +168,10 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
     if (segment.last <= next.until[segment.chain]) continue;  // a part of a merged segment
     if (destination_.put_only) {
       const WallTime now = tools_.clock.Now();
-      next.folder = next.folder.value_or(UploadFolder{.name = {}, .since = now}).For(segment, now);
+      next.folder = next.folder.value_or(UploadFolder{.name = {}, .since = now})
+                        .For(segment, next.until[segment.chain], now);
+    } else {
+      next.folder.reset();
     }
     const Status added = batch.Add(segment, next.folder ? next.folder->name : "", deadline);
     if (added.code() == Code::kNotFound &&

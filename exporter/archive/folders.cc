@@ -10,11 +10,14 @@
 
 namespace warden::archive {
 
-UploadFolder UploadFolder::For(const SegmentFile& segment, WallTime now) const {
+UploadFolder UploadFolder::For(const SegmentFile& segment, std::int64_t copied,
+                               WallTime now) const {
   const bool is_of_other_chain = !name.empty() && name.find(segment.chain) == std::string::npos;
   if (!is_of_other_chain && std::chrono::abs(now - since) < std::chrono::hours(24)) return *this;
   const std::string date = FormatTime(now).substr(0, FormatTime(now).find('T'));
-  return {.name = date + "." + segment.chain + "." + std::to_string(segment.first), .since = now};
+  return {.name = date + "." + segment.chain + "." +
+                  std::to_string(std::max(segment.first, copied + 1)),
+          .since = now};
 }
 
 std::vector<SegmentFile> ParseFolders(const std::vector<std::string>& names) {

@@ -20,8 +20,9 @@ struct UploadFolder {
   std::string name;  // empty: the directory `archive` itself
   WallTime since{};
 
-  // Returns the folder for this segment: this folder, or a new folder.
-  UploadFolder For(const SegmentFile& segment, WallTime now) const;
+  // Returns the folder for this segment: this folder, or a new folder. The earlier folders have
+  // the revisions up to `copied`; a merged segment can begin before that.
+  UploadFolder For(const SegmentFile& segment, std::int64_t copied, WallTime now) const;
   void ListFields(RecordFields& fields) {
     fields("name", name);
     fields("since", since);

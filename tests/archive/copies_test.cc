@@ -186,6 +186,18 @@ TEST_F(ArchiveCopiesTest, ADestinationThatIsPutOnlyHasAFolderForEachLaterDay) {
   EXPECT_FALSE(*there->ListWanted());
 }
 
+TEST_F(ArchiveCopiesTest, AFolderThatBeginsWithAMergedSegmentFollowsTheEarlierFolders) {
+  SegmentFile segment = segments_[0];
+  segment.first = 78;
+  const UploadFolder first = UploadFolder().For(segment, 77, clock_.Now());
+  segment.first = 45;
+  const UploadFolder second = first.For(segment, 120, clock_.Now() + std::chrono::hours(25));
+  const std::vector<SegmentFile> folders = ParseFolders({first.name, second.name});
+  ASSERT_EQ(folders.size(), 2U);
+  EXPECT_EQ(folders[0].last, 120);
+  EXPECT_EQ(folders[1].name, second.name);
+}
+
 TEST_F(ArchiveCopiesTest, AQuarantineReachesTheDestination) {
   Chain chain = *store_.Load(segments_[0].chain);
   chain.quarantined = "a backup has other data";
