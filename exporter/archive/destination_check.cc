@@ -167,6 +167,11 @@ Status ArchiveDestination::CheckSegment(const SegmentFile& file, const SegmentFi
   }
   ++report.checked;
   if (code != Code::kDataLoss && code != Code::kUnauthenticated) return copy;
+  // The daemon may have merged the segment since the listing. It has read the new copy back.
+  if (file.is_there && there.FindReplacement(file).ok()) {
+    --report.checked;
+    return {};
+  }
   if (!is_good_here) return {Code::kDataLoss, copy.message()};
   WARDEN_RETURN_IF_ERROR(Upload(*source, deadline));
   if (source->name != file.name) WARDEN_RETURN_IF_ERROR(there.Remove({file.name}, deadline));

@@ -124,14 +124,19 @@ Result<bool> RemoteArchive::ListWanted() {
 }
 
 Result<SegmentFile> RemoteArchive::FindReplacement(const SegmentFile& part) {
-  if (!newer_) {
-    newer_.emplace();
+  // A listing for each of many lost segments would take hours.
+  constexpr int kLaterListingsMax = 8;
+  if (!newer_) newer_.emplace();
+  for (bool has_listed = false;; has_listed = true) {
+    // The last segment is of the newest merge.
+    const auto found = std::find_if(newer_->rbegin(), newer_->rend(),
+                                    [&](const SegmentFile& file) { return file.Covers(part); });
+    if (found != newer_->rend()) return *found;
+    if (has_listed || later_listings_ == kLaterListingsMax) break;
+    ++later_listings_;
     WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files,
                             offsite::MakeRclone(ArchiveAt(destination())).List(options_.deadline));
     for (const offsite::RemoteFile& file : files) AddSegment(file, "");
-  }
-  for (const SegmentFile& file : *newer_) {
-    if (file.Covers(part)) return file;
   }
   return Status(Code::kNotFound, "no other segment has these revisions");
 }
@@ -249,9 +254,10 @@ Result<std::string> RemoteArchive::ReadFile(const SegmentFile& file) {
 
 Result<Segment> RemoteArchive::Read(const SegmentFile& file) {
   Result<Checked> checked = Check(file);
-  if (checked.status().code() == Code::kDataLoss) {
-    const Result<SegmentFile> merged = FindReplacement(file);
-    if (merged.ok()) checked = Check(*merged);
+  // A merged segment can be merged again. Each replacement is larger, so the loop ends.
+  for (Result<SegmentFile> read = file; read.ok() && checked.status().code() == Code::kDataLoss;) {
+    read = FindReplacement(*read);
+    if (read.ok()) checked = Check(*read);
   }
   if (!checked.ok()) return checked.error().WithContext(file.name + " at " + destination().name);
   return std::move(checked->segment);

@@ -80,6 +80,8 @@ class RemoteArchive {
   // Compares the file with what this machine has uploaded, and needs no identity for that.
   // kNotFound: this machine has no record of the file.
   Status CompareWithRecord(const SegmentFile& file);
+  // Returns the merged segment that has replaced a part since the listing was made.
+  Result<SegmentFile> FindReplacement(const SegmentFile& part);
 
  private:
   struct Checked {
@@ -89,8 +91,6 @@ class RemoteArchive {
 
   Status ReadListing();
   void AddSegment(const offsite::RemoteFile& file, const std::string& folder);
-  // The merged segment that has replaced a part since the listing was made.
-  Result<SegmentFile> FindReplacement(const SegmentFile& part);
   Status ReadChains(const std::vector<std::string>& ids);
   Result<std::string> ReadStored(const std::string& name);
   Result<Checked> Check(const SegmentFile& file);
@@ -104,7 +104,8 @@ class RemoteArchive {
   std::set<std::string> downloaded_;
   std::set<std::string> unlisted_;                 // folders
   std::set<std::string> wanted_;                   // folders
-  std::optional<std::vector<SegmentFile>> newer_;  // segments that a second listing has added
+  std::optional<std::vector<SegmentFile>> newer_;  // segments that later listings have added
+  int later_listings_ = 0;
 };
 
 }  // namespace warden::archive
