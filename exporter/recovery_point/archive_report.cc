@@ -119,7 +119,14 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
                                     const offsite::FetchOptions& fetch, const Tools& tools) {
   std::vector<PlaceRanges> places(1);
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
-    if (!destination.put_only) places.push_back({.destination = destination.name});
+    if (destination.put_only) {
+      tools.progress.Note(
+          destination.name +
+          " is not listed, because it is put_only; a restore can read it with --from " +
+          destination.name);
+    } else {
+      places.push_back({.destination = destination.name});
+    }
   }
   for (PlaceRanges& place : places) {
     Result<archive::Coverage> coverage = FindRanges(cluster, place.destination, fetch, tools);
@@ -133,9 +140,10 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const Files::Path& identity_file, const Tools& tools) {
   const archive::ArchiveStore store(tools.files, cluster.backup->directory);
   if (const Status here = archive::CheckNewestIsHere(*cluster.backup, tools.files); !here.ok()) {
-    return {{.findings = {
-                 here.message() +
-                 "; `restore plan --from` reads it there, and the daemon begins a new chain"}}};
+    return {
+        {.findings = {
+             here.message() +
+             "; `restore plan --from` reads it there, and the daemon begins a new chain"}}};
   }
   if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);
