@@ -75,16 +75,25 @@ Result<std::vector<backup::Manifest>> Keeper::ListBackups(const ArchiveReader& a
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SummaryPtr summary,
       backup::SummaryCache::Of(tools_.files, tools_.catalogue)->Read(backup::Freshness::kNames));
-  std::map<std::uint64_t, std::int64_t> lowest;  // by the id of the cluster
+  struct Span {
+    const Chain* chain = nullptr;
+    std::int64_t first = 0;
+    std::int64_t last = 0;
+  };
+  std::vector<Span> spans;
   for (const Chain& chain : archive.listing().chains) {
-    const std::int64_t begin = std::max(chain.lowest_base(), archive.DeletedUntil(chain));
-    std::int64_t& known = lowest.try_emplace(chain.cluster_id, begin).first->second;
-    known = std::min(known, begin);
+    spans.push_back({.chain = &chain,
+                     .first = std::max(chain.lowest_base(), archive.DeletedUntil(chain)),
+                     .last = std::max(archive.listing().NewestOf(chain), chain.covered_revision)});
   }
   return summary->Expand([&](const backup::Brief& backup) {
-    const auto begin = lowest.find(backup.cluster_id);
+    // After a restore, all older backups have higher revisions than the new chain.
+    const auto matters = [&backup](const Span& span) {
+      return backup.cluster_id == span.chain->cluster_id && backup.revision >= span.first &&
+             (backup.revision <= span.last || backup.id >= span.chain->id);
+    };
     return &backup == summary->backups.data() || !backup.holds.empty() ||
-           (begin != lowest.end() && backup.revision >= begin->second);
+           std::ranges::any_of(spans, matters);
   });
 }
 
