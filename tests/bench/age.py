@@ -21,7 +21,7 @@ from measure import Row, Times, get, interleave, peak_resident_bytes, processor_
 from lab import ports
 from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway, fill
-from lab.waiting import LabError, wait_until
+from lab.waiting import LabError
 
 DAY = 24 * 3600
 COST_MAX = 1.5
@@ -122,11 +122,10 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
     for warden in wardens:
         warden.wait_warm(1)
 
-    def has_checked(warden: WarmWarden) -> bool:
-        return lab.short or warden.page().value("archive_copy_holes") == 0
-
-    # Once after its start, a daemon reads all segments, and checks its destination.
-    wait_until(lambda: all(map(has_checked, wardens)), 300, "the first checks", wardens, 2)
+    # After its start, a daemon reads all segments, and a minute later it checks its destination.
+    first = [processor_seconds(warden.pid) for warden in wardens]
+    time.sleep(0 if lab.short else 90)
+    checks = [processor_seconds(w.pid) - b for w, b in zip(wardens, first, strict=True)]
     window = 2 if lab.short else 62
     before = [processor_seconds(warden.pid) for warden in wardens]
     time.sleep(window)
@@ -138,6 +137,7 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
             list(pool.map(warden.time_scrape, ["/metrics"] * 40))
     peaks = [float(peak_resident_bytes(warden.pid)) for warden in wardens]
     return [
+        Row("age", "processor time of the first checks", *(f"{s:.1f} s" for s in checks)),
         _compare("scrape", scrapes),
         _compare("status page", pages),
         _compare_values("processor time between backups", idle, lambda part: f"{part:.2%}"),
@@ -171,9 +171,10 @@ def _measure_installations(lab: Laboratory) -> list[Row]:
         for far in (False, True)
         for base, name in enumerate(("oldest", "newest"))
     ]
+    starts = interleave(rounds, aged.time_start, young.time_start)
     return [
         *rows,
-        _compare("start until ready", interleave(rounds, aged.time_start, young.time_start), START_MAX),
+        _compare("start until ready", starts, START_MAX),
         Row("age", "first start, without the summaries", f"{first_start:.1f} s"),
         Row("age", "objects of a day at the destination", str(objects), "8640 without merges", "",
             f"<= {OBJECTS_MAX}", objects <= OBJECTS_MAX),
