@@ -67,4 +67,10 @@ std::optional<std::filesystem::path> FindProgram(std::string_view name) {
   return std::nullopt;
 }
 
+std::string GetVariable(const std::string& name) {
+  const std::vector<std::string> variables = EnvironmentWith({});
+  const auto set = std::ranges::find(variables, name, NameOf);
+  return set == variables.end() ? "" : set->substr(name.size() + 1);
+}
+
 }  // namespace warden

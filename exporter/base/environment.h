@@ -24,4 +24,7 @@ std::optional<std::string> ReplaceVariable(const std::string& name,
 // Where in PATH an executable file of that name is; a name with a slash is that file or nothing.
 std::optional<std::filesystem::path> FindProgram(std::string_view name);
 
+// Empty if the variable is not set.
+std::string GetVariable(const std::string& name);
+
 }  // namespace warden

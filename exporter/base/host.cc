@@ -16,4 +16,8 @@ std::string ProcessName() {
   return HostName() + ":" + std::to_string(getpid());
 }
 
+bool IsRoot() {
+  return ::getuid() == 0;
+}
+
 }  // namespace warden

@@ -11,4 +11,7 @@ std::string HostName();
 // "host:pid", for others that share something with this process.
 std::string ProcessName();
 
+// Whether this process was started by root.
+bool IsRoot();
+
 }  // namespace warden

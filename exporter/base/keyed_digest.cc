@@ -3,6 +3,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <openssl/rand.h>
 
 #include <algorithm>
 #include <array>
@@ -62,6 +63,12 @@ bool DigestKeys::Match(std::string_view text, std::string_view digest) const {
     const std::string own = HmacOf(key, text);
     return own.size() == digest.size() && CRYPTO_memcmp(own.data(), digest.data(), own.size()) == 0;
   });
+}
+
+Result<std::string> MakeRandomKey() {
+  std::array<std::uint8_t, 32> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) == 1) return FormatHex(bytes);
+  return Status(Code::kUnavailable, "the system gives no random bytes for a key");
 }
 
 }  // namespace warden

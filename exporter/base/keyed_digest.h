@@ -28,4 +28,7 @@ class DigestKeys {
   std::vector<std::string> keys_;
 };
 
+// 32 random bytes as hex digits, for keys and tokens.
+Result<std::string> MakeRandomKey();
+
 }  // namespace warden

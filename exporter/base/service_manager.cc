@@ -5,6 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -91,6 +92,19 @@ Status ServiceManager::Tell(std::initializer_list<std::string> lines) const {
       ::sendto(socket.get(), text.data(), text.size(), MSG_NOSIGNAL,
                reinterpret_cast<const sockaddr*>(&address), static_cast<socklen_t>(size));
   return sent < 0 ? SystemFailure() : Status();
+}
+
+std::string CredentialName(const std::filesystem::path& path) {
+  std::string name = path.relative_path().string();
+  std::ranges::replace(name, '/', '_');
+  return name;
+}
+
+std::filesystem::path PreferCredential(const std::filesystem::path& path) {
+  const std::filesystem::path directory = GetVariable("CREDENTIALS_DIRECTORY");
+  if (directory.empty() || path.empty()) return path;
+  const std::filesystem::path copy = directory / CredentialName(path);
+  return ::access(copy.c_str(), F_OK) == 0 ? copy : path;
 }
 
 }  // namespace warden

@@ -4,6 +4,7 @@
 // bring five libraries into a process that reads untrusted files.
 #pragma once
 
+#include <filesystem>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -45,5 +46,11 @@ class ServiceManager {
   const std::string socket_;
   const Nanoseconds watchdog_;
 };
+
+// The name under which LoadCredential= passes on the file at this absolute path: "etc_pki_ca.crt".
+std::string CredentialName(const std::filesystem::path& path);
+// Returns systemd's copy of the file if the service has one, and else the path itself. So the
+// service and the commands of root can share a configuration that names keys of root.
+std::filesystem::path PreferCredential(const std::filesystem::path& path);
 
 }  // namespace warden
