@@ -15,9 +15,9 @@ namespace warden::app {
 namespace {
 
 // Logs what works and can hardly be meant.
-Result<config::ValidConfig> LoadAndWarn(const std::filesystem::path& file, Logger& log) {
+Result<config::ValidConfig> LoadAndWarn(const config::Loader& loader, Logger& log) {
   std::vector<std::string> warnings;
-  Result<config::ValidConfig> config = config::Loader(file).Load(warnings);
+  Result<config::ValidConfig> config = loader.Load(warnings);
   for (const std::string& each : warnings) {
     log.Log(LogLevel::kWarn, "the configuration has a value that may be wrong", {{"at", each}});
   }
@@ -61,9 +61,11 @@ void LogChanges(const config::Config& before, const config::Config& after, Logge
 
 }  // namespace
 
-Result<std::unique_ptr<Host>> Host::Open(std::filesystem::path config_file, const Env& env) {
-  std::unique_ptr<Host> host(new Host(std::move(config_file), env));  // NOLINT: private
-  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, LoadAndWarn(host->config_file_, env.log));
+Result<std::unique_ptr<Host>> Host::Open(std::filesystem::path config_file, const Env& env,
+                                         std::string config_text) {
+  config::Loader loader(std::move(config_file), std::move(config_text));
+  std::unique_ptr<Host> host(new Host(std::move(loader), env));  // NOLINT: private
+  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, LoadAndWarn(host->loader_, env.log));
   LogWarnings(*config, env.log);
   WARDEN_ASSIGN_OR_RETURN(std::shared_ptr<Runtime> runtime,
                           Runtime::Build(std::move(config), host->common_));
@@ -131,7 +133,7 @@ Status Host::ReloadInTurn() {
 }
 
 Status Host::ReloadAlone() {
-  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, LoadAndWarn(config_file_, common_.env.log));
+  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, LoadAndWarn(loader_, common_.env.log));
   const std::shared_ptr<Runtime> before = runtime();
   if (config.text() == before->config().text()) {
     common_.env.log.Log(LogLevel::kInfo, "the configuration has not changed");

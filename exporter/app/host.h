@@ -7,6 +7,7 @@
 
 #include "exporter/app/common.h"
 #include "exporter/app/runtime.h"
+#include "exporter/config/loader.h"
 
 namespace warden::app {
 
@@ -14,8 +15,9 @@ namespace warden::app {
 class Host {
  public:
   // Reads the file and builds the first runtime; no job runs before Start. Fails as config::Load
-  // and Runtime::Build do.
-  static Result<std::unique_ptr<Host>> Open(std::filesystem::path config_file, const Env& env);
+  // and Runtime::Build do. `config_text` is as in config::Loader.
+  static Result<std::unique_ptr<Host>> Open(std::filesystem::path config_file, const Env& env,
+                                            std::string config_text = {});
   // Call it once; a reload waits for it.
   void Start() WARDEN_EXCLUDES(mutex_);
 
@@ -37,8 +39,7 @@ class Host {
   void RequestStop() { common_.stop.request_stop(); }
 
  private:
-  Host(std::filesystem::path config_file, const Env& env)
-      : config_file_(std::move(config_file)), common_{.env = env} {}
+  Host(config::Loader loader, const Env& env) : loader_(std::move(loader)), common_{.env = env} {}
   // The requests of the runtime before the one in use.
   struct Draining {
     std::weak_ptr<const void> life;
@@ -54,7 +55,7 @@ class Host {
   void BeginTurn() WARDEN_EXCLUDES(mutex_);
   void EndTurn() WARDEN_EXCLUDES(mutex_);
 
-  const std::filesystem::path config_file_;
+  const config::Loader loader_;
   Common common_;
   mutable Mutex mutex_;
   CondVar changed_;

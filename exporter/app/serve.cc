@@ -129,7 +129,8 @@ Status Serve(const std::filesystem::path& config_file, const ServeOptions& optio
              const Env& env) {
   Signals signals;
   const ServiceManager manager = ServiceManager::FromEnvironment();
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<Host> host, Host::Open(config_file, env));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<Host> host,
+                          Host::Open(config_file, env, options.config_text));
   WARDEN_ASSIGN_OR_RETURN(
       std::unique_ptr<http::Server> server,
       http::StartServer(options.http, MakeRoutes(*host, options.routes),

@@ -12,6 +12,7 @@ namespace warden::app {
 struct ServeOptions {
   http::Options http;
   RouteOptions routes;
+  std::string config_text = {};  // stands for the file, unless it is empty
 };
 
 // Returns success after SIGINT or SIGTERM; a second one ends the process at once. SIGHUP reads the

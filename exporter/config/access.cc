@@ -1,24 +1,30 @@
+#include "exporter/base/service_manager.h"
 #include "exporter/base/x509.h"
 #include "exporter/config/sections.h"
 
 namespace warden::config {
 namespace {
 
+void ReadTlsPath(Reading& reading, const TreeNode& node, std::filesystem::path& into) {
+  ReadPathInto(reading, node, into);
+  into = PreferCredential(into);
+}
+
 constexpr Field<TlsConfig> kTlsFields[] = {
     {"ca_file", false,
      [](Reading& reading, const TreeNode& node, TlsConfig& tls) {
-       ReadPathInto(reading, node, tls.ca_file);
+       ReadTlsPath(reading, node, tls.ca_file);
        if (reading.check_files && !tls.ca_file.empty()) {
          reading.Check(node, CheckCertificateFile(tls.ca_file));
        }
      }},
     {"cert_file", false,
      [](Reading& reading, const TreeNode& node, TlsConfig& tls) {
-       ReadPathInto(reading, node, tls.cert_file);
+       ReadTlsPath(reading, node, tls.cert_file);
      }},
     {"key_file", false,
      [](Reading& reading, const TreeNode& node, TlsConfig& tls) {
-       ReadPathInto(reading, node, tls.key_file);
+       ReadTlsPath(reading, node, tls.key_file);
      }},
     {"server_name", false,
      [](Reading& reading, const TreeNode& node, TlsConfig& tls) {

@@ -1,5 +1,5 @@
 // What a cluster's backups are told to do: when they are taken, how long they stay, where they are
-// copied to. deploy/CONFIG.md describes every key for operators.
+// copied to. docs/configuration.md describes every key for operators.
 #pragma once
 
 #include <cstdint>

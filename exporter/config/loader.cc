@@ -123,7 +123,10 @@ Reading Loader::MakeReading(bool check_files) const {
 
 Result<ValidConfig> Loader::Load(std::vector<std::string>& warnings) const {
   PosixFiles files;
-  WARDEN_ASSIGN_OR_RETURN(std::string text, ReadTextFile(files, file_, kFileBytesMax));
+  std::string text = text_;
+  if (text.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(text, ReadTextFile(files, file_, kFileBytesMax));
+  }
   Reading reading = MakeReading(true);
   Config config;
   const std::unique_ptr<const TreeNode> root = ReadYaml(text, reading.problems);

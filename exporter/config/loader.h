@@ -16,7 +16,9 @@ namespace warden::config {
 class Loader {
  public:
   // `file` names the file in messages; relative paths are relative to its directory.
-  explicit Loader(std::filesystem::path file) : file_(std::move(file)) {}
+  // `text` stands for the content of the file, unless it is empty.
+  explicit Loader(std::filesystem::path file, std::string text = {})
+      : file_(std::move(file)), text_(std::move(text)) {}
 
   // Reads the file, and all that the configuration names. `warnings` is given a line for each value
   // that works and can hardly mean what it says.
@@ -29,6 +31,7 @@ class Loader {
   Reading MakeReading(bool check_files) const;
 
   std::filesystem::path file_;
+  std::string text_;
 };
 
 // The path of every key there is, as in "clusters[].tls.ca_file".

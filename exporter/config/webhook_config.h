@@ -1,4 +1,4 @@
-// What Alertmanager's alerts lead to. deploy/CONFIG.md describes every key for operators.
+// What Alertmanager's alerts lead to. docs/configuration.md describes every key for operators.
 #pragma once
 
 #include <optional>

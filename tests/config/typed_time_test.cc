@@ -1,0 +1,54 @@
+#include "exporter/config/typed_time.h"
+
+#include <gtest/gtest.h>
+
+#include "exporter/base/text.h"
+
+namespace warden::config {
+namespace {
+
+// It is 00:30 on 25 December in Berlin.
+std::string Understood(const std::string& text) {
+  const Result<WallTime> time =
+      ParseTypedTime(text, *ParseTime("2026-12-24T23:30:00Z"), *TimeZone::Load("Europe/Berlin"));
+  return time.ok() ? FormatTime(*time) : time.error().message();
+}
+
+TEST(TypedTime, HasTheFormsThatPeopleType) {
+  for (const auto& [text, expected] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"now", "2026-12-24T23:30:00.000Z"},
+           {"10m ago", "2026-12-24T23:20:00.000Z"},
+           {"1 hour 30 minutes ago", "2026-12-24T22:00:00.000Z"},
+           {"0:15", "2026-12-24T23:15:00.000Z"},
+           {"10:15 UTC", "2026-12-24T10:15:00.000Z"},
+           {"yesterday 10:15:30.5", "2026-12-24T09:15:30.500Z"},
+           {"2026-07-01 10:15", "2026-07-01T08:15:00.000Z"},
+           {"2026-12-24T10:15+0530", "2026-12-24T04:45:00.000Z"},
+           {"2026-12-24 10:15 -08", "2026-12-24T18:15:00.000Z"},
+           {"2026-12-24", "2026-12-23T23:00:00.000Z"},
+           {"1798107300", "2026-12-24T10:15:00.000Z"},
+           {"@1798107300.25", "2026-12-24T10:15:00.250Z"}}) {
+    EXPECT_EQ(Understood(text), expected) << text;
+  }
+}
+
+TEST(TypedTime, RefusesWhatIsInDoubt) {
+  for (const auto& [text, words] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"2026-10-25 02:30", R"("2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00")"},
+           {"2026-03-29 02:30", "has skipped"},
+           {"10:15", "has not come yet"},
+           {"2026-12-24 10:15 CST", "ambiguous"},
+           {"2026-12-24 10:15 pm", "ambiguous"},
+           {"20261224", "Unix seconds"},
+           {"1798107300000", "Unix seconds"},
+           {"2026-02-30 10:15", "not a time"},
+           {"24.12.2026", "not a time"},
+           {"10 ago", "not a time"},
+           {"yesterday", "not a time"},
+           {"", "not a time"}}) {
+    EXPECT_NE(Understood(text).find(words), std::string::npos) << text << ": " << Understood(text);
+  }
+}
+
+}  // namespace
+}  // namespace warden::config
