@@ -60,6 +60,12 @@ Result<InstalledEtcd> DescribeLaunch(const SettingsFiles& files, const Launch& l
   }
   etcd.peer_cert_file = paths.OrEmpty(settings.Get("peer-cert-file"));
   etcd.peer_ca_file = paths.OrEmpty(settings.Get("peer-trusted-ca-file"));
+  etcd.client_urls = settings.GetList("advertise-client-urls");
+  etcd.listen_client_urls = settings.GetList("listen-client-urls");
+  if (etcd.listen_client_urls.empty()) etcd.listen_client_urls = {"http://localhost:2379"};
+  etcd.server_tls.ca_file = paths.OrEmpty(settings.Get("trusted-ca-file"));
+  etcd.server_tls.cert_file = paths.OrEmpty(settings.Get("cert-file"));
+  etcd.server_tls.key_file = paths.OrEmpty(settings.Get("key-file"));
   if (!to_host && !launch.command.empty()) etcd.program = launch.command.front();
   return etcd;
 }

@@ -78,8 +78,11 @@ Result<ProgramFlags> ParseEtcdFile(std::string_view text, std::string_view file)
   for (const config::TreeNode& setting : root->children) {
     // etcd reads the keys without regard to case.
     if (setting.kind == config::Kind::kText) settings[ToLower(setting.key)] = setting.text;
-    if (setting.key != "peer-transport-security") continue;
-    for (const config::TreeNode& each : setting.children) settings["peer-" + each.key] = each.text;
+    const bool is_peer = setting.key == "peer-transport-security";
+    if (!is_peer && setting.key != "client-transport-security") continue;
+    for (const config::TreeNode& each : setting.children) {
+      settings[(is_peer ? "peer-" : "") + each.key] = each.text;
+    }
   }
   return settings;
 }

@@ -35,7 +35,7 @@ struct EtcdSettings {
   bool IsOn(std::string_view flag) const;
 };
 
-// Reads the top-level texts of an etcd.conf.yml, and those of peer-transport-security under the
+// Reads the top-level texts of an etcd.conf.yml, and those of its two sections for TLS under the
 // names of their flags. kInvalidArgument names the line that is not valid, or whose meaning is in
 // doubt.
 Result<ProgramFlags> ParseEtcdFile(std::string_view text, std::string_view file);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "exporter/base/files.h"
+#include "exporter/config/config.h"
 #include "exporter/machine/etcd_settings.h"
 #include "exporter/machine/settings_files.h"
 #include "exporter/machine/systemd.h"
@@ -42,6 +43,10 @@ struct InstalledEtcd {
   bool is_in_container = false;  // its addresses are not those of the machine
   Files::Path peer_cert_file;    // on the machine; empty: none, or out of reach
   Files::Path peer_ca_file;      // the same
+  // For clients. The lists are empty if they are unknown, and the files are on the machine.
+  std::vector<std::string> client_urls;  // advertised
+  std::vector<std::string> listen_client_urls;
+  config::TlsConfig server_tls;  // the server's own certificate, and the CA of its clients
 };
 
 // Properties of the machine.

@@ -53,6 +53,11 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   if (!has_etcd) return std::nullopt;
   const Result<std::string> name = files.Read(etcd.data_dir / "name");
   if (name.ok()) etcd.name = Trim(*name);
+  const Files::Path tls = etcd.data_dir.parent_path().parent_path() / "tls/etcd";
+  etcd.listen_client_urls = {"https://127.0.0.1:2379"};
+  etcd.server_tls.ca_file = tls / "server-ca.crt";
+  etcd.server_tls.cert_file = tls / "server-client.crt";
+  etcd.server_tls.key_file = tls / "server-client.key";
   return etcd;
 }
 

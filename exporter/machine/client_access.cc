@@ -1,0 +1,114 @@
+#include "exporter/machine/client_access.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "exporter/datadir/data_directory.h"
+
+namespace warden::machine {
+namespace {
+
+constexpr std::uint16_t kDefaultClientPort = 2379;
+constexpr std::array<const char*, 4> kUsualAuthorities = {
+    "/etc/kubernetes/pki/etcd/ca.crt", "/etc/ssl/etcd/ssl/ca.pem",
+    "/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt",
+    "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt"};
+
+bool MayExist(Files& files, const Files::Path& path) {
+  const Code code = files.Stat(path).status().code();
+  return code == Code::kOk || code == Code::kPermissionDenied;
+}
+
+// Adds the client certificate that an installer has put next to the CA. Kubespray names it after
+// the machine.
+void AddInstallersPair(Files& files, const std::string& machine, config::TlsConfig& tls) {
+  const std::array<std::pair<std::string, std::string>, 3> pairs = {
+      {{"healthcheck-client.crt", "healthcheck-client.key"},
+       {"admin-" + machine + ".pem", "admin-" + machine + "-key.pem"},
+       {"client.crt", "client.key"}}};
+  const Files::Path directory = tls.ca_file.parent_path();
+  for (const auto& [certificate, key] : pairs) {
+    if (!MayExist(files, directory / certificate) || !MayExist(files, directory / key)) continue;
+    tls.cert_file = directory / certificate;
+    tls.key_file = directory / key;
+    return;
+  }
+}
+
+config::TlsConfig FindTlsFiles(Files& files, const InstalledEtcd& etcd, const std::string& host) {
+  config::TlsConfig tls;
+  tls.ca_file = etcd.server_tls.ca_file;
+  if (tls.ca_file.empty()) {  // etcd asks for no client certificate
+    for (const char* name : {"ca.crt", "ca.pem"}) {
+      const Files::Path beside = etcd.server_tls.cert_file.parent_path() / name;
+      if (beside.is_absolute() && files.Stat(beside).ok()) tls.ca_file = beside;
+    }
+    return tls;
+  }
+  constexpr std::string_view kMember = "member-";
+  const std::string server = etcd.server_tls.cert_file.stem().string();
+  AddInstallersPair(files, server.starts_with(kMember) ? server.substr(kMember.size()) : host, tls);
+  // The certificate of a server is mostly valid for clients too, because etcd's gateway needs that.
+  return tls.cert_file.empty() ? etcd.server_tls : tls;
+}
+
+// Prefers the plain default address, which needs no certificates. Otherwise takes an advertised
+// URL, because the certificate of the server is made for it.
+std::optional<config::Endpoint> ChooseEndpoint(const InstalledEtcd& etcd) {
+  for (const std::string& url : etcd.listen_client_urls) {
+    const auto endpoint = config::ParseEndpoint(url);
+    if (endpoint.ok() && !endpoint->tls && IsDefaultAddress(*endpoint)) {
+      return *config::ParseEndpoint("http://127.0.0.1:2379");
+    }
+  }
+  for (const auto* urls : {&etcd.client_urls, &etcd.listen_client_urls}) {
+    for (const std::string& url : *urls) {
+      if (auto endpoint = config::ParseEndpoint(url); endpoint.ok()) return *std::move(endpoint);
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool HasDefaultPort(const config::Endpoint& endpoint) {
+  const std::optional<config::HostAndPort> address = config::AddressOf(endpoint);
+  return address && address->port == kDefaultClientPort;
+}
+
+bool IsDefaultAddress(const config::Endpoint& endpoint) {
+  if (!HasDefaultPort(endpoint)) return false;
+  const std::string host = config::AddressOf(endpoint).value_or(config::HostAndPort()).host;
+  return host == "127.0.0.1" || host == "localhost" || host == "0.0.0.0" || host == "::";
+}
+
+std::vector<ClientAccess> FindClientAccess(Files& files,
+                                           const std::vector<InstalledEtcd>& installed,
+                                           const std::string& host) {
+  std::vector<ClientAccess> found;
+  for (const InstalledEtcd& etcd : installed) {
+    const std::optional<config::Endpoint> endpoint = ChooseEndpoint(etcd);
+    // A process without a service and at another port is an experiment or a drill.
+    if (!endpoint || etcd.is_hint || (etcd.is_process && !HasDefaultPort(*endpoint))) continue;
+    found.push_back({.source = etcd.source,
+                     .endpoint = *endpoint,
+                     .tls = endpoint->tls ? FindTlsFiles(files, etcd, host) : config::TlsConfig(),
+                     .advertised = etcd.client_urls,
+                     .has_data = MayExist(files, datadir::DatabaseIn(etcd.data_dir))});
+  }
+  if (std::ranges::any_of(found, [](const auto& each) { return each.endpoint.tls; })) return found;
+  for (const Files::Path authority : kUsualAuthorities) {
+    ClientAccess usual{.source = authority.parent_path().string(),
+                       .endpoint = *config::ParseEndpoint("https://127.0.0.1:2379")};
+    usual.tls.ca_file = authority;
+    AddInstallersPair(files, host, usual.tls);
+    if (!MayExist(files, authority) || usual.tls.cert_file.empty()) continue;
+    found.push_back(std::move(usual));
+    break;
+  }
+  return found;
+}
+
+}  // namespace warden::machine

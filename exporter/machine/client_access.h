@@ -1,0 +1,32 @@
+// Finds the address and the certificates with which a client reaches an etcd of this machine.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/base/files.h"
+#include "exporter/config/config.h"
+#include "exporter/machine/installed.h"
+
+namespace warden::machine {
+
+struct ClientAccess {
+  std::string source;  // as InstalledEtcd::source, or the directory of the certificates
+  config::Endpoint endpoint;
+  config::TlsConfig tls = {};
+  std::vector<std::string> advertised = {};  // the client URLs in the member list
+  bool has_data = false;                     // this etcd has run
+};
+
+// Whether the URL leads to 127.0.0.1:2379, with or without TLS.
+bool IsDefaultAddress(const config::Endpoint& endpoint);
+bool HasDefaultPort(const config::Endpoint& endpoint);
+
+// Returns an entry for each etcd whose settings are known. If none of them has TLS, adds an entry
+// for the certificates of kubeadm, Kubespray, K3s or RKE2 at their usual paths. Files that the user
+// may not look at count as existing, so that the error for them can advise sudo.
+std::vector<ClientAccess> FindClientAccess(Files& files,
+                                           const std::vector<InstalledEtcd>& installed,
+                                           const std::string& host);
+
+}  // namespace warden::machine
