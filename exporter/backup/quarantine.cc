@@ -43,6 +43,7 @@ std::string FindDamage(Files& files, const Files::Path& directory, const Manifes
 Status ReleaseFromQuarantine(Files& files, const Files::Path& directory, const Manifest& backup,
                              const ReleaseOptions& options, const Clock& clock) {
   WARDEN_RETURN_IF_ERROR(CheckReleasable(files, directory, backup, options.has_destinations));
+  if (options.is_preview) return {};
   const std::string note = "released from quarantine at " + FormatTime(clock.Now()) + ": " +
                            options.reason + " (it was: " + backup.quarantined + ")";
   bool is_same = false;

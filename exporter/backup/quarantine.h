@@ -16,6 +16,7 @@ std::string FindDamage(Files& files, const Files::Path& directory, const Manifes
 struct ReleaseOptions {
   std::string reason;             // one line, which is kept in the notes of the backup
   bool has_destinations = false;  // errors may suggest fetching a copy
+  bool is_preview = false;        // only the checks are made
 };
 
 // Ends the quarantine of the backup. kFailedPrecondition: it is not in quarantine, or it differed

@@ -1,5 +1,5 @@
 // The lock between wardens: of several that watch one etcd cluster, one does a piece of work. It is
-// the only thing here that writes to etcd, and only where the configuration asks for it.
+// used only where the configuration or a repair asks for it.
 //
 // A claim is the key `prefix/work` under a lease that is kept alive while the work goes on; a mark
 // that says who did it takes the key's place afterwards. Every key has a lease, so nothing stays

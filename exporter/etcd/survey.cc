@@ -68,9 +68,12 @@ ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
 }
 
 Result<MemberList> ListMembers(Cluster& cluster, const Deadline& deadline) {
-  const auto observation = cluster.Observe(deadline);
-  std::optional<MemberList> members = AgreedMembers(observation->Wait());
-  if (!members) return ExplainMissingList(observation->Wait());
+  return ListMembers(cluster.Observe(deadline)->Wait());
+}
+
+Result<MemberList> ListMembers(const ClusterView& view) {
+  std::optional<MemberList> members = AgreedMembers(view);
+  if (!members) return ExplainMissingList(view);
   return *std::move(members);
 }
 

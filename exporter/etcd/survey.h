@@ -17,5 +17,6 @@ ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
 
 // Returns the list on which most endpoints agree, or kUnavailable with the reason of each endpoint.
 Result<MemberList> ListMembers(Cluster& cluster, const Deadline& deadline);
+Result<MemberList> ListMembers(const ClusterView& view);
 
 }  // namespace warden::etcd

@@ -140,6 +140,13 @@ std::set<std::string> DestinationCopier::Doomed(
   return doomed;
 }
 
+Result<std::size_t> DestinationCopier::CountPending() const {
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kNames));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
+                          store_.summary().Read(backup::Freshness::kNames));
+  return Pending(*local, *there).size();
+}
+
 Status DestinationCopier::CopyPending(const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kNames));
   CopyState state = store_.State();

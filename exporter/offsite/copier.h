@@ -40,6 +40,8 @@ class DestinationCopier {
   // The number of local backups that the destination should have and does not. Thread-safe.
   std::size_t CountPending(const backup::SummaryPtr& local, const backup::SummaryPtr& there) const
       WARDEN_EXCLUDES(mutex_);
+  // The same for the backups and records on disk now.
+  Result<std::size_t> CountPending() const;
 
   const config::DestinationConfig& config() const { return destination_; }
   const DestinationStore& store() const { return store_; }

@@ -43,7 +43,7 @@ void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Loc
     const bool can_fetch = each.may_have_good_copy && source.has_destinations;
     remarks.push_back(Risk("backup " + each.id + " is newer, but " + each.fault +
                            (can_fetch ? "; to restore its copy, give its id instead of \"latest\", "
-                                        "and add --from DESTINATION"
+                                        "and add --destination NAME"
                                       : "")));
   }
 }
@@ -65,7 +65,7 @@ void RemarkOnOthers(Files& files, const recovery_point::Location& source, Findin
       Risk("another machine may have a newer backup, of about " + FormatTime(newer->created) +
            " (" + newer->error + "); make the plan there" +
            (source.has_destinations
-                ? ", or, if both machines copy to the same destination, add --from DESTINATION"
+                ? ", or, if both machines copy to the same destination, add --destination NAME"
                 : "")));
 }
 

@@ -73,6 +73,10 @@ Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes&
                                 const RestoreTools& tools) {
   const RunTools steps = tools.ForSteps();
   WARDEN_ASSIGN_OR_RETURN(const Files::Path data_dir, FindDataDir(tools.files, options));
+  if (options.is_preview) {
+    WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(tools.files, data_dir));
+    return ChooseJournal(journals, data_dir, options);
+  }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(tools.files, data_dir));
   WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(tools.files, data_dir));
   WARDEN_RETURN_IF_ERROR(EndProcedures(journals, options, node, steps));

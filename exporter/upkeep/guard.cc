@@ -117,7 +117,7 @@ std::vector<Obstacle> FindObstacles(const etcd::ClusterView& view, const etcd::M
   if (IsCorrupt(answers)) {
     obstacles.push_back(
         {kCorruptCheck, "the alarm CORRUPT is raised: a member has different data",
-         "`etcd-warden member replace NAME --plan` compares the members and names the bad one"});
+         "`etcd-warden member replace NAME --dry-run` compares the members and names the bad one"});
   }
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .members = &members});
   const int voters = verdict.voters;

@@ -95,7 +95,7 @@ Status ConfirmPromotion(const Membership& membership, const MemberTools& tools, 
         if (!check.mismatched.empty()) {
           return {Code::kAborted, "the members differ; `etcd-warden member replace " +
                                       FormatId(check.mismatched.front().id) +
-                                      " --plan` shows the way"};
+                                      " --dry-run` shows the way"};
         }
         if (std::ranges::count(check.agreeing, id) > 0) return {};
         return {Code::kUnavailable, "it could not be compared with the other members"};
@@ -109,7 +109,7 @@ Status CheckHasDataOfMajority(const MemberTools& tools, const etcd::Member& memb
   return {Code::kFailedPrecondition,
           "move the leadership to " + etcd::Describe(member) +
               ": its data differs from that of other members; `etcd-warden member replace " +
-              FormatId(member.id) + " --plan` shows the way"};
+              FormatId(member.id) + " --dry-run` shows the way"};
 }
 
 Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& planned,

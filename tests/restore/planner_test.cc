@@ -44,7 +44,7 @@ TEST_F(PlannerTest, APlanWarnsOfANewerBackupThatIsDamaged) {
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(RisksOf("latest"), "");
   const std::string name = "backup " + newest.id + " is newer, but damaged (";
-  const std::string remedy = "add --from DESTINATION";
+  const std::string remedy = "add --destination NAME";
   const auto expect_risk = [&](const std::string& reason) {
     const std::string risks = RisksOf("latest");
     EXPECT_TRUE(risks.starts_with(name + reason)) << risks;
@@ -80,7 +80,7 @@ TEST_F(PlannerTest, APlanWarnsOfANewerCopyThatWasNotUsed) {
 
 TEST_F(PlannerTest, ErrorsAboutADamagedBackupNameTheCopyOnlyIfThereCanBeOne) {
   const backup::Manifest backup = Store(1);
-  const std::string remedy = "add --from DESTINATION to fetch its copy";
+  const std::string remedy = "add --destination NAME to fetch its copy";
   const auto damage = [&](int how) {
     if (how == 0) Truncate(backup);
     if (how == 1) std::filesystem::remove(source_.directory / backup.file);
@@ -100,8 +100,9 @@ TEST_F(PlannerTest, ErrorsAboutADamagedBackupNameTheCopyOnlyIfThereCanBeOne) {
 TEST_F(PlannerTest, ErrorsNameTheRightFlagAndOnlyCopiesThatExist) {
   const backup::Manifest sent = Send(1);
   const std::string unknown = PlanFrom("latest", "nope").status().message();
-  EXPECT_EQ(unknown, "--from nope: the cluster has no such destination; the destinations are far");
-  const std::string remedy = "add --from DESTINATION to restore such a copy";
+  EXPECT_EQ(unknown,
+            "--destination nope: the cluster has no such destination; the destinations are far");
+  const std::string remedy = "add --destination NAME to restore such a copy";
   EXPECT_NE(PlanFrom(sent.id).status().message().find(remedy), std::string::npos);
   const std::string absent = PlanFrom(backup::IdOfBackup(7)).status().message();
   EXPECT_EQ(absent.find(remedy), std::string::npos) << absent;

@@ -15,7 +15,7 @@ namespace warden::restore {
 namespace {
 
 constexpr std::string_view kAdopt =
-    "when the new cluster runs, run `etcd-warden backup adopt PLAN.json --config.file FILE` on the "
+    "when the new cluster runs, run `etcd-warden backup adopt PLAN.json` on the "
     "machine that takes its backups, so that backups continue in the same directory";
 
 // The manifest of the snapshot, if that is the plan's.
@@ -121,7 +121,7 @@ Result<std::optional<std::uint64_t>> AdoptCluster(Files& files, const Files::Pat
       backup::RestoredCluster adopted,
       ReadAdopted(options, listing, lineage.ok() ? *lineage : backup::Lineage()));
   adopted.at = now;
-  if (adopted.cluster_id != adopted.from) {
+  if (adopted.cluster_id != adopted.from && !options.is_preview) {
     WARDEN_RETURN_IF_ERROR(backup::AddRestored(files, catalogue, adopted));
   }
   return std::optional(adopted.cluster_id);

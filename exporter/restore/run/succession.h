@@ -40,6 +40,7 @@ struct AdoptOptions {
   std::string file = {};        // the name of the plan or receipt, for messages
   std::string text = {};        // the content of this file
   std::string cluster_id = {};  // hex; used only without a file
+  bool is_preview = false;      // nothing is recorded
 };
 // Lets the backups of a restored cluster continue in the catalogue, and returns the id of this
 // cluster. Returns nullopt if the catalogue has no backup and so accepts every cluster.

@@ -1,0 +1,88 @@
+#include "exporter/restore/directory.h"
+
+#include <memory>
+#include <vector>
+
+#include "exporter/datadir/verify_directory.h"
+#include "exporter/recovery_point/snapshot_file.h"
+#include "exporter/restore/run/snapshot_source.h"
+
+namespace warden::restore {
+namespace {
+
+std::vector<Files::Path> DirectoriesOf(const MemberPlace& place) {
+  std::vector<Files::Path> directories = {place.data_dir};
+  if (place.wal_dir) directories.push_back(*place.wal_dir);
+  return directories;
+}
+
+Status WriteVerified(const Plan& plan, const datadir::DirectoryOptions& staged,
+                     const Files::Path& identity_file, const RestoreTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::UnpackedFile file,
+                          recovery_point::Unpack(tools.files, plan.snapshot.file, identity_file,
+                                                 tools.progress, tools.stop));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotSource> source,
+                          SnapshotSource::Open(tools.files, file.path(), plan, tools.stop));
+  WARDEN_RETURN_IF_ERROR(datadir::WriteDataDirectory(tools.files, source->file(), staged,
+                                                     tools.stop,
+                                                     tools.progress.Measure("write the database"))
+                             .status);
+  WARDEN_RETURN_IF_ERROR(source->CheckDigest());
+  WARDEN_ASSIGN_OR_RETURN(
+      const datadir::DirectoryVerification verification,
+      datadir::VerifyDirectory(tools.files, source->file(), staged,
+                               {.stop = tools.stop, .known_hash = plan.RestoredFacts().hash}));
+  if (verification.ok()) return {};
+  return {Code::kDataLoss, "the written files are wrong: " + FirstProblem(verification.checks)};
+}
+
+Status MoveIntoPlace(Files& files, const datadir::DirectoryLayout& staged,
+                     const MemberPlace& place) {
+  if (place.wal_dir) {
+    WARDEN_RETURN_IF_ERROR(
+        files.RenameNew(staged.wal_file, *place.wal_dir / staged.wal_file.filename()));
+    WARDEN_RETURN_IF_ERROR(files.SyncDirectory(*place.wal_dir));
+  }
+  WARDEN_RETURN_IF_ERROR(files.RenameNew(staged.member, place.data_dir / staged.member.filename()));
+  return files.SyncDirectory(place.data_dir);
+}
+
+}  // namespace
+
+Status CheckIsEmpty(Files& files, const MemberPlace& place) {
+  for (const Files::Path& directory : DirectoriesOf(place)) {
+    const auto entries = files.ListNames(directory);
+    if (!entries.ok() && entries.error().code() != Code::kNotFound) return entries.error();
+    if (!entries.ok() || entries->empty()) continue;
+    return {Code::kAlreadyExists, directory.string() +
+                                      " is not empty; choose another directory, or use "
+                                      "`etcd-warden restore run`, which keeps the old data"};
+  }
+  return {};
+}
+
+Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,
+                        const Files::Path& identity_file, const RestoreTools& tools) {
+  Files& files = tools.files;
+  WARDEN_RETURN_IF_ERROR(CheckIsEmpty(files, place));
+  // The work is done inside the directories, because they can be mount points.
+  const std::string name = "restore-" + plan.id + std::string(kPartialSuffix);
+  MemberPlace staging{.name = place.name, .data_dir = place.data_dir / name, .wal_dir = {}};
+  if (place.wal_dir) staging.wal_dir = *place.wal_dir / name;
+  std::vector<Files::Path> made;
+  Status status;
+  for (const Files::Path& directory : DirectoriesOf(place)) {
+    if (!status.ok() || files.Stat(directory).ok()) continue;
+    status = files.MakeDirectories(directory);
+    made.insert(made.begin(), directory);
+  }
+  const datadir::DirectoryOptions staged = OptionsOf(plan, place.name, staging);
+  if (status.ok()) status = WriteVerified(plan, staged, identity_file, tools);
+  if (status.ok()) status = MoveIntoPlace(files, datadir::LayoutOf(staged), place);
+  for (const Files::Path& directory : DirectoriesOf(staging)) files.RemoveTree(directory).ok();
+  if (status.ok()) return status;
+  for (const Files::Path& directory : made) files.RemoveDirectory(directory).ok();
+  return status;
+}
+
+}  // namespace warden::restore

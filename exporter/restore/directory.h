@@ -1,0 +1,19 @@
+// Restores a member into a new directory, as `etcdutl snapshot restore` does. Unlike a run, it
+// moves no old data, keeps no journal, and asks neither the machine nor the old cluster.
+#pragma once
+
+#include <string>
+
+#include "exporter/restore/member_restore.h"
+
+namespace warden::restore {
+
+// kAlreadyExists: the data directory or the log directory has files.
+Status CheckIsEmpty(Files& files, const MemberPlace& place);
+
+// Writes and verifies the data of the member, which must be in the plan. The directory `member`
+// appears last, so etcd never finds a part of the data. Fails as CheckIsEmpty, too.
+Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,
+                        const Files::Path& identity_file, const RestoreTools& tools);
+
+}  // namespace warden::restore
