@@ -122,7 +122,7 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
     if (destination.put_only) {
       tools.progress.Note(
           destination.name +
-          " is not listed, because it is put_only; a restore can read it with --from " +
+          " is not listed, because it is put_only; a restore can read it with --destination " +
           destination.name);
     } else {
       places.push_back({.destination = destination.name});
@@ -143,7 +143,7 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
     return {
         {.findings = {
              here.message() +
-             "; `restore plan --from` reads it there, and the daemon begins a new chain"}}};
+             "; `restore plan --destination` reads it there, and the daemon begins a new chain"}}};
   }
   if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);

@@ -36,8 +36,8 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
 Status ArchivedStates::OpenRemote() {
   WARDEN_ASSIGN_OR_RETURN(keys_, DigestKeys::Read(target_.manifest_key_file));
   if (!access_.destination.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(destination_,
-                            ChooseDestination(access_.cluster, access_.destination, "--from"));
+    WARDEN_ASSIGN_OR_RETURN(
+        destination_, ChooseDestination(access_.cluster, access_.destination, "--destination"));
     archive::RemoteOptions options{
         .destination = *destination_,
         .keys = keys_,

@@ -61,7 +61,7 @@ std::string DescribeCopies(const config::ClusterConfig& cluster, const std::stri
     text += "; " + answer.text;
     has_copy = has_copy || answer.has_copy;
   }
-  return text + (has_copy ? "; add --from DESTINATION to restore such a copy" : "");
+  return text + (has_copy ? "; add --destination NAME to restore such a copy" : "");
 }
 
 // Says which newer copies were not used: the newest, and how many more.
@@ -79,7 +79,7 @@ Status CheckQuarantine(const Request& request, const Location& found) {
       "backup " + manifest.id + " is in quarantine (" + ToSingleLine(manifest.quarantined) + "); ";
   if (request.is_for_restore) {
     if (request.destination.empty() && found.has_destinations && manifest.failed_drill()) {
-      text += "add --from DESTINATION to restore its copy; ";
+      text += "add --destination NAME to restore its copy; ";
     }
     text += "to restore this backup nevertheless, give its file instead of its id: ";
   } else {
@@ -91,8 +91,9 @@ Status CheckQuarantine(const Request& request, const Location& found) {
 // Puts the copy into the catalogue, as `backup fetch` does, unless the backup is there. A copy that
 // is only read goes into the scratch directory.
 Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, Location& found) {
-  WARDEN_ASSIGN_OR_RETURN(const config::DestinationConfig* destination,
-                          ChooseDestination(*request.cluster, request.destination, "--from"));
+  WARDEN_ASSIGN_OR_RETURN(
+      const config::DestinationConfig* destination,
+      ChooseDestination(*request.cluster, request.destination, "--destination"));
   offsite::CopySource source = offsite::CopySourceOf(*request.cluster);
   if (request.is_for_restore) WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
   const offsite::Unproven unproven = request.fetch.unproven;
@@ -145,9 +146,26 @@ Result<backup::Manifest> ProvideBackup(const Request& request, const Tools& tool
   return manifest;
 }
 
+// The daemon needs some seconds to store up to which time the archive is complete.
+Result<bool> LocateArchivedPatiently(const Request& request, const Tools& tools, Location& found) {
+  constexpr int kSecondsMax = 10;
+  const Result<archive::Moment> wanted = request.target.Parse();
+  for (int tries = 1;; ++tries) {
+    Result<bool> is_archived = LocateArchived(request, tools, found);
+    if (is_archived.ok() || !wanted.ok() || !wanted->time || tries == kSecondsMax)
+      return is_archived;
+    const Nanoseconds age = tools.clock.Now() - *wanted->time;
+    const Result<bool> has_daemon = tools.files.IsLocked(found.catalogue / backup::kLockName);
+    const bool is_recent = age >= Seconds(0) && age < Seconds(kSecondsMax);
+    if (!is_recent || !has_daemon.ok() || !*has_daemon || tools.stop.stop_requested())
+      return is_archived;
+    Pause(Seconds(1), tools.stop);
+  }
+}
+
 Status LocateState(const Request& request, const Tools& tools, Location& found) {
   if (found.is_latest) {
-    const Result<bool> is_archived = LocateArchived(request, tools, found);
+    const Result<bool> is_archived = LocateArchivedPatiently(request, tools, found);
     if (!is_archived.ok() && !request.target.given()) {
       return {is_archived.error().code(),
               is_archived.error().message() +
@@ -191,10 +209,11 @@ Status LocateBackup(const Request& request, const Tools& tools, Location& found)
 
 Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   if (!request.destination.empty()) {
-    return {Code::kInvalidArgument,
-            request.cluster == nullptr
-                ? "--from can be used only together with --config.file, which has the destinations"
-                : "--from can be used only with the id of a backup or \"latest\", not with a file"};
+    return {Code::kInvalidArgument, request.cluster == nullptr
+                                        ? "--destination can be used only together with "
+                                          "--config.file, which has the destinations"
+                                        : "--destination can be used only with the id of a backup "
+                                          "or \"latest\", not with a file"};
   }
   found.path = std::filesystem::absolute(request.source).lexically_normal();
   Result<std::optional<backup::Manifest>> manifest = FindManifestOf(tools.files, found.path);
@@ -269,7 +288,7 @@ Status Location::WithRemedy(const Status& fault) const {
   if (!is_backup) return fault;
   return {fault.code(),
           fault.message() +
-              (has_destinations ? "; add --from DESTINATION to fetch its copy, or" : ";") +
+              (has_destinations ? "; add --destination NAME to fetch its copy, or" : ";") +
               " give the id of another backup from `backup list`"};
 }
 
