@@ -95,8 +95,9 @@ Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
   return check;
 }
 
-Findings CheckNewest(const health::Sources& sources) {
-  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+}  // namespace
+
+Findings CheckNewest(const health::BackupFacts& facts, const std::string& cluster) {
   const backup::SummaryPtr& listing = facts.catalogue.listing;
   const bool is_new = facts.unreadable.code() == Code::kNotFound;
   const bool is_empty = listing && listing->backups.empty() && listing->strangers.empty();
@@ -106,8 +107,7 @@ Findings CheckNewest(const health::Sources& sources) {
     return {{.severity = Severity::kWarning,
              .subject = "backups",
              .found = "no backup has been taken yet",
-             .advice = "take one: `etcd-warden backup take --config.file FILE --cluster " +
-                       sources.config.name + "`"}};
+             .advice = "take one: `etcd-warden backup take --cluster " + cluster + "`"}};
   }
   health::Cluster assessed;
   health::AddBackups(assessed, facts);
@@ -141,8 +141,6 @@ Findings CheckNewest(const health::Sources& sources) {
                              ", the newest verified backup " + when});
   return checks;
 }
-
-}  // namespace
 
 Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhook) {
   const auto note = [&](std::string found, std::string advice) {
@@ -180,7 +178,8 @@ Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_b
   Findings checks = {CheckDirectory(sources.config, sources.files)};
   std::ranges::move(CheckRoom(sources.config, database_bytes, sources.files),
                     std::back_inserter(checks));
-  std::ranges::move(CheckNewest(sources), std::back_inserter(checks));
+  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  std::ranges::move(CheckNewest(facts, sources.config.name), std::back_inserter(checks));
   return checks;
 }
 
@@ -211,7 +210,7 @@ Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, M
           "not tested: the destination is `put_only`, so a test file could not be removed";
       check.advice =
           "after the first backup, test the destination with `etcd-warden backup copy "
-          "--config.file FILE --cluster " +
+          "--cluster " +
           cluster.name + "`";
     } else if (tried.code() == Code::kNotFound && offsite::IsAbsent(destination, files)) {
       check.severity = Severity::kWarning;

@@ -56,17 +56,30 @@ std::string PrometheusSnippet(const Served& served,
 }
 
 std::string AlertmanagerSnippet(const Served& served) {
-  std::string text(AlertmanagerExample());
-  const auto replace = [&text](std::string_view before, const std::string& after) {
-    const std::size_t at = text.find(before);
-    if (at != std::string::npos) text.replace(at, before.size(), after);
-  };
-  replace("http://127.0.0.1:12379/", Scheme(served) + "://" + served.address + "/");
-  constexpr std::string_view kToken = "            credentials_file: etcd-warden.token\n";
-  if (served.tls) {
-    replace(kToken, std::string(kToken) + "          tls_config: {ca_file: warden-ca.crt}\n");
-  }
-  return text;
+  return "# `etcd-warden help alertmanager.yml` has a full example, which also silences follow-up "
+         "alerts.\n"
+         "route:\n"
+         "  receiver: people\n"
+         "  routes:\n"
+         "    # Put this route before your own routes.\n"
+         "    - matchers: ['alertname=~\"Etcd.+|Watchdog\"']\n"
+         "      receiver: etcd-warden\n"
+         "      group_by: [alertname, etcd_cluster]\n"
+         "      group_wait: 0s\n"
+         "      group_interval: 1m\n"
+         "      repeat_interval: 5m\n"
+         "      continue: true\n"
+         "    - matchers: ['alertname!=\"Watchdog\"']   # yours: people get these alerts, too\n"
+         "receivers:\n"
+         "  - name: people   # yours\n"
+         "  - name: etcd-warden\n"
+         "    webhook_configs:\n"
+         "      - url: " +
+         Scheme(served) + "://" + served.address +
+         "/api/v1/alerts/webhook\n"
+         "        http_config:\n"
+         "          authorization: {credentials_file: etcd-warden.token}\n" +
+         (served.tls ? "          tls_config: {ca_file: warden-ca.crt}\n" : "");
 }
 
 }  // namespace warden::doctor

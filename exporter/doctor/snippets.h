@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "exporter/config/config.h"
@@ -22,8 +21,7 @@ inline constexpr std::size_t kClustersOnOnePage = 10;
 
 std::string PrometheusSnippet(const Served& served,
                               const std::vector<config::ClusterConfig>& clusters);
-// alerts/alertmanager.yml, with this daemon for its receiver.
+// One route and one receiver for this daemon, in a complete configuration.
 std::string AlertmanagerSnippet(const Served& served);
-std::string_view AlertmanagerExample();
 
 }  // namespace warden::doctor

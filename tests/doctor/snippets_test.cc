@@ -41,7 +41,7 @@ TEST(Snippets, SayHowToGetPastTlsAndUsers) {
   EXPECT_TRUE(Has(alertmanager, "url: https://node-1:12379/api/v1/alerts/webhook\n"))
       << alertmanager;
   EXPECT_TRUE(Has(alertmanager, "          tls_config: {ca_file: ")) << alertmanager;
-  EXPECT_TRUE(Has(alertmanager, "inhibit_rules:\n")) << "it is the whole example";
+  EXPECT_TRUE(Has(alertmanager, "continue: true\n")) << "people get the alerts, too";
   EXPECT_FALSE(Has(alertmanager, "127.0.0.1")) << alertmanager;
   // The webhook has a token of its own.
   EXPECT_FALSE(Has(alertmanager, "basic_auth")) << alertmanager;

@@ -1,0 +1,67 @@
+#include "exporter/doctor/overview.h"
+
+#include <algorithm>
+#include <string>
+
+#include "exporter/base/act_as_owner.h"
+#include "exporter/base/wording.h"
+#include "exporter/doctor/backups.h"
+#include "exporter/health/assess.h"
+
+namespace warden::doctor {
+namespace {
+
+std::string DescribeCopies(const offsite::DestinationSubject& destination, WallTime now) {
+  const std::vector<backup::Brief>& copies = destination.copies->backups;
+  if (copies.empty()) return "no copy at " + destination.name + " is recorded";
+  return offsite::CountCopies(copies.size()) + " at " + destination.name +
+         ", the newest of a backup that was taken " + Relative(copies.front().created, now) +
+         (destination.pending > 0 ? "; " + std::to_string(destination.pending) + " pending" : "");
+}
+
+std::string DescribeLastDrill(const drill::DrillReceipt* last, WallTime now) {
+  if (last == nullptr) return "no restore has been rehearsed yet";
+  return std::string("the last drill ") + (last->succeeded ? "succeeded " : "failed ") +
+         Relative(last->finished, now);
+}
+
+}  // namespace
+
+Findings SummarizeBackups(const health::Sources& sources) {
+  const config::BackupConfig& config = *sources.config.backup;
+  const Result<ActAsOwner> acting = ActAsOwner::Of(config.directory);
+  if (!acting.ok()) {
+    return {
+        {.severity = Severity::kUnknown, .subject = "backups", .found = acting.error().message()}};
+  }
+  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  const Findings checks = CheckNewest(facts, sources.config.name);
+  const bool is_known = facts.unreadable.ok() || facts.unreadable.code() == Code::kNotFound;
+  if (!is_known) return checks;
+  health::Cluster assessed;
+  health::AddBackups(assessed, facts);
+  const WallTime now = facts.catalogue.now;
+  Findings lines;
+  const auto add = [&](const std::string& subject, const std::vector<std::string>& plain) {
+    const std::size_t before = lines.size();
+    std::ranges::copy_if(checks, std::back_inserter(lines),
+                         [&](const Finding& each) { return each.subject == subject; });
+    if (lines.size() > before) return;
+    for (const std::string& text : plain) lines.push_back({.subject = subject, .found = text});
+  };
+  add("backups", {});
+  add("archive", {config.archive ? "no time can be restored yet" : "the archive is switched off"});
+  std::vector<std::string> copies;
+  copies.reserve(facts.destinations.size());
+  for (const auto& destination : facts.destinations)
+    copies.push_back(DescribeCopies(destination, now));
+  if (copies.empty()) {
+    copies = {config.destinations.empty() ? "no destination is configured" : "no copy is recorded"};
+  }
+  add("copies", copies);
+  add("drills",
+      {DescribeLastDrill(assessed.backups ? assessed.backups->LastDrill() : nullptr, now)});
+  return lines;
+}
+
+}  // namespace warden::doctor
