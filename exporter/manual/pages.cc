@@ -1,12 +1,29 @@
 #include "exporter/manual/pages.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
+#include <utility>
 
 #include "exporter/base/text.h"
 
 namespace warden::manual {
 namespace {
+
+// Other names of pages, in lower case.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 12> kOtherTopics = {
+    {{"config", "configuration"},
+     {"deleted_keys", "deleted-keys"},
+     {"from_cron", "from-cron"},
+     {"prometheus", "monitoring"},
+     {"kubeadm", "kubernetes"},
+     {"archive", "point-in-time-recovery"},
+     {"pitr", "point-in-time-recovery"},
+     {"k3s", "k3s-and-rke2"},
+     {"rke2", "k3s-and-rke2"},
+     {"api", "http-api"},
+     {"install", "installation"},
+     {"deploy", "installation"}}};
 
 const Page* PageAt(const std::filesystem::path& path) {
   const std::string file = path.lexically_normal().string();
@@ -18,13 +35,23 @@ const Page* PageAt(const std::filesystem::path& path) {
 
 }  // namespace
 
+std::string_view Page::file() const {
+  if (path.ends_with(".md")) return text;
+  constexpr std::string_view kFence = "```yaml\n";
+  const std::size_t begin = text.find(kFence) + kFence.size();
+  return text.substr(begin, text.rfind("```") - begin);
+}
+
 const Page* FindPage(std::string_view topic) {
   if (topic.ends_with(".md")) topic.remove_suffix(3);
   while (topic.ends_with('/')) topic.remove_suffix(1);
   if (const auto slash = topic.rfind('/'); slash != std::string_view::npos) {
     topic.remove_prefix(slash + 1);
   }
-  const std::string wanted = ToLower(topic);
+  std::string wanted = ToLower(topic);
+  for (const auto& [other, name] : kOtherTopics) {
+    if (wanted == other) wanted = name;
+  }
   const auto found = std::ranges::find_if(
       Pages(), [&](const Page& page) { return ToLower(page.topic) == wanted; });
   return found == Pages().end() ? nullptr : &*found;

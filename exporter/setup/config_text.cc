@@ -1,0 +1,71 @@
+#include "exporter/setup/config_text.h"
+
+#include <filesystem>
+
+#include "exporter/base/json.h"
+
+namespace warden::setup {
+namespace {
+
+// A text of JSON is a text of YAML, too.
+std::string Setting(std::size_t indent, const std::string& key, const Json& value) {
+  return std::string(indent, ' ') + key + ": " + DumpJson(value) + "\n";
+}
+
+std::string FormatTls(const config::TlsConfig& tls) {
+  std::string text;
+  const auto add = [&text](const char* key, const std::filesystem::path& path) {
+    if (!path.empty()) text += Setting(6, key, std::filesystem::absolute(path).string());
+  };
+  add("ca_file", tls.ca_file);
+  add("cert_file", tls.cert_file);
+  add("key_file", tls.key_file);
+  if (tls.insecure_skip_verify) text += Setting(6, "insecure_skip_verify", true);
+  return text.empty() ? text : "    tls:\n" + text;
+}
+
+std::string FormatDestination(const BackupChoices& backups) {
+  std::string text = "      destinations:\n        - name: offsite\n";
+  text += Setting(10, "remote", backups.remote);
+  if (backups.has_rclone_config) text += Setting(10, "rclone_config", kRcloneConfigName);
+  if (!backups.age_recipients.empty())
+    text += Setting(10, "age_recipients", backups.age_recipients);
+  return text +
+         "          compression: zstd\n"
+         "          retention:\n"
+         "            rules: [{keep_last: 24, daily: 30, monthly: 12}]\n";
+}
+
+}  // namespace
+
+std::string FormatExporterConfig(const config::ClusterConfig& cluster) {
+  std::string text = "clusters:\n" + Setting(2, "- name", cluster.name) + "    endpoints:\n";
+  for (const config::Endpoint& endpoint : cluster.endpoints) {
+    text += "      - " + DumpJson(endpoint.url) + "\n";
+  }
+  return text + FormatTls(cluster.tls) +
+         "    discover: true                # also watches members that are added later\n"
+         "    member_metrics: {proxy: true} # passes etcd's own metrics on to Prometheus\n";
+}
+
+std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupChoices& backups) {
+  std::string text =
+      "# `etcd-warden help configuration` describes every key.\n"
+      "# Relative paths are relative to this file.\n" +
+      FormatExporterConfig(cluster);
+  if (cluster.auth) {
+    text += "    auth:\n" + Setting(6, "username", cluster.auth->username) +
+            Setting(6, "password_file", kPasswordName);
+  }
+  text += "    backup:\n" + Setting(6, "directory", backups.directory) +
+          Setting(6, "manifest_key_file", kManifestKeyName) +
+          "      schedules: [{every: 1h}]\n"
+          "      archive: {keep_within: 24h} # every moment of this time can be restored\n"
+          "      retention:\n"
+          "        rules: [{keep_last: 24, daily: 7, weekly: 4}]\n"
+          "      drill: {every: 24h}         # rehearses a restore with a real etcd\n";
+  if (!backups.remote.empty()) text += FormatDestination(backups);
+  return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
+}
+
+}  // namespace warden::setup

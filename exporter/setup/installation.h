@@ -1,0 +1,53 @@
+// Plans the files of a new installation, and writes them. No file is ever overwritten.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/base/clock.h"
+#include "exporter/base/files.h"
+#include "exporter/config/config.h"
+
+namespace warden::setup {
+
+inline constexpr const char* kServiceUser = "etcd-warden";
+
+struct InitOptions {
+  config::ClusterConfig cluster;
+  Files::Path directory = {};    // has everything; empty: the directories of the system
+  std::string destination = {};  // a directory or a remote of rclone; empty: none
+  Files::Path rclone_config = {};
+  std::vector<std::string> age_recipients = {};
+  std::string listen_address = {};
+};
+
+struct NewFile {
+  enum class Kind {
+    kPublic,
+    kProgram,
+    kPrivate,  // only root and the service can read it
+    kSecret,   // the same, and an existing file is as good as a new one
+  };
+  Files::Path path;
+  std::string content;
+  Kind kind = Kind::kPublic;
+  bool exists = false;   // the existing file stays
+  bool differs = false;  // the existing file has other content
+};
+
+struct Installation {
+  Files::Path config_file;
+  bool replaces_sample = false;  // the unchanged file of the package is renamed
+  bool has_service = false;      // systemd runs the daemon, as kServiceUser
+  std::vector<Files::Path> data_directories = {};
+  std::vector<NewFile> files = {};  // the configuration is the last one
+};
+
+// Changes nothing. kAlreadyExists: there is a configuration. kInvalidArgument is about the options.
+Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
+
+// Adds the user, makes the directories and writes the files. Can run again after a failure.
+Status Install(Files& files, const Installation& installation, const Deadline& deadline);
+
+}  // namespace warden::setup

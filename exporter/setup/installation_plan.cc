@@ -1,0 +1,206 @@
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "exporter/base/keyed_digest.h"
+#include "exporter/base/service_manager.h"
+#include "exporter/base/text.h"
+#include "exporter/config/loader.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/doctor/setup.h"
+#include "exporter/manual/pages.h"
+#include "exporter/setup/config_text.h"
+#include "exporter/setup/default_target.h"
+#include "exporter/setup/installation.h"
+#include "exporter/setup/shipped.h"
+
+namespace warden::setup {
+namespace {
+
+using Kind = NewFile::Kind;
+using Path = Files::Path;
+
+constexpr std::size_t kTextBytesMax = 1 << 20;
+constexpr std::size_t kProgramBytesMax = 1 << 30;
+constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
+constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
+constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
+
+// The sandbox of the service hides these directories.
+bool IsHiddenFromService(const Path& path) {
+  return std::ranges::any_of(std::array{"/home", "/root", "/tmp", "/var/tmp", "/run/user"},
+                             [&](const char* top) { return datadir::IsWithin(path, top); });
+}
+
+// Returns the remote of the configuration. The copies get a directory of their own.
+Result<std::string> PlanDestination(Files& files, const InitOptions& options, Installation& plan) {
+  const std::string& given = options.destination;
+  const bool is_remote = given.find(':') < given.find('/');
+  if (is_remote) {
+    const Result<std::string> text = files.ReadAll(options.rclone_config, kTextBytesMax);
+    if (!text.ok()) {
+      return Status(Code::kInvalidArgument,
+                    "the settings of rclone cannot be read: " + text.error().message() +
+                        "; run `rclone config`, or name its file with --rclone-config");
+    }
+    plan.files.push_back(
+        {plan.config_file.parent_path() / kRcloneConfigName, *text, Kind::kPrivate});
+  }
+  if (is_remote || given.empty()) return given;
+  const Result<DirectoryEntry> found = files.Stat(given);
+  if (!given.starts_with('/') || !found.ok() || !found->is_directory) {
+    return Status(Code::kInvalidArgument,
+                  "--destination " + given +
+                      ": this is not the absolute path of a directory; give an existing directory, "
+                      "a remote of rclone such as s3:bucket/etcd, or none");
+  }
+  const Path directory = datadir::Shortest(Path(given) / options.cluster.name);
+  if (plan.has_service && IsHiddenFromService(directory)) {
+    return Status(Code::kInvalidArgument, "--destination " + given +
+                                              ": the service cannot see home directories and "
+                                              "temporary directories; choose another directory");
+  }
+  plan.data_directories.push_back(directory);
+  return directory.string();
+}
+
+Status PlanSecrets(const InitOptions& options, Installation& plan) {
+  const Path directory = plan.config_file.parent_path();
+  for (const char* name : {kManifestKeyName, kTokenName}) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string secret, MakeRandomKey());
+    plan.files.push_back({directory / name, secret + "\n", Kind::kSecret});
+  }
+  if (!options.cluster.auth) return {};
+  WARDEN_ASSIGN_OR_RETURN(const std::string password, options.cluster.auth->password.Read());
+  plan.files.push_back({directory / kPasswordName, password + "\n", Kind::kPrivate});
+  return {};
+}
+
+Status PlanMonitoring(const InitOptions& options, Installation& plan) {
+  WARDEN_ASSIGN_OR_RETURN(const doctor::DaemonSetup daemon,
+                          doctor::LoadDaemonSetup(options.listen_address, ""));
+  const Path directory = plan.config_file.parent_path();
+  config::ClusterConfig cluster;
+  cluster.member_metrics.proxy = true;
+  plan.files.push_back(
+      {directory / "prometheus.yml", doctor::PrometheusSnippet(daemon.served, {cluster})});
+  for (const char* name : {"etcd-warden.rules.yml", "etcd-native.rules.yml"}) {
+    plan.files.push_back({directory / name, std::string(manual::FindPage(name)->file())});
+  }
+  plan.files.push_back(
+      {directory / "alertmanager.yml", doctor::AlertmanagerSnippet(daemon.served)});
+  return {};
+}
+
+// Gives the service what its sandbox keeps from it. Empty if it needs nothing.
+std::string FormatDropIn(const config::TlsConfig& tls, const Installation& plan) {
+  std::string text;
+  for (const Path& file : std::set{tls.ca_file, tls.cert_file, tls.key_file}) {
+    if (file.empty()) continue;
+    const Path path = datadir::Shortest(std::filesystem::absolute(file));
+    text += "LoadCredential=" + CredentialName(path) + ":" + path.string() + "\n";
+  }
+  if (!text.empty()) {
+    text =
+        "# systemd copies these files at each start: restart the service after they are "
+        "renewed.\n" +
+        text +
+        "# systemd 252 hides the copies from `check-config`, so only the daemon checks a reload.\n"
+        "ExecReload=\n"
+        "ExecReload=/bin/sh -c 'kill -HUP \"$MAINPID\"'\n";
+  }
+  for (const Path& directory : plan.data_directories) {
+    if (datadir::IsWithin(directory, kStateDirectory)) continue;
+    // With the dash, the service also starts while the disk is not mounted.
+    text += "ReadWritePaths=-" + directory.string() + "\n";
+  }
+  return text.empty() ? text : "[Service]\n" + text;
+}
+
+Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
+  const bool has_unit =
+      std::ranges::any_of(std::array{kUnitFile, "/usr/lib/systemd/system/etcd-warden.service",
+                                     "/lib/systemd/system/etcd-warden.service"},
+                          [&](const char* unit) { return files.Stat(unit).ok(); });
+  if (!has_unit) {
+    WARDEN_ASSIGN_OR_RETURN(Path program, files.ReadLink("/proc/self/exe"));
+    if (!datadir::IsWithin(program, "/usr") && !datadir::IsWithin(program, "/opt")) {
+      WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
+      program = kProgramCopy;
+      plan.files.push_back({program, std::move(bytes), Kind::kProgram});
+    }
+    constexpr std::string_view kPackaged = "=/usr/bin/etcd-warden";
+    std::string unit(ServiceUnit());
+    for (std::size_t at = unit.find(kPackaged); at != unit.npos;
+         at = unit.find(kPackaged, at + 1)) {
+      unit.replace(at, kPackaged.size(), "=" + program.string());
+    }
+    plan.files.push_back({kUnitFile, std::move(unit)});
+  }
+  plan.files.push_back({"/etc/default/etcd-warden",
+                        "ARGS=\"--web.listen-address=" + options.listen_address + "\"\n"});
+  const config::TlsConfig& tls = options.cluster.tls;
+  std::vector<Path> named = plan.data_directories;
+  named.insert(named.end(), {tls.ca_file, tls.cert_file, tls.key_file});
+  for (const Path& path : named) {
+    if (HasOnly(path.string(), "/._-:@+")) continue;
+    return {Code::kInvalidArgument, "a unit of systemd cannot have the path " + path.string() +
+                                        "; use a path without spaces and special characters"};
+  }
+  const std::string drop_in = FormatDropIn(tls, plan);
+  if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
+  return {};
+}
+
+Status CheckIsNew(Files& files, Installation& plan) {
+  const Result<std::string> text = files.ReadAll(plan.config_file, kTextBytesMax);
+  if (!text.ok()) return text.error().code() == Code::kNotFound ? Status() : text.error();
+  plan.replaces_sample = IsPackagedSample(*text);
+  if (plan.replaces_sample) return {};
+  return {Code::kAlreadyExists,
+          plan.config_file.string() +
+              " exists, and `init` overwrites nothing; run `etcd-warden doctor` to check this "
+              "file, or write a new configuration elsewhere with --directory"};
+}
+
+void NoteExisting(Files& files, NewFile& file) {
+  const Result<std::string> old = files.ReadAll(file.path, file.content.size() + kTextBytesMax);
+  file.exists = old.status().code() != Code::kNotFound;
+  // The file of a package has comments before the same content.
+  file.differs =
+      file.exists && file.kind != Kind::kSecret && !(old.ok() && old->ends_with(file.content));
+}
+
+}  // namespace
+
+Result<Installation> PlanInstallation(Files& files, const InitOptions& options) {
+  const bool is_system = options.directory.empty();
+  const Path directory = is_system
+                             ? Path(kStateDirectory)
+                             : datadir::Shortest(std::filesystem::absolute(options.directory));
+  Installation plan{.config_file = is_system ? kInstalledConfig : directory / "etcd-warden.yaml",
+                    .has_service = is_system && files.Stat("/run/systemd/system").ok()};
+  WARDEN_RETURN_IF_ERROR(CheckIsNew(files, plan));
+  const Path backups = is_system ? directory : directory / "backups";
+  plan.data_directories = {backups};
+  WARDEN_ASSIGN_OR_RETURN(const std::string remote, PlanDestination(files, options, plan));
+  if (remote.empty() && !options.age_recipients.empty()) {
+    return Status(Code::kInvalidArgument,
+                  "--age-recipient encrypts only copies; give a destination");
+  }
+  const std::string config =
+      FormatFullConfig(options.cluster, {.directory = (backups / options.cluster.name).string(),
+                                         .remote = remote,
+                                         .has_rclone_config = !plan.files.empty(),
+                                         .age_recipients = options.age_recipients});
+  WARDEN_RETURN_IF_ERROR(config::Loader("the new configuration").CheckText(config));
+  WARDEN_RETURN_IF_ERROR(PlanSecrets(options, plan));
+  WARDEN_RETURN_IF_ERROR(PlanMonitoring(options, plan));
+  if (plan.has_service) WARDEN_RETURN_IF_ERROR(PlanService(files, options, plan));
+  for (NewFile& file : plan.files) NoteExisting(files, file);
+  plan.files.push_back({plan.config_file, config, Kind::kPrivate});
+  return plan;
+}
+
+}  // namespace warden::setup
