@@ -39,7 +39,8 @@ endfunction()
 warden_module(base
   LAYER ground
   SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
-          host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc open_directory.cc
+          host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc
+          memory_file.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc
           task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc
@@ -52,8 +53,8 @@ warden_module(config
   SOURCES access.cc allowed_targets.cc attest_policy.cc backup.cc clusters.cc config.cc cron.cc
           destinations.cc drill.cc endpoint.cc fields.cc loader.cc matcher.cc matcher_list.cc
           member_metrics.cc probe.cc problems.cc retention.cc shown.cc space.cc spelling.cc
-          time_zone.cc timing.cc tls_names.cc warnings.cc web.cc web_fields.cc web_tls.cc webhook.cc
-          yaml.cc yaml_advice.cc
+          time_zone.cc timing.cc tls_names.cc typed_time.cc warnings.cc web.cc web_fields.cc web_tls.cc
+          webhook.cc yaml.cc yaml_advice.cc
   LIBRARIES absl::time yaml-cpp::yaml-cpp re2::re2)
 
 warden_module(bbolt
@@ -119,7 +120,8 @@ warden_module(diagnosis
 warden_module(machine
   LAYER observation
   USES base config datadir etcd
-  SOURCES addresses.cc container.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
+  SOURCES addresses.cc client_access.cc
+          container.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
           services.cc settings_files.cc shell_command.cc static_pod.cc systemd.cc unit_files.cc unit_syntax.cc)
@@ -176,7 +178,7 @@ warden_module(recovery_point
 warden_module(restore
   LAYER procedures
   USES backup base config datadir diagnosis etcd machine mvcc offsite recovery_point snapshot
-  SOURCES member_restore.cc planner.cc undo.cc
+  SOURCES directory.cc member_restore.cc planner.cc undo.cc
           check/check.cc check/gather.cc check/hash.cc check/members.cc check/reference.cc
           kubeadm/describe.cc
           kubeadm/inspect.cc kubeadm/kubeadm.cc kubeadm/node_run.cc kubeadm/peers.cc kubeadm/procedure.cc
@@ -241,17 +243,13 @@ add_custom_command(
 target_sources(warden_page PRIVATE ${page_assets})
 
 # Every page that a user needs becomes a part of the program.
-file(GLOB manual_runbooks RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
-     ${PROJECT_SOURCE_DIR}/alerts/runbooks/*.md)
-set(manual_pages deploy/README.md deploy/COMMANDS.md deploy/CONFIG.md deploy/DELETED_KEYS.md
-                 deploy/DIAGNOSIS.md
-                 deploy/FROM_CRON.md deploy/GROWING.md deploy/LIMITS.md deploy/METRICS.md deploy/PROMETHEUS.md
-                 deploy/SECURITY.md deploy/container/README.md
-                 deploy/debian/README.md deploy/etcd-warden.example.yaml
-                 deploy/kubernetes/KUBEADM.md deploy/kubernetes/static-pod.yaml
+file(GLOB manual_texts RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
+     ${PROJECT_SOURCE_DIR}/docs/*.md ${PROJECT_SOURCE_DIR}/alerts/runbooks/*.md)
+set(manual_pages ${manual_texts} deploy/container/README.md deploy/debian/README.md
+                 deploy/etcd-warden.example.yaml deploy/kubernetes/static-pod.yaml
                  deploy/kubernetes/values.yaml deploy/quickstart/README.md alerts/README.md
                  alerts/alertmanager.yml alerts/etcd-native.rules.yml alerts/etcd-warden.rules.yml
-                 dashboards/README.md ${manual_runbooks})
+                 dashboards/README.md)
 list(JOIN manual_pages "," manual_list)
 list(TRANSFORM manual_pages PREPEND ${PROJECT_SOURCE_DIR}/)
 set(manual_source ${CMAKE_CURRENT_BINARY_DIR}/manual_pages.cc)
@@ -272,13 +270,20 @@ warden_module(doctor
   LAYER faces
   USES archive backup base collector config diagnosis drill etcd health http http_client machine mvcc offsite
        snapshot upkeep
-  SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc setup.cc snippets.cc)
-# `doctor` prints the example for Alertmanager.
-set(alertmanager_example ${PROJECT_SOURCE_DIR}/alerts/alertmanager.yml)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${alertmanager_example})
-file(READ ${alertmanager_example} WARDEN_ALERTMANAGER)
-configure_file(doctor/alertmanager.cc.in alertmanager.cc @ONLY)
-target_sources(warden_doctor PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/alertmanager.cc)
+  SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc overview.cc setup.cc
+          snippets.cc)
+
+warden_module(setup
+  LAYER faces
+  USES base config datadir doctor etcd machine manual
+  SOURCES config_text.cc default_target.cc installation.cc installation_plan.cc)
+set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+             ${service_files}/etcd-warden.service ${service_files}/sysusers.conf)
+file(READ ${service_files}/etcd-warden.service WARDEN_SERVICE_UNIT)
+file(READ ${service_files}/sysusers.conf WARDEN_SERVICE_USER)
+configure_file(setup/shipped.cc.in shipped.cc @ONLY)
+target_sources(warden_setup PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/shipped.cc)
 
 warden_module(app
   LAYER faces
@@ -302,18 +307,19 @@ add_dependencies(warden_app warden_revision)
 
 warden_module(cli
   LAYER faces
-  USES app backup base collector config diagnosis doctor drill etcd http keys machine manual metrics mvcc
-       offsite recovery_point restore snapshot upkeep
-  SOURCES backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc backup_prune.cc
-          backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc backup_verify.cc
-          check_config.cc complete.cc completion.cc confirm.cc connection.cc defragment.cc doctor.cc drill.cc
-          health.cc help.cc help_text.cc keys_report.cc keys_restore.cc keys_undo.cc
+  USES app backup base collector config diagnosis doctor drill etcd health http keys machine manual metrics
+       mvcc offsite recovery_point restore setup snapshot upkeep
+  SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
+          backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc
+          backup_verify.cc check_config.cc complete.cc completion.cc config_flags.cc confirm.cc connection.cc
+          defragment.cc doctor.cc drill.cc dry_run.cc endpoint.cc endpoint_flags.cc etcdctl_output.cc
+          health.cc help.cc help_text.cc init.cc keys_report.cc keys_restore.cc keys_undo.cc
           man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
           plan_flags.cc program.cc progress.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
-          serve.cc snapshot_diff.cc snapshot_get.cc
-          snapshot_keys.cc snapshot_output.cc snapshot_save.cc snapshot_status.cc snapshot_verify.cc
-          source_flags.cc status.cc version.cc visible_output.cc
+          serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
+          snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc
+          status_screen.cc version.cc visible_output.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

@@ -103,7 +103,7 @@ warden_test(config_test
           config/default_rules_test.cc config/deployed_test.cc config/drill_config_test.cc
           config/endpoint_test.cc config/inputs_test.cc config/matcher_list_test.cc config/matcher_test.cc
           config/member_metrics_test.cc
-          config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc
+          config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc config/typed_time_test.cc
           config/warnings_test.cc config/web_test.cc config/yaml_test.cc
   DEPENDS warden_config PkgConfig::CRYPT)
 
@@ -279,7 +279,7 @@ warden_test(app_test
 warden_test(cli_test
   SOURCES cli/completion_test.cc cli/connection_test.cc cli/help_test.cc cli/help_text_test.cc
           cli/output_test.cc cli/program_test.cc cli/progress_test.cc cli/visible_output_test.cc
-          cli/latest_test.cc cli/copies_test.cc
+          cli/latest_test.cc cli/copies_test.cc cli/spelling_test.cc
   DEPENDS warden_cli warden_test_databases)
 
 # Long tests that only compute run one after the other from the start. They keep a processor busy while

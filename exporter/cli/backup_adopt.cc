@@ -4,6 +4,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/restore/run/succession.h"
 
@@ -11,7 +12,9 @@ namespace warden::cli {
 namespace {
 
 struct BackupAdoptFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
+  FormatFlag format;
   std::string file;
   std::string cluster_id;
 };
@@ -31,20 +34,27 @@ int RunBackupAdopt(Console& console, const BackupAdoptFlags& flags) {
   BackupTools tools(console);
   const Result<std::string> text = ReadFileOf(flags);
   if (!text.ok()) return Fail(console, kFailed, text.error());
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto adopted = restore::AdoptCluster(
-      tools.files(), directory, {.file = flags.file, .text = *text, .cluster_id = flags.cluster_id},
-      tools.clock().Now());
+  const auto adopted = restore::AdoptCluster(tools.files(), directory,
+                                             {.file = flags.file,
+                                              .text = *text,
+                                              .cluster_id = flags.cluster_id,
+                                              .is_preview = flags.dry_run.given()},
+                                             tools.clock().Now());
   if (!adopted.ok()) return FailOnFlags(console, adopted.error());
+  const std::string place = directory.string();
   if (!*adopted) {
-    console.out << directory.string()
-                << " has no backup yet, so every cluster can store backups there\n";
+    flags.dry_run.Report(console, flags.format.format(),
+                         place + " has no backup yet, so every cluster can store backups there",
+                         "do nothing, because " + place + " has no backup yet",
+                         {{"directory", place}, {"cluster_id", nullptr}});
     return kSuccess;
   }
-  console.out << "backups of cluster " << FormatId(**adopted) << " continue in "
-              << directory.string() << "\n";
+  const std::string outcome = "backups of cluster " + FormatId(**adopted) + " continue in " + place;
+  flags.dry_run.Report(console, flags.format.format(), outcome, "let " + outcome,
+                       {{"directory", place}, {"cluster_id", FormatId(**adopted)}});
   return kSuccess;
 }
 
@@ -59,6 +69,8 @@ Run DeclareBackupAdopt(CLI::App& app) {
                  "Id of the restored cluster, if another tool restored it and there is no plan")
       ->type_name("ID");
   flags->target.Declare(app);
+  flags->dry_run.Declare(app, "Check the new cluster against the backups");
+  flags->format.Declare(app, kTextFormats);
   app.footer(
       "A restored cluster has a new id, and a backup directory refuses backups of unknown "
       "clusters.\n"
@@ -66,7 +78,7 @@ Run DeclareBackupAdopt(CLI::App& app) {
       "already.\n"
       "Run this command on the machine that takes the backups if the plan was made on another\n"
       "machine, if the cluster has moved to other addresses, or if another tool restored it.\n"
-      "  etcd-warden backup adopt plan.json --config.file etcd-warden.yaml");
+      "  etcd-warden backup adopt plan.json");
   return [flags](Console& console) { return RunBackupAdopt(console, *flags); };
 }
 

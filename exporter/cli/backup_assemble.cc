@@ -5,6 +5,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recovery_point/locate_archived.h"
@@ -13,7 +14,8 @@ namespace warden::cli {
 namespace {
 
 struct BackupAssembleFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
   MomentFlags moment;
   std::string from;
   IdentityFlag identity;
@@ -29,15 +31,22 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
   }
   const Interruption interruption;
   BackupTools tools(console, "");
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  const recovery_point::Request request{.source = "latest",
+                                        .target = flags.moment.target(),
+                                        .cluster = target->cluster,
+                                        .destination = flags.from,
+                                        .fetch = flags.identity.ForFetch(flags.accepts_unproven)};
+  if (flags.dry_run.given()) {
+    const auto state = PreviewState(request, tools.ForRecovery(interruption.token()));
+    if (!state.ok()) return Fail(console, kFailed, state.error());
+    flags.dry_run.Report(console, flags.format.format(), "", "make a backup of " + *state,
+                         {{"state", *state}});
+    return kSuccess;
+  }
   const Result<backup::Manifest> backup =
-      recovery_point::Assemble({.source = "latest",
-                                .target = flags.moment.target(),
-                                .cluster = target->cluster,
-                                .destination = flags.from,
-                                .fetch = flags.identity.ForFetch(flags.accepts_unproven)},
-                               tools.ForRecovery(interruption.token()));
+      recovery_point::Assemble(request, tools.ForRecovery(interruption.token()));
   if (!backup.ok()) return Fail(console, kFailed, backup.error().WithContext("assemble a backup"));
   const std::string revision = std::to_string(backup->revision.value_or(0));
   Print(console, flags.format.format(), {"ID", "REVISION", "TIME", "SIZE"},
@@ -55,21 +64,21 @@ Run DeclareBackupAssemble(CLI::App& app) {
   auto flags = std::make_shared<BackupAssembleFlags>();
   flags->moment.Declare(app, "Assemble");
   flags->target.Declare(app);
-  app.add_option("--from", flags->from,
+  app.add_option("--destination", flags->from,
                  "Destination from which to fetch the backup and the archive if this machine has "
                  "lost them")
       ->type_name("NAME");
   app.add_flag("--unproven", flags->accepts_unproven,
-               "With --from: also accept files without proof of origin");
+               "With --destination: also accept files without proof of origin");
   flags->identity.Declare(app);
   flags->format.Declare(app);
+  flags->dry_run.Declare(app, "Find the state");
   app.footer(
       "Makes a backup of an earlier moment from the last backup before it and the continuous\n"
       "archive. The new backup can be restored, read and copied like every other backup. "
       "Retention\n"
       "keeps it for 7 days.\n"
-      "  etcd-warden backup assemble --at-time 2026-11-23T10:15:00Z --config.file "
-      "etcd-warden.yaml");
+      "  etcd-warden backup assemble --at-time 2026-11-23T10:15:00Z");
   return [flags](Console& console) { return RunBackupAssemble(console, *flags); };
 }
 

@@ -17,7 +17,7 @@ const Row kBackupListHeader = {"ID",      "CLUSTER", "CREATED", "SIZE",   "MEMBE
 
 struct BackupListFlags {
   FormatFlag format;
-  BackupFlags target;
+  ConfigFlags target;
   std::string destination;
 };
 
@@ -63,7 +63,7 @@ int ListCopies(Console& console, const BackupListFlags& flags, const config::Con
 
 int RunBackupList(Console& console, const BackupListFlags& flags) {
   PosixFiles files;
-  const auto config = config::Load(flags.target.config_file());
+  const auto config = flags.target.Load(console);
   if (!config.ok()) return Fail(console, kUsage, config.error());
   if (!flags.destination.empty()) return ListCopies(console, flags, **config);
   const auto clusters = BackupClusters(**config, flags.target.cluster());

@@ -7,6 +7,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
@@ -17,7 +18,9 @@ namespace warden::cli {
 namespace {
 
 struct BackupOffsiteFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
+  FormatFlag format;
   std::string destination;
   std::string id;
   std::string identity;
@@ -42,13 +45,19 @@ struct Offsite {
 
 Result<Offsite> Prepare(const BackupOffsiteFlags& flags, BackupTools& tools,
                         const Interruption& interruption) {
-  WARDEN_ASSIGN_OR_RETURN(BackupTarget target, LoadTarget(flags.target));
+  WARDEN_ASSIGN_OR_RETURN(BackupTarget target, LoadTarget(flags.target, tools.console()));
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   offsite::CopySource source = offsite::CopySourceOf(*target.cluster);
   return Offsite{
       .target = std::move(target),
       .source = std::move(source),
       .deadline = {.at = tools.clock().Steady() + timeout, .stop = interruption.token()}};
+}
+
+Result<std::size_t> CopyAndCount(offsite::DestinationCopier& copier, const Deadline& deadline) {
+  WARDEN_RETURN_IF_ERROR(copier.CopyPending(deadline));
+  WARDEN_ASSIGN_OR_RETURN(const auto copies, copier.store().List());
+  return copies.size();
 }
 
 int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
@@ -69,16 +78,25 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
     chosen.push_back(*named);
   }
   int exit_code = kSuccess;
+  Json json = Json::array();
   for (const config::DestinationConfig* destination : chosen) {
     offsite::DestinationCopier copier(offsite->source, *destination, tools.ForCopies());
-    if (const Status copied = copier.CopyPending(offsite->deadline); !copied.ok()) {
-      exit_code = Fail(console, kFailed, copied.WithContext("destination " + destination->name));
+    const bool is_preview = flags.dry_run.given();
+    const Result<std::size_t> count =
+        is_preview ? copier.CountPending() : CopyAndCount(copier, offsite->deadline);
+    if (!count.ok()) {
+      exit_code =
+          Fail(console, kFailed, count.error().WithContext("destination " + destination->name));
       continue;
     }
-    const auto copies = copier.store().List();
-    if (!copies.ok()) return Fail(console, kFailed, copies.error());
-    console.out << destination->name << ": " << offsite::CountCopies(copies->size()) << "\n";
+    json.push_back(
+        {{"destination", destination->name}, {is_preview ? "pending" : "copies", *count}});
+    if (flags.format.format() == Format::kJson) continue;
+    flags.dry_run.Report(console, Format::kTable,
+                         destination->name + ": " + offsite::CountCopies(*count),
+                         "copy " + Count(*count, "backup") + " to " + destination->name, {});
   }
+  if (flags.format.format() == Format::kJson) PrintLine(console, Format::kJson, "", json);
   return exit_code;
 }
 
@@ -112,12 +130,20 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
                ToSingleLine(id, 64) + " is not the id of a backup; `backup list --destination " +
                    (*destination)->name + "` shows the ids"));
   }
+  if (flags.dry_run.given()) {
+    const auto copy = offsite::AskForCopy(**destination, id, offsite->deadline);
+    if (!copy.ok()) return Fail(console, kFailed, copy.error());
+    flags.dry_run.Report(console, flags.format.format(), "",
+                         "fetch " + id + " from " + (*destination)->name, {{"id", id}});
+    return kSuccess;
+  }
   const auto fetched =
       offsite::FetchBackup(offsite->source, id, **destination,
                            {.identity_file = flags.identity, .unproven = flags.Belief()},
                            tools.ForCopies(), offsite->deadline);
   if (!fetched.ok()) return Fail(console, kFailed, fetched.error());
-  console.out << (offsite->source.directory / fetched->file).string() << "\n";
+  const std::string file = (offsite->source.directory / fetched->file).string();
+  flags.dry_run.Report(console, flags.format.format(), file, "", {{"id", id}, {"file", file}});
   const bool has_pin = std::ranges::any_of(
       fetched->holds, [](const backup::Hold& hold) { return !hold.until.has_value(); });
   if (has_pin) {
@@ -134,22 +160,41 @@ int RunBackupRebuild(Console& console, const BackupOffsiteFlags& flags) {
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
   const auto destination = flags.Destination(*offsite->target.cluster);
   if (!destination.ok()) return Fail(console, kUsage, destination.error());
+  const std::string& name = (*destination)->name;
+  if (flags.dry_run.given()) {
+    const auto there = offsite::AskForCopies(**destination, offsite->deadline);
+    if (!there.ok()) return Fail(console, kFailed, there.error());
+    flags.dry_run.Report(
+        console, flags.format.format(), "",
+        "compare the records with the " + offsite::CountCopies(there->count) + " at " + name,
+        {{"destination", name}, {"copies", there->count}});
+    return kSuccess;
+  }
   const auto rebuilt = offsite::RebuildStore(
       offsite->source, **destination, {.unproven = flags.Belief(), .forget_all = flags.forget_all},
       tools.ForCopies(), offsite->deadline);
   if (!rebuilt.ok()) return Fail(console, kFailed, rebuilt.error());
-  console.out << (*destination)->name << ": " << DescribeRebuilt(*rebuilt) << "\n";
+  flags.dry_run.Report(console, flags.format.format(), name + ": " + DescribeRebuilt(*rebuilt), "",
+                       {{"destination", name},
+                        {"copies", rebuilt->found},
+                        {"new", rebuilt->learnt},
+                        {"removed", rebuilt->forgotten},
+                        {"errors", rebuilt->complaints}});
   for (const std::string& complaint : rebuilt->complaints) {
     Fail(console, kFailed, Status(Code::kDataLoss, complaint));
   }
   return rebuilt->complaints.empty() ? kSuccess : kFailed;
 }
 
-void DeclareCommon(CLI::App& app, BackupOffsiteFlags& flags, const char* destination_help) {
+void DeclareCommon(CLI::App& app, BackupOffsiteFlags& flags, const char* destination_help,
+                   const char* preview) {
   flags.target.Declare(app);
   app.add_option("--destination", flags.destination, destination_help)->type_name("NAME");
-  app.add_option("--command-timeout", flags.timeout, "Time limit for the command")
+  app.add_option("--timeout", flags.timeout, "Time limit for the command")
+      ->type_name("DURATION")
       ->capture_default_str();
+  flags.dry_run.Declare(app, preview);
+  flags.format.Declare(app, kTextFormats);
 }
 
 void DeclareUnproven(CLI::App& app, BackupOffsiteFlags& flags) {
@@ -162,7 +207,8 @@ void DeclareUnproven(CLI::App& app, BackupOffsiteFlags& flags) {
 
 Run DeclareBackupCopy(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
-  DeclareCommon(app, *flags, "Copy to this destination only");
+  DeclareCommon(app, *flags, "Copy to this destination only",
+                "Count the backups that would be copied");
   app.footer(
       "Copies the backups that the destinations do not have yet, as the daemon does after each\n"
       "backup. Each copy is verified as the configuration says.");
@@ -172,7 +218,8 @@ Run DeclareBackupCopy(CLI::App& app) {
 Run DeclareBackupFetch(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
   app.add_option("id", flags->id, "Id of the backup, or \"latest\"")->required()->type_name("ID");
-  DeclareCommon(app, *flags, "Destination to fetch from; required if there are several");
+  DeclareCommon(app, *flags, "Destination to fetch from; required if there are several",
+                "Ask the destination for the copy");
   app.add_option("--identity", flags->identity,
                  "File with the age private key that opens encrypted copies; the key is not stored")
       ->type_name("FILE");
@@ -186,7 +233,8 @@ Run DeclareBackupFetch(CLI::App& app) {
 
 Run DeclareBackupRebuild(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
-  DeclareCommon(app, *flags, "Destination to ask; required if there are several");
+  DeclareCommon(app, *flags, "Destination to ask; required if there are several",
+                "Count the copies at the destination");
   DeclareUnproven(app, *flags);
   app.add_flag("--forget-all", flags->forget_all,
                "Also remove the records if the destination has none of the recorded copies");

@@ -6,6 +6,7 @@
 #include "exporter/backup/changes.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -13,7 +14,9 @@ namespace warden::cli {
 namespace {
 
 struct BackupPinFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
+  FormatFlag format;
   std::string id;
   std::string duration;
   std::string reason;
@@ -23,16 +26,24 @@ struct BackupPinFlags {
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
                 const std::optional<backup::Hold>& hold) {
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
   const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, tools.ForRecovery());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
+  if (flags.dry_run.given()) {
+    flags.dry_run.Report(console, flags.format.format(), "",
+                         (hold ? "pin " : "unpin ") + backup->id,
+                         {{"id", backup->id}, {"pinned", backup->pinned(tools.clock().Now())}});
+    return kSuccess;
+  }
   const auto changed = hold ? backup::Pin(tools.files(), directory, backup->id, *hold)
                             : backup::Unpin(tools.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
-  console.out << changed->id
-              << (changed->pinned(tools.clock().Now()) ? ": pinned\n" : ": not pinned\n");
+  const bool is_pinned = changed->pinned(tools.clock().Now());
+  flags.dry_run.Report(console, flags.format.format(),
+                       changed->id + (is_pinned ? ": pinned" : ": not pinned"), "",
+                       {{"id", changed->id}, {"pinned", is_pinned}});
   return kSuccess;
 }
 
@@ -42,10 +53,10 @@ int RunBackupPin(Console& console, const BackupPinFlags& flags) {
   if (!flags.duration.empty()) {
     const Result<Milliseconds> duration = ParseDuration(flags.duration);
     if (!duration.ok()) {
-      return Fail(console, kUsage, duration.error().WithContext("--for"));
+      return Fail(console, kUsage, duration.error().WithContext("--hold"));
     }
     if (*duration == Milliseconds(0)) {
-      return Fail(console, kUsage, Status(Code::kInvalidArgument, "--for: must be more than 0"));
+      return Fail(console, kUsage, Status(Code::kInvalidArgument, "--hold: must be more than 0"));
     }
     hold.until = hold.since + *duration;
   }
@@ -59,6 +70,8 @@ int RunBackupUnpin(Console& console, const BackupPinFlags& flags) {
 void DeclareCommon(CLI::App& app, BackupPinFlags& flags) {
   app.add_option("id", flags.id, "Id of the backup, or \"latest\"")->required()->type_name("ID");
   flags.target.Declare(app);
+  flags.dry_run.Declare(app, "Find the backup");
+  flags.format.Declare(app, kTextFormats);
 }
 
 }  // namespace
@@ -66,7 +79,7 @@ void DeclareCommon(CLI::App& app, BackupPinFlags& flags) {
 Run DeclareBackupPin(CLI::App& app) {
   auto flags = std::make_shared<BackupPinFlags>();
   DeclareCommon(app, *flags);
-  app.add_option("--for", flags->duration,
+  app.add_option("--hold", flags->duration,
                  "How long to keep the backup, such as 30d; default: until it is unpinned")
       ->type_name("DURATION");
   app.add_option("--reason", flags->reason, "Reason, which `backup show` displays")

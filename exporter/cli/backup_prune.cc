@@ -11,7 +11,7 @@ namespace warden::cli {
 namespace {
 
 struct BackupPruneFlags {
-  BackupFlags target;
+  ConfigFlags target;
   FormatFlag format;
   bool dry_run = false;
   bool explain = false;
@@ -19,7 +19,7 @@ struct BackupPruneFlags {
 
 int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const config::BackupConfig& config = target->backup();
   if (!config.retention) {
@@ -54,7 +54,8 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
 Run DeclareBackupPrune(CLI::App& app) {
   auto flags = std::make_shared<BackupPruneFlags>();
   flags->target.Declare(app);
-  app.add_flag("--dry-run", flags->dry_run, "Only list the backups that would be deleted");
+  app.add_flag("--dry-run", flags->dry_run,
+               "List the backups that would be deleted; change nothing");
   app.add_flag("--explain", flags->explain,
                "Give the reason for each backup that is kept or deleted");
   flags->format.Declare(app);

@@ -14,7 +14,7 @@ namespace warden::cli {
 namespace {
 
 struct BackupRangesFlags {
-  BackupFlags target;
+  ConfigFlags target;
   IdentityFlag identity;
   bool accepts_unproven = false;
   FormatFlag format;
@@ -59,7 +59,7 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
 int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   const Interruption interruption;
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   std::vector<Row> rows;
   Json json = Json::array();

@@ -5,6 +5,7 @@
 #include "exporter/backup/quarantine.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -14,7 +15,9 @@ namespace {
 constexpr std::size_t kReasonBytesMax = 256;
 
 struct BackupReleaseFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
+  FormatFlag format;
   std::string id;
   std::string reason;
 };
@@ -27,17 +30,20 @@ int RunBackupRelease(Console& console, const BackupReleaseFlags& flags) {
         Status(Code::kInvalidArgument, "--reason: give the reason why the backup can be trusted"));
   }
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
   const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, tools.ForRecovery());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
-  const Status released = backup::ReleaseFromQuarantine(
-      tools.files(), directory, *backup,
-      {.reason = reason, .has_destinations = !target->backup().destinations.empty()},
-      tools.clock());
+  const Status released =
+      backup::ReleaseFromQuarantine(tools.files(), directory, *backup,
+                                    {.reason = reason,
+                                     .has_destinations = !target->backup().destinations.empty(),
+                                     .is_preview = flags.dry_run.given()},
+                                    tools.clock());
   if (!released.ok()) return Fail(console, kFailed, released);
-  console.out << backup->id << ": released\n";
+  flags.dry_run.Report(console, flags.format.format(), backup->id + ": released",
+                       "release " + backup->id, {{"id", backup->id}});
   return kSuccess;
 }
 
@@ -51,6 +57,8 @@ Run DeclareBackupRelease(CLI::App& app) {
       ->required()
       ->type_name("TEXT");
   flags->target.Declare(app);
+  flags->dry_run.Declare(app, "Verify the backup");
+  flags->format.Declare(app, kTextFormats);
   app.footer(
       "Use this command if a drill put a good backup into quarantine, for example because of bad\n"
       "memory or a broken etcd. It first reads every byte of the backup. It refuses a backup that "

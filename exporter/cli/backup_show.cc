@@ -12,7 +12,7 @@ namespace warden::cli {
 namespace {
 
 struct BackupShowFlags {
-  BackupFlags target;
+  ConfigFlags target;
   FormatFlag format;
   std::string id;
 };
@@ -55,7 +55,7 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
 
 int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const auto backup =
       recovery_point::FindBackupAndWarn(target->backup().directory, flags.id, tools.ForRecovery());

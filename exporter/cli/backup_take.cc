@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
 
@@ -13,7 +14,8 @@ namespace warden::cli {
 namespace {
 
 struct BackupTakeFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
   FormatFlag format;
   std::string backup_class{config::kManualClass};
   std::string hold = "0";
@@ -42,7 +44,7 @@ Result<backup::Job> RunRequestedJob(Console& console, const BackupTakeFlags& fla
   WARDEN_ASSIGN_OR_RETURN(backup::JobRequest request, MakeRequest(flags));
   const backup::ClientOptions options{
       .cluster_name = target.cluster->name,
-      .settings = {.cluster = etcd::MakeCluster(etcd::OptionsOf(*target.cluster), tools.clock()),
+      .settings = {.cluster = etcd::MakeCluster(target.connection, tools.clock()),
                    .config = target.backup()},
       .timeout = timeout};
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
@@ -54,8 +56,14 @@ Result<backup::Job> RunRequestedJob(Console& console, const BackupTakeFlags& fla
 
 int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  if (flags.dry_run.given()) {
+    if (const auto request = MakeRequest(flags); !request.ok())
+      return Fail(console, kUsage, request.error());
+    return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target->connection,
+                                         target->backup().directory.string(), flags.all_members);
+  }
   const Result<backup::Job> job = RunRequestedJob(console, flags, tools, *target);
   if (!job.ok()) return FailOnFlags(console, job.error());
   Print(console, flags.format.format(), {"JOB", "STATE", "BACKUPS"},
@@ -78,9 +86,11 @@ Run DeclareBackupTake(CLI::App& app) {
       ->capture_default_str();
   app.add_option("--hold", flags->hold, "How long retention must keep the backup, such as 30d");
   app.add_flag("--all-members", flags->all_members, "Take one backup from every member");
-  app.add_option("--command-timeout", flags->timeout, "Time limit for the backup")
+  app.add_option("--timeout", flags->timeout, "Time limit for the backup")
+      ->type_name("DURATION")
       ->capture_default_str();
   flags->format.Declare(app);
+  flags->dry_run.Declare(app, "Find the member from which the backup would be taken");
   app.footer(
       "If a daemon uses the backup directory, the daemon takes the backup and this command waits "
       "for\n"

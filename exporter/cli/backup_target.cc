@@ -1,22 +1,38 @@
 #include "exporter/cli/backup_target.h"
 
 #include "exporter/base/text.h"
-#include "exporter/cli/connection.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 
-void BackupFlags::Declare(CLI::App& app) {
-  app.add_option("--config.file", config_file_, "Configuration file")
-      ->required()
-      ->type_name("FILE");
-  app.add_option("--cluster", cluster_,
-                 "Name of the cluster; required if several clusters have backups")
-      ->type_name("NAME");
+namespace {
+
+constexpr std::size_t kTlsFileBytesMax = 1 << 20;
+
+Status ActAsOwnerOfBackups(BackupTarget& target) {
+  PosixFiles files;
+  target.connection = etcd::OptionsOf(*target.cluster);
+  config::TlsConfig& tls = target.connection.tls;
+  std::vector<std::pair<Files::Path*, Result<std::string>>> contents;
+  for (Files::Path* path : {&tls.ca_file, &tls.cert_file, &tls.key_file}) {
+    if (!path->empty()) contents.emplace_back(path, files.ReadAll(*path, kTlsFileBytesMax));
+  }
+  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting,
+                          recovery_point::EnterCatalogue(files, target.backup().directory));
+  target.acting = std::make_shared<ActAsOwner>(std::move(acting));
+  for (const auto& [path, content] : contents) {
+    if (!content.ok() || files.Open(*path).ok()) continue;
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<MemoryFile> copy, MemoryFile::Create(*content));
+    *path = target.tls_copies.emplace_back(std::move(copy))->path();
+  }
+  return {};
 }
 
+}  // namespace
+
 BackupTools::BackupTools(Console& console, std::string note_prefix)
-    : log_(MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt)),
+    : console_(console),
+      log_(MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt)),
       progress_(console, console.err, std::move(note_prefix)) {}
 
 Result<std::vector<const config::ClusterConfig*>> BackupClusters(const config::Config& config,
@@ -48,14 +64,11 @@ Result<const config::ClusterConfig*> BackupCluster(const config::Config& config,
                 "--cluster is required; the clusters with backups are " + Join(names, ", "));
 }
 
-Result<BackupTarget> LoadTarget(const BackupFlags& flags) {
-  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, config::Load(flags.config_file()));
+Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console) {
+  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, flags.Load(console));
   BackupTarget target{.config = std::move(config), .cluster = nullptr};
   WARDEN_ASSIGN_OR_RETURN(target.cluster, BackupCluster(*target.config, flags.cluster()));
-  PosixFiles files;
-  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting,
-                          recovery_point::EnterCatalogue(files, target.backup().directory));
-  target.acting = std::make_shared<ActAsOwner>(std::move(acting));
+  WARDEN_RETURN_IF_ERROR(ActAsOwnerOfBackups(target));
   // It points into what has been moved since: vectors keep their elements where they are.
   return target;
 }

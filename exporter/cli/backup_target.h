@@ -12,32 +12,24 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
+#include "exporter/base/memory_file.h"
 #include "exporter/cli/command.h"
+#include "exporter/cli/config_flags.h"
 #include "exporter/cli/progress.h"
 #include "exporter/config/config.h"
+#include "exporter/etcd/cluster.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/copy.h"
 #include "exporter/recovery_point/tools.h"
 
 namespace warden::cli {
 
-// The flags --config.file and --cluster.
-class BackupFlags {
- public:
-  void Declare(CLI::App& app);
-  const std::string& config_file() const { return config_file_; }
-  const std::string& cluster() const { return cluster_; }
-
- private:
-  std::string config_file_;
-  std::string cluster_;
-};
-
 // The machine, and a logger that complains on the console.
 class BackupTools {
  public:
   // The notes of procedures are printed behind `note_prefix`.
   explicit BackupTools(Console& console, std::string note_prefix = "etcd-warden: ");
+  Console& console() { return console_; }
   PosixFiles& files() { return files_; }
   SystemClock& clock() { return clock_; }
   Logger& log() { return *log_; }
@@ -48,6 +40,7 @@ class BackupTools {
   }
 
  private:
+  Console& console_;
   PosixFiles files_;
   SystemClock clock_;
   metrics::Instruments instruments_;
@@ -68,9 +61,12 @@ struct BackupTarget {
   const config::ClusterConfig* cluster;
   // For as long as this lives: root does nothing in the catalogue that its owner could not do.
   std::shared_ptr<ActAsOwner> acting = {};
+  // The settings for a connection. Files that only root can read are replaced by `tls_copies`.
+  etcd::ClusterOptions connection = {};
+  std::vector<std::shared_ptr<MemoryFile>> tls_copies = {};
 
   const config::BackupConfig& backup() const { return *cluster->backup; }
 };
-Result<BackupTarget> LoadTarget(const BackupFlags& flags);
+Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console);
 
 }  // namespace warden::cli

@@ -5,6 +5,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recovery_point/archive_report.h"
@@ -14,7 +15,8 @@ namespace warden::cli {
 namespace {
 
 struct BackupVerifyFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
   FormatFlag format;
   IdentityFlag identity;
   std::vector<std::string> ids;
@@ -47,7 +49,7 @@ bool AddArchive(const BackupVerifyFlags& flags, const BackupTarget& target, Back
 
 int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const auto report =
       recovery_point::VerifyBackups(target->backup().directory, flags.ids, tools.ForRecovery());
@@ -58,7 +60,12 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
     rows.push_back({backup.id, FormatBytes(backup.size_bytes), wrong.empty() ? "ok" : wrong});
     json.push_back({{"id", backup.id}, {"ok", wrong.empty()}, {"finding", wrong}});
   }
-  const bool is_archive_ok = !flags.ids.empty() || AddArchive(flags, *target, tools, rows, json);
+  if (flags.dry_run.given() && flags.ids.empty()) {
+    Note(console,
+         "dry run: the archive is not checked; without --dry-run, it is checked and repaired");
+  }
+  const bool is_archive_ok =
+      !flags.ids.empty() || flags.dry_run.given() || AddArchive(flags, *target, tools, rows, json);
   Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
   return report->ok && is_archive_ok ? kSuccess : kFailed;
 }
@@ -72,6 +79,8 @@ Run DeclareBackupVerify(CLI::App& app) {
   flags->target.Declare(app);
   flags->identity.Declare(app);
   flags->format.Declare(app);
+  flags->dry_run.Declare(
+      app, "Verify only the backups, because the check of the archive also repairs it");
   app.footer(
       "Reads every byte of the backups. Checks levels 0 to 2 and the SHA-256 in the manifest.\n"
       "Without ids, also reads the continuous archive here and at each destination, and repairs\n"

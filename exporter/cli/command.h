@@ -15,12 +15,14 @@ namespace warden::cli {
 using Run = std::function<int(Console&)>;
 
 struct Command {
+  std::string_view task;  // heads its group in the help; empty: the help does not list it
   std::string_view name;  // "snapshot save": the words that choose it
   std::string_view summary;
   // Declares its flags and arguments on `app`; the result runs once they are parsed.
   Run (*declare)(CLI::App& app);
 };
 
+Run DeclareAlarmList(CLI::App& app);
 Run DeclareBackupAdopt(CLI::App& app);
 Run DeclareBackupAssemble(CLI::App& app);
 Run DeclareBackupCopy(CLI::App& app);
@@ -38,15 +40,21 @@ Run DeclareBackupVerify(CLI::App& app);
 Run DeclareCheckConfig(CLI::App& app);
 Run DeclareCompleteWords(CLI::App& app);
 Run DeclareCompletion(CLI::App& app);
+Run DeclareDefrag(CLI::App& app);
 Run DeclareDefragment(CLI::App& app);
 Run DeclareDoctor(CLI::App& app);
 Run DeclareDrill(CLI::App& app);
+Run DeclareEndpointHashKv(CLI::App& app);
+Run DeclareEndpointHealth(CLI::App& app);
+Run DeclareEndpointStatus(CLI::App& app);
 Run DeclareHealth(CLI::App& app);
 Run DeclareHelp(CLI::App& app);
+Run DeclareInit(CLI::App& app);
 Run DeclareKeysRestore(CLI::App& app);
 Run DeclareKeysUndo(CLI::App& app);
 Run DeclareManCommands(CLI::App& app);
 Run DeclareMemberAdd(CLI::App& app);
+Run DeclareMemberList(CLI::App& app);
 Run DeclareMemberPromote(CLI::App& app);
 Run DeclareMemberRemove(CLI::App& app);
 Run DeclareMemberReplace(CLI::App& app);
@@ -62,6 +70,7 @@ Run DeclareServe(CLI::App& app);
 Run DeclareSnapshotDiff(CLI::App& app);
 Run DeclareSnapshotGet(CLI::App& app);
 Run DeclareSnapshotKeys(CLI::App& app);
+Run DeclareSnapshotRestore(CLI::App& app);
 Run DeclareSnapshotSave(CLI::App& app);
 Run DeclareSnapshotStatus(CLI::App& app);
 Run DeclareSnapshotVerify(CLI::App& app);
@@ -86,6 +95,7 @@ class Program {
  private:
   CLI::App root_;
   std::vector<std::pair<CLI::App*, Run>> runs_;
+  std::vector<std::string> notes_;  // about the parsed arguments
 };
 
 }  // namespace warden::cli

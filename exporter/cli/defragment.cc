@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -6,11 +8,13 @@
 
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
-#include "exporter/cli/connection.h"
+#include "exporter/cli/endpoint.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/etcd/lock.h"
+#include "exporter/etcd/membership.h"
+#include "exporter/etcd/survey.h"
 #include "exporter/etcd/upkeep.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/upkeep/claim.h"
@@ -90,11 +94,11 @@ Json DefragmentedToJson(const std::vector<upkeep::Defragmented>& done) {
   return json;
 }
 
-int RunDefragment(Console& console, const DefragmentFlags& flags, const Clock& clock,
-                  const ConnectionFlags::Target& target) {
-  const Interruption interruption;
-  const auto options = ReadReclaimOptions(flags);
-  if (!options.ok()) return Fail(console, kUsage, options.error());
+// `done` gets the members that were defragmented.
+int Reclaim(Console& console, const DefragmentFlags& flags, const upkeep::ReclaimOptions& options,
+            const ConnectionFlags::Target& target, const std::stop_token& stop,
+            std::vector<upkeep::Defragmented>& done) {
+  const SystemClock clock;
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto upkeep = etcd::MakeUpkeep(target.options, clock);
   const bool is_json = flags.format.format() == Format::kJson;
@@ -108,31 +112,95 @@ int RunDefragment(Console& console, const DefragmentFlags& flags, const Clock& c
                                       .upkeep = *upkeep,
                                       .clock = clock,
                                       .progress = progress,
-                                      .stop = interruption.token(),
+                                      .stop = stop,
                                       .look_timeout = target.timeout,
                                       .quota_bytes = target.cluster.quota_backend_bytes,
                                       .check_room = check_room};
-  const auto plan = upkeep::PlanReclaim(*options, tools);
+  const auto plan = upkeep::PlanReclaim(options, tools);
   if (!plan.ok()) return Fail(console, kFailed, plan.error());
   if (flags.plan) return PrintPlan(console, flags, *plan);
   if (!plan->readiness.ok()) return Fail(console, kFailed, plan->readiness);
   const auto lock = upkeep::MakeMemberLock(target.options, clock);
-  const auto result = upkeep::ExecuteReclaim(*options, tools, *lock);
+  const auto result = upkeep::ExecuteReclaim(options, tools, *lock);
   if (!result.ok()) return Fail(console, kFailed, result.error());
+  done = result->members;
   if (is_json) console.out << DumpJson(DefragmentedToJson(result->members), 2) << "\n";
   return result->status.ok() ? kSuccess : Fail(console, kFailed, result->status);
 }
 
+int RunDefragment(Console& console, const DefragmentFlags& flags, const Clock& /*clock*/,
+                  const ConnectionFlags::Target& target) {
+  const Interruption interruption;
+  const auto options = ReadReclaimOptions(flags);
+  if (!options.ok()) return Fail(console, kUsage, options.error());
+  std::vector<upkeep::Defragmented> done;
+  return Reclaim(console, flags, *options, target, interruption.token(), done);
+}
+
+int RunDefrag(Console& console, const DefragmentFlags& flags, const Clock& clock,
+              const ConnectionFlags::Target& target) {
+  const Interruption interruption;
+  auto options = ReadReclaimOptions(flags);
+  if (!options.ok()) return Fail(console, kUsage, options.error());
+  const auto cluster = ConnectToChosen(flags.connection, target, clock);
+  if (!cluster.ok()) return Fail(console, kFailed, cluster.error());
+  const etcd::ClusterView view = (*cluster)->Observe(AfterTimeout(target, clock))->Wait();
+  const Result<etcd::MemberList> members = etcd::ListMembers(view);
+  if (!members.ok()) return Fail(console, kFailed, members.error());
+  std::map<std::string, std::string> urls;  // by the name of the member
+  for (const etcd::EndpointView& each : view.endpoints) {
+    if (each.status.error) {
+      return Fail(console, kFailed,
+                  etcd::ToStatus(*each.status.error).WithContext(each.endpoint.url));
+    }
+    const std::uint64_t id = each.status.value->member_id;
+    const bool is_new = urls.emplace(etcd::MemberName(*members, id), each.endpoint.url).second;
+    if (is_new && !flags.connection.wants_all_members())
+      options->selection->members.push_back(FormatId(id));
+  }
+  // A cluster of one or two voters cannot be defragmented without an interruption.
+  if (std::ranges::count(*members, false, &etcd::Member::is_learner) <= 2) {
+    options->selection->ignored.emplace(upkeep::kQuorumCheck);
+  }
+  std::vector<upkeep::Defragmented> done;
+  const int exit_code = Reclaim(console, flags, *options, target, interruption.token(), done);
+  if (flags.format.format() == Format::kJson) return exit_code;
+  for (const upkeep::Defragmented& each : done) {
+    console.out << "Finished defragmenting etcd member[" << urls[each.member] << "]. took "
+                << FormatDuration(std::chrono::ceil<Milliseconds>(each.duration)) << "\n";
+  }
+  return exit_code;
+}
+
+void DeclareReclaimFlags(CLI::App& app, DefragmentFlags& flags) {
+  app.add_flag("--dry-run", flags.plan,
+               "Print the size of each database and the planned steps; change nothing");
+  app.add_option("--ignore", flags.ignored,
+                 "Continue although this check fails: quorum, members, versions, space")
+      ->delimiter(',')
+      ->type_name("CHECK");
+  flags.format.Declare(app);
+}
+
 }  // namespace
+
+Run DeclareDefrag(CLI::App& app) {
+  auto flags = std::make_shared<DefragmentFlags>();
+  flags->free_percent = 0;
+  flags->connection.Declare(app, "5s", {.limits_requests = true, .has_all_members = true});
+  DeclareReclaimFlags(app, *flags);
+  app.footer(
+      "Works as `defragment`, but only on the members at the endpoints, however little space is\n"
+      "free. A cluster of one or two members takes no writes meanwhile.");
+  return OnTarget(std::move(flags), RunDefrag);
+}
 
 Run DeclareDefragment(CLI::App& app) {
   auto flags = std::make_shared<DefragmentFlags>();
-  flags->connection.Declare(app, "5s");
+  flags->connection.Declare(app, "5s", {.limits_requests = true});
   app.add_option("--member", flags->members, "Name or id of a member. Default: all members")
       ->delimiter(',')
       ->type_name("NAME");
-  app.add_flag("--plan,--dry-run", flags->plan,
-               "Print the size of each database and the planned steps; change nothing");
   app.add_option("--min-free", flags->free_percent,
                  "Leave members alone whose database has a smaller share of free space, in "
                  "percent. With --compact-after or the alarm NOSPACE, every member is defragmented")
@@ -142,18 +210,14 @@ Run DeclareDefragment(CLI::App& app) {
                  "First delete the history of all keys, but keep the history of this time, as 5m. "
                  "The command waits for so long")
       ->type_name("DURATION");
-  app.add_option("--ignore", flags->ignored,
-                 "Continue although this check fails: quorum, members, versions, space")
-      ->delimiter(',')
-      ->type_name("CHECK");
-  flags->format.Declare(app);
+  DeclareReclaimFlags(app, *flags);
   app.footer(
       "A member answers no requests while it is defragmented. So the command works on one member\n"
       "at a time, and only while the others are in sync and have a quorum. The leader is the last\n"
       "member, after its leadership has moved. At the end, the command ends the alarm NOSPACE if\n"
       "there is enough space. The user needs the role root. Do not defragment during a backup:\n"
       "the member would not answer until the backup ends.\n"
-      "  etcd-warden defragment --plan --config.file etcd-warden.yaml --cluster prod");
+      "  etcd-warden defragment --dry-run");
   return OnTarget(std::move(flags), RunDefragment);
 }
 

@@ -1,4 +1,7 @@
+#include "exporter/cli/doctor.h"
+
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <ostream>
@@ -6,6 +9,7 @@
 
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/config_flags.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
 #include "exporter/config/loader.h"
@@ -32,19 +36,17 @@ struct Patient {
   bool has_webhook() const { return file && (*file)->webhook.has_value(); }
 };
 
-Status Choose(const DoctorFlags& flags, Patient& patient) {
-  WARDEN_RETURN_IF_ERROR(flags.connection.Check());
-  if (flags.connection.config_file().empty()) {
-    WARDEN_ASSIGN_OR_RETURN(patient.by_hand, flags.connection.ByHand());
+Status LoadPatient(const ConnectionFlags::Choice& choice, const std::string& name,
+                   Patient& patient) {
+  if (choice.config_file.empty()) {
+    patient.by_hand = choice.by_hand;
     patient.clusters = {&patient.by_hand};
     return {};
   }
-  WARDEN_ASSIGN_OR_RETURN(patient.file,
-                          config::Loader(flags.connection.config_file()).Load(patient.warnings));
+  WARDEN_ASSIGN_OR_RETURN(patient.file, config::Loader(choice.config_file).Load(patient.warnings));
   const config::Config& config = **patient.file;
-  if (!flags.connection.cluster().empty()) {
-    WARDEN_ASSIGN_OR_RETURN(const config::ClusterConfig* cluster,
-                            ChooseCluster(config, flags.connection.cluster()));
+  if (!name.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const config::ClusterConfig* cluster, ChooseCluster(config, name));
     patient.clusters = {cluster};
     return {};
   }
@@ -99,52 +101,83 @@ int ExitCodeOf(const Findings& checks) {
   return worst >= Severity::kWarning ? kWarned : kSuccess;
 }
 
+// `show` gets the checks of each part as soon as they are made.
+Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemon,
+                        Milliseconds timeout, const std::stop_token& stop,
+                        const std::function<void(const std::string&, const Findings&)>& show) {
+  PosixFiles files;
+  const SystemClock clock;
+  Findings all;
+  const auto add = [&](const std::string& title, Findings checks) {
+    show(title, checks);
+    std::ranges::move(checks, std::back_inserter(all));
+  };
+  if (!patient.warnings.empty()) add("configuration", doctor::WarningsToFindings(patient.warnings));
+  for (const config::ClusterConfig* cluster : patient.clusters) {
+    if (stop.stop_requested()) return all;
+    add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
+        doctor::ExamineCluster(*cluster, patient.has_webhook(), timeout,
+                               {.files = files, .clock = clock, .stop = stop}));
+  }
+  if (patient.file) add("this machine", doctor::ExamineMachine(**patient.file, daemon, clock));
+  return all;
+}
+
 int RunDoctor(Console& console, const DoctorFlags& flags) {
   const Interruption interruption;
+  const auto choice = flags.connection.Choose(SystemClock(), console);
   Patient patient;
-  if (const Status chosen = Choose(flags, patient); !chosen.ok()) {
-    return Fail(console, kUsage, chosen);
-  }
+  const Status loaded =
+      choice.ok() ? LoadPatient(*choice, flags.connection.cluster(), patient) : choice.error();
+  if (!loaded.ok()) return Fail(console, kUsage, loaded);
   const Result<Milliseconds> timeout = flags.connection.Timeout();
   if (!timeout.ok()) return Fail(console, kUsage, timeout.error());
   const auto daemon = doctor::LoadDaemonSetup(flags.listen_address, flags.web_config_file);
   if (!daemon.ok()) return Fail(console, kUsage, daemon.error());
   const bool for_people = flags.format.format() == Format::kTable;
-  PosixFiles files;
-  const SystemClock clock;
-  Findings all;
-  const auto add = [&](const std::string& title, Findings checks) {
-    if (for_people) {
-      console.out << title << "\n";
-      PrintChecks(console, checks);
-      console.out.flush();  // the next cluster may take a while
-    }
-    std::ranges::move(checks, std::back_inserter(all));
+  const auto show = [&](const std::string& title, const Findings& checks) {
+    if (!for_people) return;
+    console.out << title << "\n";
+    PrintChecks(console, checks);
+    console.out.flush();  // the next cluster may take a while
   };
-  if (!patient.warnings.empty()) add("configuration", doctor::WarningsToFindings(patient.warnings));
-  for (const config::ClusterConfig* cluster : patient.clusters) {
-    if (interruption.token().stop_requested()) return kFailed;
-    add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
-        doctor::ExamineCluster(*cluster, patient.has_webhook(), *timeout,
-                               {.files = files, .clock = clock, .stop = interruption.token()}));
-  }
-  if (patient.file) add("this machine", doctor::ExamineMachine(**patient.file, *daemon, clock));
-  if (for_people) {
-    console.out << Summarize(all) << "\n";
-    if (patient.file) PrintSnippets(console, patient, daemon->served);
-  } else {
-    Json json = Json::array();
-    for (const Finding& check : all) json.push_back(CheckToJson(check));
-    Print(console, Format::kJson, {}, {}, json);
-  }
+  const Findings all = ExaminePatient(patient, *daemon, *timeout, interruption.token(), show);
+  if (interruption.token().stop_requested()) return kFailed;
+  PrintLine(console, flags.format.format(), Summarize(all), ChecksToJson(all));
+  if (for_people && patient.file) PrintSnippets(console, patient, daemon->served);
   return ExitCodeOf(all);
 }
 
 }  // namespace
 
+Json ChecksToJson(const Findings& checks) {
+  Json json = Json::array();
+  for (const Finding& check : checks) json.push_back(CheckToJson(check));
+  return json;
+}
+
+Result<Findings> CheckNewInstallation(Console& console, Format format,
+                                      const std::string& config_file,
+                                      const std::string& listen_address,
+                                      const std::stop_token& stop) {
+  Patient patient;
+  WARDEN_RETURN_IF_ERROR(LoadPatient({.config_file = config_file}, "", patient));
+  WARDEN_ASSIGN_OR_RETURN(const doctor::DaemonSetup daemon,
+                          doctor::LoadDaemonSetup(listen_address, ""));
+  const Findings all =
+      ExaminePatient(patient, daemon, Seconds(10), stop, [](const auto&... /*part*/) {});
+  if (stop.stop_requested()) return Status(Code::kCancelled, "the checks were interrupted");
+  if (format == Format::kJson) return all;
+  Findings shown = all;
+  std::erase_if(shown, [](const Finding& check) { return check.severity < Severity::kWarning; });
+  console.out << "\n`etcd-warden doctor` found " << Summarize(all) << ".\n";
+  PrintChecks(console, shown);
+  return all;
+}
+
 Run DeclareDoctor(CLI::App& app) {
   auto flags = std::make_shared<DoctorFlags>();
-  flags->connection.Declare(app, "10s");
+  flags->connection.Declare(app, "10s", {.limits_requests = true});
   app.get_option("--command-timeout")
       ->description("Time limit for the members of each cluster, and for each destination");
   flags->format.Declare(app);

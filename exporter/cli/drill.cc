@@ -9,7 +9,9 @@
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/source_flags.h"
 #include "exporter/drill/drill.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -20,7 +22,8 @@ const Row kDrillHeader = {"DRILL",       "BACKUP", "SOURCE", "TRIGGER", "ETCD",
                           "RESTORED IN", "KEYS",   "HASH",   "RESULT"};
 
 struct DrillFlags {
-  BackupFlags target;
+  ConfigFlags target;
+  DryRunFlag dry_run;
   FormatFlag format;
   std::string id = "latest";
   std::vector<std::string> etcd;
@@ -72,7 +75,7 @@ Result<drill::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupTar
   WARDEN_RETURN_IF_ERROR(recovery_point::CheckNamesBackup(flags.id));
   if (!flags.from.empty()) {
     WARDEN_RETURN_IF_ERROR(
-        recovery_point::ChooseDestination(*target.cluster, flags.from, "--from").status());
+        recovery_point::ChooseDestination(*target.cluster, flags.from, "--destination").status());
   }
   if (!flags.etcd.empty()) request.drill.etcd.assign(flags.etcd.begin(), flags.etcd.end());
   if (!flags.scratch.empty()) request.drill.scratch = flags.scratch;
@@ -97,11 +100,22 @@ int RunHistory(Console& console, const DrillFlags& flags, BackupTools& tools,
 int RunDrillCommand(Console& console, const DrillFlags& flags) {
   const Interruption interruption;
   BackupTools tools(console);
-  const auto target = LoadTarget(flags.target);
+  const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   if (flags.history) return RunHistory(console, flags, tools, *target);
   const auto request = MakeRequest(flags, *target);
   if (!request.ok()) return Fail(console, kUsage, request.error());
+  if (flags.dry_run.given()) {
+    const auto state = PreviewState({.source = flags.id,
+                                     .cluster = target->cluster,
+                                     .destination = flags.from,
+                                     .fetch = {.identity_file = request->drill.age_identity_file}},
+                                    tools.ForRecovery(interruption.token()));
+    if (!state.ok()) return Fail(console, kFailed, state.error());
+    flags.dry_run.Report(console, flags.format.format(), "", "rehearse the restore of " + *state,
+                         {{"state", *state}});
+    return kSuccess;
+  }
   // The steps are in the JSON as well.
   const auto show = [&console](const Finding& step) {
     console.out << (step.ok() ? "ok    " : "FAIL  ") << step.subject << " ("
@@ -133,11 +147,12 @@ Run DeclareDrill(CLI::App& app) {
       ->type_name("PATH");
   app.add_option("--scratch", flags->scratch, "Scratch directory for the restore")
       ->type_name("DIR");
-  app.add_option("--timeout", flags->timeout, "Time limit for the whole drill");
-  app.add_option("--from", flags->from,
+  app.add_option("--timeout", flags->timeout, "Time limit for the whole drill")
+      ->type_name("DURATION");
+  app.add_option("--destination", flags->from,
                  "Use a copy from this destination instead of the backup in the catalogue")
       ->type_name("NAME");
-  app.add_option("--identity-file", flags->identity_file,
+  app.add_option("--identity", flags->identity_file,
                  "File with the age private key that opens encrypted copies; the key is not stored")
       ->type_name("FILE");
   app.add_option("--probe", flags->probe, "Program that tests the restored etcd")
@@ -145,6 +160,7 @@ Run DeclareDrill(CLI::App& app) {
   app.add_flag("--history", flags->history,
                "Do not start a drill; list the last drills, newest first");
   flags->format.Declare(app);
+  flags->dry_run.Declare(app, "Find the backup");
   app.footer(
       "Restores a backup into a scratch directory, starts a real etcd on the restored data, and\n"
       "compares the answers of this etcd with the backup. Other machines cannot reach this etcd.\n"

@@ -43,12 +43,13 @@ int PrintPage(Console& console, const manual::Page& page) {
 
 int Help(Console& console, const Arguments& arguments) {
   if (arguments.topic.empty()) return PrintPage(console, *manual::FindPage(manual::kContents));
+  const std::string topic = Join(arguments.topic, " ");
+  const manual::Page* page = manual::FindPage(Join(arguments.topic, "-"));
   if (const CLI::App* command = FindCommand(arguments.program, arguments.topic)) {
     console.out << command->help();
-    return kSuccess;
+    if (page == nullptr) return kSuccess;
   }
-  const std::string topic = Join(arguments.topic, " ");
-  if (const manual::Page* page = manual::FindPage(topic)) return PrintPage(console, *page);
+  if (page != nullptr) return PrintPage(console, *page);
   return Fail(console, kUsage,
               {Code::kInvalidArgument, "help " + topic +
                                            ": there is no page or command with this name; run "

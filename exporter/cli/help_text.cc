@@ -72,8 +72,10 @@ std::string HelpText::make_help(const CLI::App* app, std::string name,
 
   std::string text = app->get_description() + "\n" + usage + "\n";
   if (!positionals.empty()) text += "\nPositionals:\n" + positionals;
+  const bool lists_all = app->get_parent() == nullptr && !all_commands_.empty();
+  if (lists_all) text += all_commands_;
   text += "\nOptions:\n" + options;
-  if (!commands.empty()) text += "\nSubcommands:\n" + commands;
+  if (!commands.empty() && !lists_all) text += "\nSubcommands:\n" + commands;
   const std::string footer = app->get_footer();
   return text + "\n" + footer + (footer.empty() ? "" : "\n");
 }

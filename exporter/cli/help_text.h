@@ -4,6 +4,7 @@
 
 #include <CLI/App.hpp>
 #include <string>
+#include <utility>
 
 namespace warden::cli {
 
@@ -14,8 +15,13 @@ std::string PositionalName(const CLI::Option& positional);
 
 class HelpText final : public CLI::FormatterBase {
  public:
+  // `all_commands` replaces the list of commands in the help of the program, unless it is empty.
+  explicit HelpText(std::string all_commands = {}) : all_commands_(std::move(all_commands)) {}
   std::string make_help(const CLI::App* app, std::string name,
                         CLI::AppFormatMode mode) const override;
+
+ private:
+  std::string all_commands_;
 };
 
 }  // namespace warden::cli

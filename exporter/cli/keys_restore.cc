@@ -81,7 +81,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   const recovery_point::Request request{
       .source = flags.from,
       .target = flags.moment.target(),
-      .cluster = flags.connection.config_file().empty() ? nullptr : &target.cluster,
+      .cluster = target.config_file.empty() ? nullptr : &target.cluster,
       .destination = flags.destination,
       .fetch = flags.identity.ForFetch(flags.unproven),
       .prefers_backup = true,
@@ -94,8 +94,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .keys = point.snapshot->keys(),
       .revision = revision,
       .name = found.name,
-      .file = found.is_backup ? flags.from + " --config.file " + flags.connection.config_file()
-                              : flags.from,
+      .file = found.is_backup ? flags.from + " --config.file " + target.config_file : flags.from,
       .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
       .lineage = found.lineage,
       .newer_values = &found.newer_values,
@@ -132,7 +131,7 @@ int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock&
 Run DeclareKeysRestore(CLI::App& app) {
   auto flags = std::make_shared<KeysRestoreFlags>();
   app.add_option("--from", flags->from,
-                 "Snapshot file, packed or not; or with --config.file the id of a backup, or "
+                 "Snapshot file, packed or not, the id of a backup, or "
                  "\"latest\": the newest backup, or with --at-time or --at-revision that state of "
                  "the archive")
       ->required()
@@ -168,7 +167,11 @@ Run DeclareKeysRestore(CLI::App& app) {
       ->check(CLI::Range(1, kRateMax).description(""))
       ->type_name("N")
       ->capture_default_str();
-  app.add_flag("--apply", flags->apply, "Write the keys. Without this flag, nothing changes");
+  CLI::Option* apply =
+      app.add_flag("--apply", flags->apply, "Write the keys. Without this flag, nothing changes");
+  app.add_flag("--dry-run")
+      ->description("List the keys that would be written; change nothing, as without --apply")
+      ->excludes(apply);
   app.add_flag("--into-another-cluster", flags->into_another_cluster,
                "With --apply: write the keys although the snapshot seems to be of another cluster");
   app.add_option(
@@ -177,17 +180,14 @@ Run DeclareKeysRestore(CLI::App& app) {
          "directory")
       ->type_name("FILE");
   flags->identity.Declare(app);
-  flags->connection.Declare(app, "10s");
-  app.get_option("--endpoints")->allow_extra_args(false);  // keys can follow
-  app.get_option("--command-timeout")->description("Time limit for each request to etcd");
+  flags->connection.Declare(app, "10s", {.limits_requests = true});
   flags->format.Declare(app);
   app.footer(
       "Compares the keys of the snapshot with the living cluster, and writes the missing keys. A\n"
       "key that another client writes meanwhile is left alone. Values are never printed. The\n"
       "receipt contains the replaced values, so protect it like a backup. The user needs the role\n"
       "root, or the permission readwrite on the keys.\n"
-      "  etcd-warden keys restore --from latest --prefix /registry/secrets/shop/ --config.file "
-      "etcd-warden.yaml");
+      "  etcd-warden keys restore --from latest --prefix /registry/secrets/shop/");
   return OnTarget(std::move(flags), RunKeysRestore);
 }
 

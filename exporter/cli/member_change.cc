@@ -107,8 +107,7 @@ Run DeclareChange(CLI::App& app, ChangeKind kind, const std::vector<std::string>
                  is_add ? "Name of the new member" : "Name or id of the member")
       ->required()
       ->type_name(is_add ? "NAME" : "NAME|ID");
-  flags->connection.Declare(app, "5s");
-  app.get_option("--endpoints")->allow_extra_args(false);  // the member can follow
+  flags->connection.Declare(app, "5s", {.limits_requests = true});
   if (is_add || kind == ChangeKind::kUpdate) {
     app.add_option("--peer-urls", flags->change.peer_urls,
                    "URLs at which the other members reach this member, separated by commas")
@@ -121,8 +120,7 @@ Run DeclareChange(CLI::App& app, ChangeKind kind, const std::vector<std::string>
     app.add_flag("--learner", flags->learner,
                  "Accepted because etcdctl has this flag; a new member is always a learner");
   }
-  app.add_flag("--dry-run,--plan", flags->is_preview,
-               "Check the change and print it; change nothing");
+  app.add_flag("--dry-run", flags->is_preview, "Check the change and print it; change nothing");
   app.add_flag("--yes", flags->yes,
                "Do not ask; only `member remove` asks, and only on a terminal");
   if (!checks.empty()) {

@@ -116,9 +116,8 @@ Run DeclareMemberReplace(CLI::App& app) {
   app.add_option("name", flags->name, "Name or id of the old member")
       ->required()
       ->type_name("NAME");
-  flags->connection.Declare(app, "5s");
-  app.get_option("--endpoints")->allow_extra_args(false);  // NAME can follow
-  app.add_flag("--plan,--dry-run", flags->plan,
+  flags->connection.Declare(app, "5s", {.limits_requests = true});
+  app.add_flag("--dry-run", flags->plan,
                "Print the fault, the checks and all steps; change nothing");
   app.add_flag("--yes", flags->yes, "Do not ask before the work begins");
   app.add_flag("--force", flags->force, "Replace the member although its data may be good");
@@ -160,7 +159,7 @@ Run DeclareMemberReplace(CLI::App& app) {
       "command changes the cluster and prints the other steps. The user needs the role root.\n"
       "The old data stays in the data directory as member.replaced-TIME. After a failure or a\n"
       "crash, run the same command again: it continues.\n"
-      "  etcd-warden member replace node-2 --plan --endpoints https://10.0.0.11:2379");
+      "  etcd-warden member replace node-2 --dry-run --endpoints https://10.0.0.11:2379");
   return OnTarget(std::move(flags), RunMemberReplace);
 }
 

@@ -4,6 +4,7 @@
 #include <ostream>
 
 #include "exporter/base/environment.h"
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
 
@@ -36,20 +37,56 @@ std::string WithoutEqualsSign(const std::string& text) {
   return text.starts_with('=') ? text.substr(1) : text;
 }
 
+bool HasFormat(const std::string& formats, std::string_view name) {
+  return std::ranges::count(Split(formats, '|'), name) > 0;
+}
+
+// The words with which the remedies of this program begin.
+bool BeginsRemedy(std::string_view text) {
+  constexpr std::string_view kWords =
+      "add allow bring change check choose compare copy correct create delete first free give grow "
+      "if install keep leave let make mount move name omit raise read remove repair replace "
+      "restart "
+      "restore run see set start stop take to try unpack upgrade use wait write";
+  return text.starts_with('`') ||
+         std::ranges::count(Split(kWords, ' '), text.substr(0, text.find(' '))) > 0;
+}
+
 }  // namespace
 
-void FormatFlag::Declare(CLI::App& app) {
-  if (std::ranges::count(EnvironmentWith({}), "ETCDCTL_WRITE_OUT=json") > 0) text_ = "json";
-  app.add_option("-w,--write-out", text_, "Output format")
-      ->type_name("table|json")
-      ->check([](const std::string& text) {
-        // The last is etcdctl's name for what it prints by itself.
-        const bool known = text == "table" || text == "json" || text == "simple";
+void FormatFlag::Declare(CLI::App& app, const std::string& formats) {
+  formats_ = formats;
+  text_ = Split(formats, '|').front();
+  CLI::Option* option = app.add_option_function<std::string>(
+      "-w,--write-out",
+      [this](const std::string& text) {
+        text_ = text;
+        is_default_ = false;
+      },
+      "Output format");
+  option->type_name(formats)
+      ->default_str(text_)
+      ->check([formats](const std::string& text) {
+        // Every command accepts the names that etcdctl has for text.
+        const bool known = HasFormat(formats, text) || text == "table" || text == "simple";
+        std::vector<std::string> names;
+        for (const std::string_view name : Split(formats, '|')) names.emplace_back(name);
         return known ? std::string()
-                     : "\"" + text + "\" is not an output format; use table or json";
+                     : "\"" + text + "\" is not an output format; use " + Join(names, " or ");
       })
-      ->transform(WithoutEqualsSign)
-      ->capture_default_str();
+      ->transform(WithoutEqualsSign);
+  const std::string variable = GetVariable("ETCDCTL_WRITE_OUT");
+  if (formats == kTextFormats || !HasFormat(formats, variable)) return;
+  text_ = variable;
+  is_default_ = false;
+}
+
+Format FormatFlag::format() const {
+  if (!HasFormat(formats_, text_)) return Format::kTable;
+  if (text_ == "json") return Format::kJson;
+  if (text_ == "simple") return Format::kSimple;
+  if (text_ == "fields") return Format::kFields;
+  return text_ == "summary" ? Format::kSummary : Format::kTable;
 }
 
 std::string FormatTable(const Row& header, const std::vector<Row>& rows) {
@@ -73,8 +110,29 @@ void Print(Console& console, Format format, const Row& header, const std::vector
   console.out << (format == Format::kJson ? DumpJson(json, 2) + "\n" : FormatTable(header, rows));
 }
 
+void PrintLine(Console& console, Format format, const std::string& line, const Json& json) {
+  console.out << (format == Format::kJson ? DumpJson(json, 2) : line) << "\n";
+}
+
+void Note(Console& console, const std::string& text) {
+  console.err << "etcd-warden: " << text << "\n";
+}
+
+std::string SeparateRemedy(std::string message) {
+  // A list of errors has one line for each error.
+  if (message.find('\n') != std::string::npos) return message;
+  for (std::size_t at = message.find("; "); at != message.npos; at = message.find("; ", at + 1)) {
+    if (BeginsRemedy(std::string_view(message).substr(at + 2)))
+      return message.replace(at, 2, "\nhint: ");
+  }
+  return message;
+}
+
 int Fail(Console& console, int exit_code, const Status& status) {
-  console.err << "etcd-warden: " << status.message() << "\n";
+  const std::string& message = status.message();
+  const bool needs_sudo = !IsRoot() && message.find("Permission denied") != message.npos &&
+                          message.find("sudo") == message.npos;
+  Note(console, SeparateRemedy(message) + (needs_sudo ? "\nhint: run the command with sudo" : ""));
   return exit_code;
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr Seconds kTimeout{5};
 
-int RunPing(Console& console, const std::string& address) {
+int RunPing(Console& console, const std::string& address, Format format) {
   const auto parsed = http::ParseListenAddress(address);
   if (!parsed.ok()) {
     return Fail(console, kUsage, parsed.error().WithContext("--web.listen-address"));
@@ -24,7 +24,7 @@ int RunPing(Console& console, const std::string& address) {
   const Deadline deadline{.at = clock.Steady() + kTimeout, .stop = {}};
   const Status answers = http::CheckAnswers(resolver, address, parsed->port, deadline);
   if (!answers.ok()) return Fail(console, kFailed, answers);
-  console.out << address << " answers\n";
+  PrintLine(console, format, address + " answers", {{"address", address}, {"answers", true}});
   return kSuccess;
 }
 
@@ -35,7 +35,10 @@ Run DeclarePing(CLI::App& app) {
   app.add_option("--web.listen-address", *address,
                  "Address on which `serve` listens: the value of its flag --web.listen-address")
       ->capture_default_str();
-  return [address](Console& console) { return RunPing(console, *address); };
+  auto format = std::make_shared<FormatFlag>();
+  format->Declare(app, kTextFormats);
+  return
+      [address, format](Console& console) { return RunPing(console, *address, format->format()); };
 }
 
 }  // namespace warden::cli

@@ -9,7 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
 #include "exporter/cli/backup_target.h"
-#include "exporter/restore/planner.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -68,9 +68,9 @@ Status BadFlags(std::string what) {
 
 Status PlanFlags::CheckUnused() const {
   for (const char* name :
-       {"--config.file", "--cluster", "--from", "--at-revision", "--at-time", "--initial-cluster",
-        "--initial-cluster-file", "--initial-cluster-token", "--etcd-version", "--bump-revision",
-        "--mark-compacted", "--highest-revision", "--profile", "--keep-alarms",
+       {"--config.file", "--cluster", "--destination", "--at-revision", "--at-time",
+        "--initial-cluster", "--initial-cluster-file", "--initial-cluster-token", "--etcd-version",
+        "--bump-revision", "--mark-compacted", "--highest-revision", "--profile", "--keep-alarms",
         "--quota-backend-bytes"}) {
     if (app_->count(name) == 0) continue;
     return BadFlags(
@@ -93,22 +93,18 @@ Status PlanFlags::ParsePlaces(restore::PlacesWanted& data_dirs,
 
 void PlanFlags::DeclareSource(CLI::App& app, const char* snapshot) {
   app.add_option(snapshot, snapshot_,
-                 "Snapshot file, packed or not; or with --config.file the id of a backup, or "
+                 "Snapshot file, packed or not, the id of a backup, or "
                  "\"latest\" for the newest state of the backups and the archive")
       ->type_name("SNAPSHOT|BACKUP-ID");
-  app.add_option("--config.file", config_file_,
-                 "Configuration file of the etcd-warden whose catalogue has the backup")
-      ->type_name("FILE");
-  app.add_option("--cluster", cluster_,
-                 "Name of the cluster; required if several clusters have backups")
-      ->type_name("NAME");
+  config_.Declare(app);
   app.add_option(
-         "--from", from_,
+         "--destination", from_,
          "Destination from which to fetch what is missing or damaged in the backup directory")
       ->type_name("NAME");
-  app.add_flag("--unproven", unproven_,
-               "With --from: also accept a copy without proof of origin, such as a copy that was "
-               "made before manifest_key_file or age_recipients was set");
+  app.add_flag(
+      "--unproven", unproven_,
+      "With --destination: also accept a copy without proof of origin, such as a copy that was "
+      "made before manifest_key_file or age_recipients was set");
   identity_.Declare(app);
 }
 
@@ -163,7 +159,20 @@ void PlanFlags::Declare(CLI::App& app, const char* snapshot) {
       ->capture_default_str();
 }
 
-Result<restore::Plan> PlanFlags::Make(const recovery_point::Tools& tools) const {
+Result<restore::Plan> PlanFlags::Make(BackupTools& tools, const std::stop_token& stop) const {
+  std::optional<config::ValidConfig> config;
+  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(tools, config));
+  return restore::CreatePlan(std::move(options), tools.ForRecovery(stop));
+}
+
+Result<std::string> PlanFlags::Preview(BackupTools& tools, const std::stop_token& stop) const {
+  std::optional<config::ValidConfig> config;
+  WARDEN_ASSIGN_OR_RETURN(const restore::PlanOptions options, Options(tools, config));
+  return PreviewState(options.source, tools.ForRecovery(stop));
+}
+
+Result<restore::PlanOptions> PlanFlags::Options(BackupTools& tools,
+                                                std::optional<config::ValidConfig>& config) const {
   WARDEN_RETURN_IF_ERROR(moment_.Check());
   if (mark_compacted_ && bump_ == "none")
     return BadFlags("--mark-compacted can be used only together with --bump-revision");
@@ -176,16 +185,16 @@ Result<restore::Plan> PlanFlags::Make(const recovery_point::Tools& tools) const 
                                           .target = moment_.target(),
                                           .destination = from_,
                                           .fetch = identity_.ForFetch(unproven_)}};
-  WARDEN_ASSIGN_OR_RETURN(options.cluster, Wishes(tools.files));
-  if (config_file_.empty()) return restore::CreatePlan(std::move(options), tools);
-  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(config_file_));
-  WARDEN_ASSIGN_OR_RETURN(options.source.cluster, BackupCluster(*config, cluster_));
+  WARDEN_ASSIGN_OR_RETURN(options.cluster, Wishes(tools.files()));
+  if (!config_.is_used() && !recovery_point::NamesBackup(snapshot_)) return options;
+  WARDEN_ASSIGN_OR_RETURN(config, config_.Load(tools.console()));
+  WARDEN_ASSIGN_OR_RETURN(options.source.cluster, BackupCluster(**config, config_.cluster()));
   if (app_->count("--quota-backend-bytes") > 0) {
     options.source.quota_bytes = options.cluster.quota_bytes;
   } else if (const auto configured = options.source.cluster->quota_backend_bytes) {
     options.cluster.quota_bytes = *configured;
   }
-  return restore::CreatePlan(std::move(options), tools);
+  return options;
 }
 
 Result<restore::PlanWishes> PlanFlags::Wishes(Files& files) const {

@@ -4,6 +4,7 @@
 
 #include <CLI/App.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,8 +12,7 @@
 #include "exporter/base/result.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/source_flags.h"
-#include "exporter/restore/run/plan.h"
-#include "exporter/restore/run/plan_maker.h"
+#include "exporter/restore/planner.h"
 
 namespace warden::cli {
 
@@ -31,17 +31,21 @@ class PlanFlags {
   // Parses --data-dir and --wal-dir.
   Status ParsePlaces(restore::PlacesWanted& data_dirs, restore::PlacesWanted& wal_dirs) const;
   // Calls restore::CreatePlan. kInvalidArgument is about the flags.
-  Result<restore::Plan> Make(const recovery_point::Tools& tools) const;
+  Result<restore::Plan> Make(BackupTools& tools, const std::stop_token& stop) const;
+  // Returns the name of the state that a plan would have. Stores nothing.
+  Result<std::string> Preview(BackupTools& tools, const std::stop_token& stop) const;
 
  private:
   void DeclareSource(CLI::App& app, const char* snapshot);
+  // `config` keeps the cluster of the result alive.
+  Result<restore::PlanOptions> Options(BackupTools& tools,
+                                       std::optional<config::ValidConfig>& config) const;
   // What the flags say, without what is known from elsewhere.
   Result<restore::PlanWishes> Wishes(Files& files) const;
 
   const CLI::App* app_ = nullptr;
   std::string snapshot_;
-  std::string config_file_;
-  std::string cluster_;
+  ConfigFlags config_;
   std::string from_;
   bool unproven_ = false;
   IdentityFlag identity_;

@@ -11,133 +11,138 @@
 
 #include "exporter/cli/command.h"
 #include "exporter/cli/help_text.h"
+#include "exporter/cli/output.h"
+#include "exporter/cli/spelling.h"
 
 namespace warden::cli {
 namespace {
 
-constexpr std::array<Command, 46> kCommands = {{
-    {"serve", "Run the daemon: exporter, scheduled backups and backups for alerts", DeclareServe},
-    {"check-config", "Check a configuration file and every file that it names", DeclareCheckConfig},
-    {"doctor", "Find faults and gaps, from endpoints to destinations, and print what to do",
+constexpr std::string_view kBegin = "Commands to begin with";
+constexpr std::string_view kBackups = "Commands for backups";
+constexpr std::string_view kRestore = "Commands that bring data back";
+constexpr std::string_view kRepair = "Commands that repair members";
+constexpr std::string_view kFiles = "Commands for snapshot files";
+constexpr std::string_view kEtcdctl = "Commands with the flags and the output of etcdctl";
+constexpr std::string_view kOther = "Other commands";
+
+constexpr std::array<Command, 54> kCommands = {{
+    {kBegin, "status", "Check every member and the backups, and name the cause of each fault",
+     DeclareStatus},
+    {kBegin, "init", "Set up backups for the cluster of this machine", DeclareInit},
+    {kBegin, "serve", "Run the daemon: exporter, backups, archive, copies and drills",
+     DeclareServe},
+    {kBegin, "doctor", "Check the cluster, the backups and this machine, and explain each fault",
      DeclareDoctor},
-    {"members", "List the members of a cluster", DeclareMembers},
-    {"status", "Ask every member for its status and mark faulty members", DeclareStatus},
-    {"health", "Test each endpoint with a linearizable read", DeclareHealth},
-    {"defragment",
-     "Give free space of the database back, one member at a time, and end the alarm NOSPACE",
-     DeclareDefragment},
-    {"member replace",
-     "Replace a member whose data is lost, damaged or different, while the others work",
-     DeclareMemberReplace},
-    {"member remove", "Remove a member for good, if the cluster stays as safe as it is",
-     DeclareMemberRemove},
-    {"member add", "Add a learner, and print the settings for its machine", DeclareMemberAdd},
-    {"member promote", "Give a learner its vote as soon as it has all data", DeclareMemberPromote},
-    {"member update", "Tell the cluster the new peer URL of a member", DeclareMemberUpdate},
-    {"move-leader", "Give the leadership to another voter", DeclareMoveLeader},
-    {"keys restore", "Bring deleted keys back into a living cluster, from a backup",
-     DeclareKeysRestore},
-    {"keys undo", "Take a restore of keys back", DeclareKeysUndo},
-    {"snapshot save", "Save a snapshot and prove it: its bytes, its records, and by the voters",
-     DeclareSnapshotSave},
-    {"snapshot verify", "Verify snapshot files: digest, pages and records", DeclareSnapshotVerify},
-    {"snapshot status",
-     "Show the contents of a snapshot, and the values that etcd's own tools print",
-     DeclareSnapshotStatus},
-    {"snapshot keys", "List the keys in a snapshot", DeclareSnapshotKeys},
-    {"snapshot get", "Print the value of a key in a snapshot", DeclareSnapshotGet},
-    {"snapshot diff", "Compare the keys of two snapshots", DeclareSnapshotDiff},
-    {"backup list", "List the backups in the catalogue", DeclareBackupList},
-    {"backup take", "Take a backup now", DeclareBackupTake},
-    {"backup show", "Show everything that is known about a backup", DeclareBackupShow},
-    {"backup verify", "Verify the backups and the continuous archive", DeclareBackupVerify},
-    {"backup pin", "Keep a backup, so that retention does not delete it", DeclareBackupPin},
-    {"backup unpin", "Let retention delete a pinned backup again", DeclareBackupUnpin},
-    {"backup release", "Take a backup out of quarantine", DeclareBackupRelease},
-    {"backup adopt", "Let the backups of a restored cluster continue in the same directory",
-     DeclareBackupAdopt},
-    {"backup prune", "Delete the backups that retention does not keep, or list them",
-     DeclareBackupPrune},
-    {"backup ranges", "List the times and revisions that can be restored, and the gaps",
+    {kBegin, "help",
+     "Print a page of the manual, the runbook of an alert, or the flags of a command", DeclareHelp},
+    {kBackups, "backup list", "List the backups", DeclareBackupList},
+    {kBackups, "backup take", "Take a backup now", DeclareBackupTake},
+    {kBackups, "backup show", "Show everything that is known about a backup", DeclareBackupShow},
+    {kBackups, "backup verify", "Verify the backups and the archive", DeclareBackupVerify},
+    {kBackups, "backup ranges", "List the times and revisions that can be restored, and the gaps",
      DeclareBackupRanges},
-    {"backup assemble", "Make a backup of an earlier moment with the continuous archive",
+    {kBackups, "backup pin", "Keep a backup, so that retention does not delete it",
+     DeclareBackupPin},
+    {kBackups, "backup unpin", "Let retention delete a pinned backup again", DeclareBackupUnpin},
+    {kBackups, "backup release", "Take a backup out of quarantine", DeclareBackupRelease},
+    {kBackups, "backup prune", "Delete the backups that retention does not keep",
+     DeclareBackupPrune},
+    {kBackups, "backup copy", "Copy backups to their destinations", DeclareBackupCopy},
+    {kBackups, "backup fetch", "Fetch a backup from a destination", DeclareBackupFetch},
+    {kBackups, "backup rebuild", "Ask a destination for its copies and record them",
+     DeclareBackupRebuild},
+    {kBackups, "backup assemble", "Make a backup of an earlier moment with the archive",
      DeclareBackupAssemble},
-    {"backup copy", "Copy backups to their destinations", DeclareBackupCopy},
-    {"backup fetch", "Fetch a backup from a destination", DeclareBackupFetch},
-    {"backup rebuild", "Ask a destination for its copies and record them", DeclareBackupRebuild},
-    {"restore plan", "Plan the restore of a cluster: snapshot, members, risks and steps",
+    {kBackups, "backup adopt",
+     "Let the backups of a restored cluster continue in the same directory", DeclareBackupAdopt},
+    {kBackups, "drill", "Rehearse a restore: start a real etcd on a backup and compare both",
+     DeclareDrill},
+    {kRestore, "keys restore", "Bring deleted keys back into a living cluster", DeclareKeysRestore},
+    {kRestore, "keys undo", "Take a restore of keys back", DeclareKeysUndo},
+    {kRestore, "restore plan", "Plan the restore of a cluster: state, members, risks and steps",
      DeclareRestorePlan},
-    {"restore run", "Restore one member by a plan, and keep its old data", DeclareRestoreRun},
-    {"restore undo", "Undo a restore: put the old data directory back", DeclareRestoreUndo},
-    {"restore check", "Compare a restored cluster with its plan after its start",
+    {kRestore, "restore run", "Restore one member by a plan, and keep its old data",
+     DeclareRestoreRun},
+    {kRestore, "restore check", "Compare a restored cluster with its plan after its start",
      DeclareRestoreCheck},
-    {"drill", "Rehearse a restore: start a real etcd on a backup and compare both", DeclareDrill},
-    {"help", "Print a page of the manual, the runbook of an alert, or the flags of a command",
-     DeclareHelp},
-    {"ping", "Check that the daemon on this machine accepts connections", DeclarePing},
-    {"completion", "Print a script that completes commands, flags and files in a shell",
+    {kRestore, "restore undo", "Undo a restore: put the old data directory back",
+     DeclareRestoreUndo},
+    {kRepair, "member replace", "Replace a member whose data is lost, damaged or different",
+     DeclareMemberReplace},
+    {kRepair, "member remove", "Remove a member for good, if the cluster stays as safe as it is",
+     DeclareMemberRemove},
+    {kRepair, "member add", "Add a learner, and print the settings for its machine",
+     DeclareMemberAdd},
+    {kRepair, "member promote", "Give a learner its vote as soon as it has all data",
+     DeclareMemberPromote},
+    {kRepair, "member update", "Tell the cluster the new peer URL of a member",
+     DeclareMemberUpdate},
+    {kRepair, "move-leader", "Give the leadership to another voter", DeclareMoveLeader},
+    {kRepair, "defragment",
+     "Free space in the databases, one member at a time, and end the alarm NOSPACE",
+     DeclareDefragment},
+    {kFiles, "snapshot save", "Save a snapshot, verify it, and compare it with the voters",
+     DeclareSnapshotSave},
+    {kFiles, "snapshot status", "Show the hash, the revision and the contents of a snapshot",
+     DeclareSnapshotStatus},
+    {kFiles, "snapshot restore", "Write a new data directory from a snapshot, and verify it",
+     DeclareSnapshotRestore},
+    {kFiles, "snapshot verify", "Verify snapshot files: digest, pages and records",
+     DeclareSnapshotVerify},
+    {kFiles, "snapshot keys", "List the keys in a snapshot", DeclareSnapshotKeys},
+    {kFiles, "snapshot get", "Print the value of a key in a snapshot", DeclareSnapshotGet},
+    {kFiles, "snapshot diff", "Compare the keys of two snapshots", DeclareSnapshotDiff},
+    {kEtcdctl, "member list", "List the members", DeclareMemberList},
+    {kEtcdctl, "endpoint status", "Print the status of each endpoint", DeclareEndpointStatus},
+    {kEtcdctl, "endpoint health", "Test each endpoint with a linearizable read",
+     DeclareEndpointHealth},
+    {kEtcdctl, "endpoint hashkv", "Print the hash of the keys at each endpoint",
+     DeclareEndpointHashKv},
+    {kEtcdctl, "alarm list", "List the alarms", DeclareAlarmList},
+    {kEtcdctl, "defrag", "Defragment the members at the endpoints, with the checks of `defragment`",
+     DeclareDefrag},
+    {kOther, "check-config", "Check a configuration file and every file that it names",
+     DeclareCheckConfig},
+    {kOther, "ping", "Check that the daemon on this machine accepts connections", DeclarePing},
+    {kOther, "completion", "Print a script that completes commands, flags and files in a shell",
      DeclareCompletion},
-    {"complete-words", "Print suggestions for the scripts of `completion`", DeclareCompleteWords},
-    {"man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
-    {"version", "Print the version of this program", DeclareVersion},
+    {kOther, "version", "Print the version of this program", DeclareVersion},
+    {"", "members", "List the members, as `member list -w table` does", DeclareMembers},
+    {"", "health", "Test each endpoint, as `endpoint health -w table` does", DeclareHealth},
+    {"", "complete-words", "Print suggestions for the scripts of `completion`",
+     DeclareCompleteWords},
+    {"", "man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
 }};
 
 constexpr const char* kDescription =
-    "etcd-warden: a Prometheus exporter and backup sidecar for etcd.\n"
+    "etcd-warden watches etcd for Prometheus, and backs it up, repairs and restores it.\n"
     "\n"
-    "Show the status of a cluster, with the flags of etcdctl:\n"
-    "  etcd-warden status --endpoints https://10.0.0.11:2379 --cacert ca.crt --cert c.crt --key "
-    "c.key\n"
-    "Find faults, and print the configuration for Prometheus and Alertmanager:\n"
-    "  etcd-warden doctor --config.file etcd-warden.yaml\n"
-    "Run the daemon that Prometheus scrapes and Alertmanager triggers:\n"
-    "  etcd-warden serve --config.file etcd-warden.yaml\n"
-    "\n"
+    "Without flags, a command uses the variables of etcdctl, the file in $ETCD_WARDEN_CONFIG,\n"
+    "/etc/etcd-warden/etcd-warden.yaml, or the etcd of this machine, in this order.\n"
+    "--dry-run previews a change, and -w json prints JSON.\n";
+
+constexpr const char* kExitCodes =
     "Exit codes: 0 success; 1 the operation failed, or something is unhealthy; 2 wrong usage or\n"
-    "configuration; 3 (doctor) only warnings.\n";
+    "configuration; 3 (doctor) only warnings.";
 
-// Whether any command has an option of that name with a value.
-bool TakesValueAnywhere(const CLI::App& app, const std::string& name) {
-  const CLI::Option* option = app.get_option_no_throw(name);
-  if (option != nullptr && option->get_items_expected_max() > 0) return true;
-  const auto commands = app.get_subcommands([](const CLI::App*) { return true; });
-  return std::ranges::any_of(commands,
-                             [&](const CLI::App* each) { return TakesValueAnywhere(*each, name); });
-}
-
-// With etcdctl people write flags before the command, too: they go behind it, where they belong.
-std::vector<std::string> WithCommandFirst(const CLI::App& root, std::vector<std::string> words) {
-  std::vector<std::string> commands;
-  std::vector<std::string> flags;
-  const CLI::App* app = &root;
-  std::size_t next = 0;
-  for (; next < words.size(); ++next) {
-    const std::string& word = words[next];
-    if (word == "--" || root.get_option_no_throw(word) != nullptr) break;
-    if (word.starts_with('-')) {
-      flags.push_back(word);
-      const bool has_value = next + 1 < words.size() && TakesValueAnywhere(root, word);
-      if (has_value) flags.push_back(words[++next]);
-      continue;
-    }
-    const auto below = app->get_subcommands([&](const CLI::App* each) {  // of that name
-      return each->get_name() == word;
-    });
-    if (below.empty()) break;
-    commands.push_back(word);
-    app = below.front();
+std::string ListCommandsByTask() {
+  constexpr std::size_t kNameColumns = 18;
+  std::string text;
+  std::string_view task;
+  for (const Command& command : kCommands) {
+    if (command.task.empty()) continue;
+    if (std::exchange(task, command.task) != command.task) text += "\n" + std::string(task) + ":\n";
+    std::string name(command.name);
+    name.resize(kNameColumns, ' ');
+    text += "  " + name + std::string(command.summary) + "\n";
   }
-  if (commands.empty()) return words;
-  words.erase(words.begin(), words.begin() + static_cast<std::ptrdiff_t>(next));
-  words.insert(words.begin(), flags.begin(), flags.end());
-  words.insert(words.begin(), commands.begin(), commands.end());
-  return words;
+  return text;
 }
 
 }  // namespace
 
 Program::Program() : root_(kDescription, "etcd-warden") {
-  root_.formatter(std::make_shared<HelpText>());
+  root_.formatter(std::make_shared<HelpText>(ListCommandsByTask()));
   root_.require_subcommand(1);
   root_.set_version_flag("--version", VersionText, "Print the version of this program and exit");
   std::map<std::string, CLI::App*> groups;
@@ -155,14 +160,20 @@ Program::Program() : root_(kDescription, "etcd-warden") {
       parent = app;
     }
     CLI::App* app = parent->add_subcommand(name, std::string(command.summary));
+    if (command.task.empty()) app->group("");
     runs_.emplace_back(app, command.declare(*app));
   }
+  root_.footer(kExitCodes);  // last, because new commands inherit the footer
 }
 
 void Program::Parse(std::vector<std::string> words) {
-  words = WithCommandFirst(root_, std::move(words));
-  std::ranges::reverse(words);  // as CLI11 wants them
-  root_.parse(std::move(words));
+  const Result<config::TimeZone> zone = config::TimeZone::Load("Local");
+  Result<CommandLine> line = Normalize(root_, std::move(words), SystemClock().Now(),
+                                       zone.ok() ? *zone : config::TimeZone());
+  if (!line.ok()) throw CLI::ValidationError(line.error().message());
+  notes_ = line->notes;
+  std::ranges::reverse(line->words);  // as CLI11 wants them
+  root_.parse(std::move(line->words));
 }
 
 std::string Program::Complaint(const std::string& words) const {
@@ -172,10 +183,12 @@ std::string Program::Complaint(const std::string& words) const {
   const std::vector<std::string> unknown = root_.remaining(true);
   const std::string complaint =
       is_group && !unknown.empty() ? "unknown command: " + unknown.front() : words;
-  return complaint + "; run the command with --help for its flags";
+  const bool has_remedy = SeparateRemedy(complaint) != complaint;
+  return complaint + (has_remedy ? "" : "; run the command with --help for its flags");
 }
 
 int Program::RunChosen(Console& console) {
+  for (const std::string& note : notes_) Note(console, note);
   for (const auto& [app, run] : runs_) {
     if (app->parsed()) return run(console);
   }
@@ -189,8 +202,7 @@ int RunProgram(Console& console, int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     // Help and the like are "errors" of code 0.
     if (error.get_exit_code() == 0) return program.app().exit(error, console.out, console.err);
-    console.err << "etcd-warden: " << program.Complaint(error.what()) << "\n";
-    return kUsage;
+    return Fail(console, kUsage, {Code::kInvalidArgument, program.Complaint(error.what())});
   }
   const int code = program.RunChosen(console);
   console.out.flush();

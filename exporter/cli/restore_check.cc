@@ -53,7 +53,7 @@ int RunRestoreCheck(Console& console, const RestoreCheckFlags& flags, const Cloc
   const Milliseconds call_timeout =
       std::chrono::ceil<Milliseconds>(target.deadline.at - clock.Steady());
   const Result<Milliseconds> wait = ParseDuration(flags.wait);
-  if (!wait.ok()) return Fail(console, kUsage, wait.error().WithContext("--wait"));
+  if (!wait.ok()) return Fail(console, kUsage, wait.error().WithContext("--timeout"));
   BackupTools tools(console);
   const auto reference = restore::LoadReference({.plan_file = flags.plan,
                                                  .snapshot_file = flags.snapshot,
@@ -85,11 +85,10 @@ Run DeclareRestoreCheck(CLI::App& app) {
                  "a compaction or a raised revision")
       ->type_name("FILE");
   flags->identity.Declare(app);
-  app.add_option("--wait", flags->wait,
+  app.add_option("--timeout", flags->wait,
                  "How long to wait until every member answers and all agree; 0: check once")
       ->capture_default_str();
-  flags->connection.Declare(app, "1m");
-  app.get_option("--command-timeout")->description("Time limit for each answer of a member");
+  flags->connection.Declare(app, "1m", {.limits_requests = true});
   flags->format.Declare(app);
   app.footer(
       "Compares the restored cluster with its plan or its snapshot: members and their ids, "

@@ -41,7 +41,7 @@ void KubeadmFlags::Declare(CLI::App& app) {
                  "Directory in which the kubelet finds its static pods")
       ->type_name("DIR")
       ->capture_default_str();
-  app.add_flag("--yes", yes_, "With --kubeadm: do not ask before each step");
+  app.add_flag("--yes", yes_, "Do not ask; only a run with --kubeadm asks, before each step");
   app.add_flag(
       "--dry-run", dry_run_,
       "Check this machine and change nothing; with --kubeadm, also print the steps for every node");
@@ -75,7 +75,7 @@ void KubeadmFlags::DeclareForUndo(CLI::App& app) {
 Status KubeadmFlags::Check() const {
   if (kubeadm_) return Options().status();
   for (const CLI::Option* option : app_->parse_order()) {
-    for (const char* name : {"--manifests-dir", "--yes", "--until", "--peers-stopped", "--timeout",
+    for (const char* name : {"--manifests-dir", "--until", "--peers-stopped", "--timeout",
                              "--cacert", "--cert", "--key"}) {
       if (option->get_name() == name)
         return BadFlag(std::string(name) + " can be used only together with --kubeadm");

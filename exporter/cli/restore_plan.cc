@@ -4,6 +4,7 @@
 
 #include "exporter/base/interruption.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/plan_flags.h"
 #include "exporter/restore/planner.h"
@@ -14,6 +15,7 @@ namespace {
 
 struct RestorePlanFlags {
   PlanFlags plan;
+  DryRunFlag dry_run;
   FormatFlag format;
   std::string output;
 };
@@ -21,7 +23,14 @@ struct RestorePlanFlags {
 int RunRestorePlan(Console& console, const RestorePlanFlags& flags) {
   const Interruption interruption;
   BackupTools tools(console, "");
-  Result<restore::Plan> plan = flags.plan.Make(tools.ForRecovery(interruption.token()));
+  if (flags.dry_run.given()) {
+    const Result<std::string> state = flags.plan.Preview(tools, interruption.token());
+    if (!state.ok()) return FailOnFlags(console, state.error());
+    flags.dry_run.Report(console, flags.format.format(), "", "plan the restore of " + *state,
+                         {{"state", *state}});
+    return kSuccess;
+  }
+  Result<restore::Plan> plan = flags.plan.Make(tools, interruption.token());
   if (!plan.ok()) return FailOnFlags(console, plan.error());
   SystemResolver resolver(tools.clock());
   const Status asked = restore::RemarkOnListeners(
@@ -55,6 +64,7 @@ Run DeclareRestorePlan(CLI::App& app) {
                  "File for the plan, which `restore run` needs on every member")
       ->type_name("FILE");
   flags->format.Declare(app);
+  flags->dry_run.Declare(app, "Find the state that would be restored");
   app.footer(
       "Verifies the snapshot and checks that the plan can work. Does not change any cluster. With\n"
       "--output, the new cluster is also recorded in the backup directory of the snapshot, so "
@@ -63,7 +73,7 @@ Run DeclareRestorePlan(CLI::App& app) {
       "and\n"
       "copy it to every machine.\n"
       "  etcd-warden restore plan backup.db -o plan.json\n"
-      "  etcd-warden restore plan latest --config.file etcd-warden.yaml -o plan.json");
+      "  etcd-warden restore plan latest -o plan.json");
   return [flags](Console& console) { return RunRestorePlan(console, *flags); };
 }
 

@@ -51,7 +51,7 @@ Result<std::optional<FileOwner>> ParseOwner(const std::string& text) {
 Result<restore::Plan> PlanOfFlags(Console& console, const RestoreRunFlags& flags,
                                   const std::stop_token& stop) {
   BackupTools tools(console, "");
-  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, flags.make.Make(tools.ForRecovery(stop)));
+  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, flags.make.Make(tools, stop));
   if (plan.cluster.members.size() == 1) return plan;
   return BadFlags("without --plan only a cluster of one member can be restored; the new one has " +
                   std::to_string(plan.cluster.members.size()) +
@@ -123,6 +123,11 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
     const Status ready =
         options->member.empty() ? Status() : restore::PreviewMember(*options, tools);
     if (!ready.ok()) return Fail(console, kFailed, ready);
+    if (flags.format.format() == Format::kJson) {
+      PrintLine(console, Format::kJson, "",
+                {{"dry_run", true}, {"plan", restore::ToJson(options->plan)}});
+      return kSuccess;
+    }
     return flags.kubeadm.chosen() ? DescribeRestoreKubeadm(console, flags.kubeadm, options->plan)
                                   : kSuccess;
   }

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "exporter/base/interruption.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
 #include "exporter/cli/restore_kubeadm.h"
@@ -15,6 +16,8 @@ namespace {
 struct RestoreUndoFlags {
   const CLI::App* app = nullptr;
   KubeadmFlags kubeadm;
+  DryRunFlag dry_run;
+  FormatFlag format;
   std::string data_dir{restore::kUsualDataDir};
   std::string id;
 };
@@ -24,15 +27,21 @@ int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const SystemClock clock;
   SystemResolver resolver(clock);
-  ConsoleProgress progress(console, console.out);
-  restore::UndoOptions options{.id = flags.id, .kubeadm = flags.kubeadm.Options()};
+  ConsoleProgress progress(console,
+                           flags.format.format() == Format::kJson ? console.err : console.out);
+  restore::UndoOptions options{
+      .id = flags.id, .kubeadm = flags.kubeadm.Options(), .is_preview = flags.dry_run.given()};
   if (flags.app->count("--data-dir") > 0) options.data_dir = flags.data_dir;
   const auto node = machine::MakeNodeProbes({}, kCrictl, clock);
   const auto journal = restore::UndoLastRestore(
       options, *node, {files, clock, resolver, progress, interruption.token()});
   if (!journal.ok()) return Fail(console, kFailed, journal.error());
-  console.out << "restore " << journal->id << " of member " << journal->member
-              << " was undone: " << journal->data_dir.string() << " has its old data again\n";
+  const std::string restore = "restore " + journal->id + " of member " + journal->member;
+  const std::string directory = journal->data_dir.string();
+  flags.dry_run.Report(console, flags.format.format(),
+                       restore + " was undone: " + directory + " has its old data again",
+                       "undo " + restore + " in " + directory,
+                       {{"id", journal->id}, {"member", journal->member}, {"data_dir", directory}});
   return kSuccess;
 }
 
@@ -50,6 +59,8 @@ Run DeclareRestoreUndo(CLI::App& app) {
                  "Id of the restore, as in the name of its journal; default: the last restore")
       ->type_name("ID");
   flags->kubeadm.DeclareForUndo(app);
+  flags->dry_run.Declare(app, "Find the restore that would be undone");
+  flags->format.Declare(app, kTextFormats);
   app.footer(
       "Puts the old data directory back, as it was before the last restore. Stop etcd first. The\n"
       "restored data stays next to the data directory, as DIR.restore-ID.");

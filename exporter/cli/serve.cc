@@ -4,13 +4,18 @@
 
 #include "exporter/base/log.h"
 #include "exporter/cli/command.h"
+#include "exporter/cli/config_flags.h"
+#include "exporter/cli/endpoint_flags.h"
 #include "exporter/cli/output.h"
+#include "exporter/setup/config_text.h"
+#include "exporter/setup/default_target.h"
 
 namespace warden::cli {
 namespace {
 
 struct ServeFlags {
   std::string config_file;
+  EndpointFlags endpoints;
   std::vector<std::string> listen_addresses = {":12379"};
   std::string web_config_file;
   std::string external_url;
@@ -20,6 +25,31 @@ struct ServeFlags {
   std::string log_format = "logfmt";
 };
 
+// Returns the file of the configuration. If there is none, it sets `text` for an exporter. A file
+// outranks the variables of etcdctl here, because it can ask for backups.
+Result<std::string> ChooseServedConfig(Console& console, const ServeFlags& flags,
+                                       std::string& text) {
+  const std::string typed = flags.endpoints.FindTyped();
+  if (!typed.empty() && !flags.config_file.empty()) {
+    return Status(Code::kInvalidArgument, typed + " cannot be used together with --config.file");
+  }
+  PosixFiles files;
+  if (typed.empty() && (!flags.config_file.empty() || !setup::FindConfigFile(files).empty())) {
+    return ChooseConfigFile(flags.config_file, console);
+  }
+  WARDEN_ASSIGN_OR_RETURN(config::ClusterConfig cluster, flags.endpoints.Find(console));
+  if (cluster.auth) {
+    return Status(Code::kInvalidArgument,
+                  "the daemon takes a password only from a configuration file; run `etcd-warden "
+                  "init` to write one");
+  }
+  Note(console, "no configuration file is in use, so the daemon only exports the metrics of " +
+                    cluster.endpoints.front().url + " and takes no backups");
+  cluster.name = "local";
+  text = setup::FormatExporterConfig(cluster);
+  return std::string("the default configuration");
+}
+
 int RunServe(Console& console, const ServeFlags& flags) {
   const auto level = ParseLogLevel(flags.log_level);
   if (!level.ok()) return Fail(console, kUsage, level.error().WithContext("--log.level"));
@@ -28,15 +58,18 @@ int RunServe(Console& console, const ServeFlags& flags) {
   Result<app::PublicAddress> address =
       app::MakePublicAddress(flags.route_prefix, flags.external_url);
   if (!address.ok()) return Fail(console, kUsage, address.error());
+  std::string text;
+  const Result<std::string> file = ChooseServedConfig(console, flags, text);
+  if (!file.ok()) return Fail(console, kUsage, file.error());
   const auto log = MakeStderrLogger(*level, *format);
   const SystemClock clock;
   PosixFiles files;
   const app::ServeOptions options{
       .http = {.listen_addresses = flags.listen_addresses,
                .web_config_file = flags.web_config_file},
-      .routes = {.address = *std::move(address), .health_without_auth = flags.health_without_auth}};
-  const Status served =
-      app::Serve(flags.config_file, options, {.files = files, .clock = clock, .log = *log});
+      .routes = {.address = *std::move(address), .health_without_auth = flags.health_without_auth},
+      .config_text = text};
+  const Status served = app::Serve(*file, options, {.files = files, .clock = clock, .log = *log});
   return served.ok() ? kSuccess : Fail(console, kUsage, served);
 }
 
@@ -44,9 +77,7 @@ int RunServe(Console& console, const ServeFlags& flags) {
 
 Run DeclareServe(CLI::App& app) {
   auto flags = std::make_shared<ServeFlags>();
-  app.add_option("--config.file", flags->config_file, "Configuration file")
-      ->required()
-      ->type_name("FILE");
+  DeclareConfigFile(app, flags->config_file);
   app.add_option("--web.listen-address", flags->listen_addresses,
                  "Address to serve on, host:port or :port; may be given several times")
       ->capture_default_str();
@@ -70,6 +101,10 @@ Run DeclareServe(CLI::App& app) {
   app.add_option("--log.format", flags->log_format, "Format of the log")
       ->type_name("logfmt|json")
       ->capture_default_str();
+  flags->endpoints.Declare(app);
+  app.footer(
+      "Without a configuration file, exports the metrics of the etcd of this machine, or of "
+      "--endpoints.");
   return [flags](Console& console) { return RunServe(console, *flags); };
 }
 

@@ -142,7 +142,8 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
   auto after = flags.read.Open(flags.after.empty() ? flags.before : flags.after, tools,
                                {.with_target = false});
   if (!after.ok()) return Fail(console, kFailed, after.error());
-  const auto revision = before->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
+  const auto revision =
+      before->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   const Format format = flags.format.format();
   DiffSummary summary;
@@ -170,8 +171,7 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
 
 Run DeclareSnapshotDiff(CLI::App& app) {
   auto flags = std::make_shared<SnapshotDiffFlags>();
-  app.add_option("before", flags->before,
-                 "Older snapshot; or with --config.file the id of a backup, or \"latest\"")
+  app.add_option("before", flags->before, "Older snapshot, the id of a backup, or \"latest\"")
       ->required()
       ->type_name("FILE");
   app.add_option("after", flags->after,

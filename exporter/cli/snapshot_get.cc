@@ -116,7 +116,8 @@ int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
   auto point = flags.read.Open(flags.file, tools, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision = point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
+  const auto revision =
+      point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   return flags.as_json() ? PrintValues(console, flags, file, *revision)
                          : PrintValue(console, flags, file, *revision);

@@ -60,7 +60,8 @@ int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
   auto point = flags.read.Open(flags.file, tools, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision = point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory());
+  const auto revision =
+      point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   if (const Status printed = PrintKeys(console, flags, file.keys(), *revision); !printed.ok()) {
     return Fail(console, kFailed, printed.WithContext(flags.file));

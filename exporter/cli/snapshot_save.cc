@@ -7,6 +7,7 @@
 #include "exporter/base/log.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/connection.h"
+#include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
 #include "exporter/cli/snapshot_output.h"
@@ -20,6 +21,7 @@ const Row kSnapshotSaveHeader = {"FILE", "ENDPOINT", "MEMBER",   "ROLE", "REVISI
 
 struct SnapshotSaveFlags {
   ConnectionFlags connection;
+  DryRunFlag dry_run;
   FormatFlag format;
   std::string file;
   std::string attest = "followers";
@@ -122,6 +124,14 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
                                            "is read again to compare it with the voters"));
   }
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  if (flags.dry_run.given()) {
+    const Status free = to_output || flags.all_members
+                            ? Status()
+                            : backup::CheckSaveTarget(files, std::filesystem::absolute(flags.file));
+    if (!free.ok()) return Fail(console, kUsage, free);
+    return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target.options, flags.file,
+                                         flags.all_members);
+  }
   const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
   const auto cluster = etcd::MakeCluster(target.options, clock);
   snapshot::Tools tools{.cluster = *cluster,
@@ -135,7 +145,11 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
   if (flags.all_members) return SaveAllFiles(console, format, path, tools, target.deadline);
   const auto voters = etcd::MakeCluster(target.options, clock);
   tools.voters = voters.get();
-  return SaveOneFile(console, format, path, tools, target.deadline);
+  const int exit_code = SaveOneFile(console, format, path, tools, target.deadline);
+  // Scripts look for this line of etcdctl.
+  if (exit_code == kSuccess && format != Format::kJson)
+    console.out << "Snapshot saved at " << flags.file << "\n";
+  return exit_code;
 }
 
 }  // namespace
@@ -160,6 +174,7 @@ Run DeclareSnapshotSave(CLI::App& app) {
                "resort for a cluster without quorum");
   flags->connection.Declare(app, "1h");
   flags->format.Declare(app);
+  flags->dry_run.Declare(app, "Find the member from which the snapshot would be saved");
   app.footer(
       "LEVEL 2: the snapshot is complete and every record is valid. LEVEL 3: also, a quorum of "
       "the\n"

@@ -5,6 +5,8 @@
 
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/endpoint_flags.h"
+#include "exporter/cli/etcdctl_output.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recovery_point/verify.h"
@@ -34,8 +36,8 @@ Json ToJson(const RecoveryWindow& past) {
           {"last_time", times ? Json(FormatTime(times->last)) : Json(nullptr)}};
 }
 
-void PrintTables(Console& console, const StockStatus& status, const mvcc::Inspection& inspection,
-                 const RecoveryWindow& past) {
+// What etcdctl or etcdutl prints.
+void PrintStock(Console& console, const StockStatus& status, Format format) {
   Row header = {"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"};
   Row row = {Hex(status.hash), std::to_string(status.revision), std::to_string(status.total_keys),
              FormatBytes(status.total_bytes)};
@@ -43,7 +45,17 @@ void PrintTables(Console& console, const StockStatus& status, const mvcc::Inspec
     header.emplace_back("VERSION");
     row.push_back(status.version);
   }
-  console.out << FormatTable(header, {row});
+  EtcdctlOutput output{.header = header,
+                       .rows = {row},
+                       .fields = "\"Hash\" : " + std::to_string(status.hash) + "\n"};
+  output.AddField("Revision", status.revision);
+  output.AddField("Keys", status.total_keys);
+  output.AddField("Size", status.total_bytes);
+  if (status.is_since_3_6) output.fields += "\"Version\" : " + status.version + "\n";
+  output.Print(console, format);
+}
+
+void PrintTables(Console& console, const mvcc::Inspection& inspection, const RecoveryWindow& past) {
   const mvcc::Contents& contents = inspection.contents;
   std::vector<std::string> alarms;
   for (const etcd::Alarm& alarm : contents.alarms) {
@@ -109,9 +121,11 @@ int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
   }
   if (flags.format.format() == Format::kJson) {
     console.out << DumpJson(ToJson(status->stock, status->inspection, status->window)) << "\n";
-  } else {
-    PrintTables(console, status->stock, status->inspection, status->window);
+    return kSuccess;
   }
+  PrintStock(console, status->stock, flags.format.format());
+  if (flags.format.format() == Format::kTable)
+    PrintTables(console, status->inspection, status->window);
   return kSuccess;
 }
 
@@ -121,9 +135,10 @@ Run DeclareSnapshotStatus(CLI::App& app) {
   auto flags = std::make_shared<SnapshotStatusFlags>();
   app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
   flags->read.Declare(app, "With \"latest\", describe");
-  flags->format.Declare(app);
+  flags->format.Declare(app, "table|simple|json|fields");
+  AcceptEtcdctlFlags(app);
   app.footer(
-      "The first table, and the first fields of -w json, have the same values as etcdctl or "
+      "The first table, -w simple, and the first fields of -w json are those of etcdctl or "
       "etcdutl\n"
       "of the version of the snapshot. TOTAL KEYS is the number of entries in all buckets up to "
       "etcd\n"

@@ -15,17 +15,10 @@ std::string CheckIsRevision(const std::string& text) {
   return is_number && !is_zero ? "" : "\"" + text + "\" is not a revision; give a number from 1";
 }
 
-std::string CheckIsTime(const std::string& text) {
-  if (ParseTime(text).ok()) return "";
-  return "\"" + ToSingleLine(text, 64) +
-         "\" is not a time with a time zone; give it as in 2026-11-23T10:15:00Z or "
-         "2026-11-23T11:15:00+01:00";
-}
-
 }  // namespace
 
 void IdentityFlag::Declare(CLI::App& app) {
-  app.add_option("--identity,--identity-file", file_,
+  app.add_option("--identity", file_,
                  "File with the age private key that opens encrypted files; the key is not stored")
       ->type_name("FILE");
 }
@@ -37,6 +30,12 @@ offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unproven) const {
 
 std::string DropLeadingZeros(std::string number) {
   const bool is_decimal = number.find_first_not_of("0123456789") == std::string::npos;
+  // CLI11 would also read "0x10", "0b10" and "-010" in another base.
+  const bool has_base =
+      !is_decimal && Trim(number)
+                         .substr(number.starts_with('-') || number.starts_with('+') ? 1 : 0)
+                         .starts_with('0');
+  if (has_base) throw CLI::ValidationError("\"" + number + "\" is not a decimal number");
   if (!is_decimal || number.empty()) return number;
   number.erase(0, std::min(number.find_first_not_of('0'), number.size() - 1));
   return number;
@@ -50,28 +49,21 @@ void MomentFlags::Declare(CLI::App& app, const std::string& action) {
       ->check(CheckIsRevision);
   app.add_option("--at-time", target_.time,
                  action +
-                     " the keys as they were at this time, such as 2026-11-23T10:15:00Z. Without "
-                     "the continuous archive: the newest revision that is certainly not later")
-      ->type_name("TIME")
-      ->check(CheckIsTime);
+                     " the keys as they were at this time, such as \"10m ago\", 10:15 or "
+                     "2026-11-23T10:15:00Z. Without the archive: the newest revision that is "
+                     "certainly not later")
+      ->type_name("TIME");
 }
 
 void ReadFlags::Declare(CLI::App& app, const std::string& action) {
   moment_.Declare(app, action);
+  config_.Declare(app);
   app.add_option(
-         "--config.file", config_file_,
-         "Configuration file that names the backup directory: for a backup, for \"latest\", "
-         "and for --at-time with a copy in another directory")
-      ->type_name("FILE");
-  app.add_option("--cluster", cluster_,
-                 "With --config.file: name of the cluster; required if several clusters have "
-                 "backups")
+         "--destination", from_,
+         "Destination from which to read what is missing or damaged in the backup directory")
       ->type_name("NAME");
-  app.add_option("--from", from_,
-                 "With --config.file: destination from which to read what is missing or damaged in "
-                 "the backup directory")
-      ->type_name("NAME");
-  app.add_flag("--unproven", unproven_, "With --from: also accept files without proof of origin");
+  app.add_flag("--unproven", unproven_,
+               "With --destination: also accept files without proof of origin");
   identity_.Declare(app);
 }
 
@@ -82,23 +74,30 @@ Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, B
       .target = use.with_target ? moment_.target() : recovery_point::RecoveryTarget(),
       .destination = from_,
       .fetch = identity_.ForFetch(unproven_),
-      .is_plain_file = config_file_.empty() || !recovery_point::NamesBackup(name) ||
-                       tools.files().Stat(name).ok(),
+      .is_plain_file = !recovery_point::NamesBackup(name) || tools.files().Stat(name).ok(),
       .opens_keys = use.opens_keys};
   if (request.is_plain_file) return recovery_point::Open(request, tools.ForRecovery());
   WARDEN_RETURN_IF_ERROR(moment_.Check());
-  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(config_file_));
-  WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, cluster_));
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(tools.console()));
+  WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, config_.cluster()));
   if (from_.empty()) return recovery_point::Open(request, tools.ForRecovery());
   const Interruption interruption;  // the downloads are removed
   return recovery_point::Open(request, tools.ForRecovery(interruption.token()));
 }
 
-Result<Files::Path> ReadFlags::BackupDirectory() const {
-  if (config_file_.empty() || !has_target()) return Files::Path();
-  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(config_file_));
-  WARDEN_ASSIGN_OR_RETURN(const config::ClusterConfig* cluster, BackupCluster(*config, cluster_));
+Result<Files::Path> ReadFlags::BackupDirectory(Console& console) const {
+  if (!config_.is_used() || !has_target()) return Files::Path();
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(console));
+  WARDEN_ASSIGN_OR_RETURN(const config::ClusterConfig* cluster,
+                          BackupCluster(*config, config_.cluster()));
   return cluster->backup->directory;
+}
+
+Result<std::string> PreviewState(const recovery_point::Request& request,
+                                 const recovery_point::Tools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
+                          recovery_point::Open(request, tools));
+  return point.location.name.empty() ? request.source : point.location.name;
 }
 
 }  // namespace warden::cli

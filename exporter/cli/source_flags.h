@@ -46,27 +46,30 @@ class ReadFlags {
     bool with_target = true;
     bool opens_keys = true;
   };
-  // `name` is a file; or with --config.file the id of a backup or "latest", unless a file has this
-  // name. kInvalidArgument is about the flags.
+  // `name` is a file; or the id of a backup or "latest", unless a file has this name.
+  // kInvalidArgument is about the flags.
   Result<recovery_point::RecoveryPoint> Open(const std::string& name, BackupTools& tools,
                                              const Use& use) const;
   // Returns the backup directory of --config.file, or an empty path without this flag.
-  Result<Files::Path> BackupDirectory() const;
+  Result<Files::Path> BackupDirectory(Console& console) const;
 
  private:
   MomentFlags moment_;
-  std::string config_file_;
-  std::string cluster_;
+  ConfigFlags config_;
   std::string from_;
   bool unproven_ = false;
   IdentityFlag identity_;
 };
 
+// Finds the state of the request and stores nothing. Returns its name, for a dry run.
+Result<std::string> PreviewState(const recovery_point::Request& request,
+                                 const recovery_point::Tools& tools);
+
 // For the `transform` of an option with a number, because CLI11 reads "041" as an octal number.
 std::string DropLeadingZeros(std::string number);
 
 inline constexpr const char* kStateHelp =
-    "Snapshot, packed or not, or a file member/snap/db; or with --config.file the id of a backup, "
+    "Snapshot, packed or not, a file member/snap/db, the id of a backup, "
     "or \"latest\" for the backups and the archive";
 
 }  // namespace warden::cli

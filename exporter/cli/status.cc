@@ -1,17 +1,24 @@
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "exporter/base/clock.h"
+#include "exporter/base/interruption.h"
+#include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/status_screen.h"
 #include "exporter/collector/checkup.h"
 #include "exporter/diagnosis/verdict.h"
+#include "exporter/doctor/overview.h"
 #include "exporter/etcd/survey.h"
+#include "exporter/health/assess.h"
 
 namespace warden::cli {
 namespace {
@@ -32,15 +39,6 @@ const Row kStatusHeader = {"ENDPOINT",
 
 std::string Bool(bool value) {
   return value ? "true" : "false";
-}
-
-std::string StateOf(const diagnosis::MemberVerdict& member) {
-  // A member that works and sends no status has refused the user.
-  if (member.state == diagnosis::MemberState::kUnknown || (member.works() && !member.status)) {
-    return "UNKNOWN";
-  }
-  if (!member.is_healthy()) return "FAULTY";
-  return member.warnings.empty() ? "ok" : "WARNING";
 }
 
 Row ToRow(const diagnosis::MemberVerdict& member) {
@@ -136,25 +134,73 @@ void PrintFindings(Console& console, const diagnosis::Verdict& verdict) {
 struct StatusFlags {
   ConnectionFlags connection;
   FormatFlag format;
+  bool watches = false;
 };
 
-int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
-              const ConnectionFlags::Target& target) {
+void PrintTable(Console& console, Format format, const diagnosis::Verdict& verdict) {
   std::vector<Row> rows;
   Json json = Json::array();
-  collector::Checkup checkup(target.cluster, clock, target.deadline);
-  const diagnosis::Verdict verdict =
-      checkup.Finish(etcd::SurveyMembers(target.options, clock, target.deadline,
-                                         [&](const auto& endpoints) { checkup.Begin(endpoints); }));
   for (const diagnosis::MemberVerdict& member : verdict.members) {
     rows.push_back(ToRow(member));
     json.push_back(ToJson(member, verdict));
   }
-  Print(console, flags.format.format(), kStatusHeader, rows, json);
-  if (flags.format.format() == Format::kTable) PrintFindings(console, verdict);
-  const bool are_healthy =
-      std::ranges::all_of(verdict.members, &diagnosis::MemberVerdict::is_healthy);
-  return are_healthy ? kSuccess : kFailed;
+  Print(console, format, kStatusHeader, rows, json);
+  if (format == Format::kTable) PrintFindings(console, verdict);
+}
+
+void PrintScreen(Console& console, const config::ClusterConfig& config,
+                 const etcd::ClusterView& view, const diagnosis::Verdict& verdict,
+                 const Clock& clock) {
+  PosixFiles files;
+  collector::CertificateFiles certificates(config.tls);
+  const auto log = MakeStderrLogger(LogLevel::kError, LogFormat::kLogfmt);
+  const health::Sources sources{
+      .config = config, .files = files, .clock = clock, .log = *log, .certificates = certificates};
+  health::EtcdFacts facts = health::GatherEtcd(sources, view, {});
+  facts.subject.verdict = verdict;
+  // The disk of the backups can hang, so the members are shown first.
+  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict) << std::flush;
+  const std::string unknown = config.name.empty()
+                                  ? "no configuration is in use; `sudo etcd-warden init` writes one"
+                                  : "the configuration has no backups for this cluster";
+  console.out << FormatBackupScreen(config.backup
+                                        ? doctor::SummarizeBackups(sources)
+                                        : Findings{{.subject = "backups", .found = unknown}});
+}
+
+int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
+              const ConnectionFlags::Target& target) {
+  constexpr Seconds kWatchPause{2};
+  constexpr std::string_view kClearScreen = "\x1b[H\x1b[2J";
+  const bool is_terminal = OutputGoesToTerminal();
+  const Format format =
+      flags.format.is_default() && is_terminal ? Format::kSummary : flags.format.format();
+  std::optional<Interruption> interruption;
+  if (flags.watches) interruption.emplace();
+  const std::stop_token stop = interruption ? interruption->token() : std::stop_token();
+  int exit_code = kFailed;
+  while (!stop.stop_requested()) {
+    const Deadline deadline{.at = clock.Steady() + target.timeout, .stop = stop};
+    collector::Checkup checkup(target.cluster, clock, deadline);
+    const etcd::ClusterView view = etcd::SurveyMembers(
+        target.options, clock, deadline, [&](const auto& endpoints) { checkup.Begin(endpoints); });
+    const diagnosis::Verdict verdict = checkup.Finish(view);
+    if (stop.stop_requested()) break;  // the answers were cut off
+    if (flags.watches && is_terminal) console.bytes() << kClearScreen << std::flush;
+    if (format == Format::kSummary) {
+      PrintScreen(console, target.cluster, view, verdict, clock);
+    } else {
+      PrintTable(console, format, verdict);
+    }
+    const bool are_healthy =
+        std::ranges::all_of(verdict.members, &diagnosis::MemberVerdict::is_healthy);
+    exit_code = are_healthy ? kSuccess : kFailed;
+    if (flags.watches && format != Format::kJson)
+      console.out << "\nchecked at " << Absolute(clock.Now()) << " UTC\n";
+    if (!flags.watches || console.out.flush().fail()) break;
+    Pause(kWatchPause, stop);
+  }
+  return exit_code;
 }
 
 }  // namespace
@@ -162,7 +208,15 @@ int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
 Run DeclareStatus(CLI::App& app) {
   auto flags = std::make_shared<StatusFlags>();
   flags->connection.Declare(app, "5s");
-  flags->format.Declare(app);
+  flags->format.Declare(app, "table|summary|json");
+  app.get_option("--write-out")
+      ->description("Output format; on a terminal, the default is summary");
+  app.add_flag("--watch", flags->watches, "Check again every two seconds, until Ctrl-C");
+  app.footer(
+      "The summary has the verdict, the members, and the backups. The table has more columns of "
+      "the\n"
+      "members. Exit code 1: a member is faulty or cannot be checked. For an exit code that also\n"
+      "covers the backups, use `doctor`.");
   return OnTarget(std::move(flags), RunStatus);
 }
 

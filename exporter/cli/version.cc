@@ -7,6 +7,7 @@
 #include "exporter/base/json.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/materials.h"
+#include "exporter/cli/output.h"
 
 namespace warden::cli {
 namespace {
@@ -66,8 +67,19 @@ Run DeclareVersion(CLI::App& app) {
   app.add_flag(
       "--sbom", *sbom,
       "Print the libraries that are built into the program as a CycloneDX document, for scanners");
-  return [sbom](Console& console) {
-    console.out << (*sbom ? BillOfMaterials() : VersionText()) << "\n";
+  auto format = std::make_shared<FormatFlag>();
+  format->Declare(app, kTextFormats);
+  return [sbom, format](Console& console) {
+    const metrics::BuildInfo build = app::CurrentBuild();
+    PrintLine(console, *sbom ? Format::kTable : format->format(),
+              *sbom ? BillOfMaterials() : VersionText(),
+              {{"version", build.version},
+               {"branch", build.branch},
+               {"revision", build.revision},
+               {"compiler", build.compiler},
+               {"grpc", build.grpc_version},
+               {"openssl", build.openssl_version},
+               {"civetweb", app::CivetwebVersion()}});
     return kSuccess;
   };
 }

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 #include <CLI/CLI.hpp>
 
+#include <sstream>
+
 #include "tests/support/certificates.h"
 #include "tests/support/fake_clock.h"
 #include "tests/support/temp_dir.h"
@@ -20,7 +22,7 @@ class ConnectionTest : public ::testing::Test {
     flags.Declare(app, "5s");
     std::reverse(words.begin(), words.end());
     app.parse(words);
-    return OptionsOf(flags.Resolve(clock_));
+    return OptionsOf(flags.Resolve(clock_, console_));
   }
   std::string ErrorOf(std::vector<std::string> words) {
     return Resolve(std::move(words)).status().message();
@@ -31,16 +33,11 @@ class ConnectionTest : public ::testing::Test {
     return target->options;
   }
 
+  std::ostringstream printed_;
+  Console console_{printed_, printed_};
   testing::FakeClock clock_;
   testing::TempDir dir_;
 };
-
-TEST_F(ConnectionTest, DialsTheLocalMemberByDefault) {
-  const auto options = Resolve({});
-  ASSERT_EQ(options->endpoints.size(), 1U);
-  EXPECT_EQ(options->endpoints[0].url, "127.0.0.1:2379");
-  EXPECT_FALSE(options->endpoints[0].tls);
-}
 
 TEST_F(ConnectionTest, UsesTlsForBareEndpointsIfTlsFilesAreGiven) {
   const testing::CertificateAuthority authority(dir_);
@@ -83,7 +80,7 @@ TEST_F(ConnectionTest, TakesUserAndPasswordInEitherForm) {
 TEST_F(ConnectionTest, RefusesWhatCannotWorkAndSaysWhatToDo) {
   EXPECT_EQ(ErrorOf({"--user", "root"}),
             "--user: the password is missing; write name:password, or add --password");
-  EXPECT_EQ(ErrorOf({"--cluster", "prod"}), "--cluster needs --config.file");
+  EXPECT_EQ(ErrorOf({"--cluster", "prod", "--endpoints=a:1"}), "--cluster needs --config.file");
   EXPECT_NE(ErrorOf({"--endpoints", "10.0.0.1"}).find("has no port"), std::string::npos);
   EXPECT_NE(ErrorOf({"--cacert", "missing.crt"}).find("missing.crt"), std::string::npos);
 }
@@ -125,7 +122,9 @@ TEST(Deadline, RefusesAnEmptyOrMalformedTimeout) {
     ConnectionFlags flags;
     flags.Declare(app, "5s");
     app.parse(std::string("--command-timeout ") + text);
-    EXPECT_FALSE(flags.Resolve(clock).ok()) << text;
+    std::ostringstream printed;
+    Console console{printed, printed};
+    EXPECT_FALSE(flags.Resolve(clock, console).ok()) << text;
   }
 }
 

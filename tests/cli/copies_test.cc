@@ -50,9 +50,10 @@ TEST_F(CopyCommandTest, FetchesTheLatestCopyThatIsNotFromTheFuture) {
 TEST_F(CopyCommandTest, SaysWhereIdsAre) {
   const Output refused = Run({"backup", "fetch", "newest"});
   EXPECT_EQ(refused.exit_code, kUsage);
-  EXPECT_EQ(refused.err,
-            "etcd-warden: newest is not the id of a backup; `backup list --destination far` shows "
-            "the ids\n");
+  EXPECT_EQ(
+      refused.err,
+      "etcd-warden: newest is not the id of a backup\nhint: `backup list --destination far` shows "
+      "the ids\n");
 }
 
 }  // namespace

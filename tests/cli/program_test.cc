@@ -79,7 +79,9 @@ TEST(Program, RefusesMistakesAndNamesThem) {
       {{"status", "--endpoints=https://127.0.0.1:1", "--cacert=/nonexistent/ca"},
        "/nonexistent/ca"},
       {{"snapshot", "save"}, "required"},
-      {{"serve"}, "--config.file"},
+      {{"serve", nowhere, "--user=root:x"}, "configuration file"},
+      {{"snapshot", "keys", "x.db", "--at-time=soon"}, "not a time"},
+      {{"defragment", nowhere, "--min-free=0x10"}, "not a decimal number"},
       {{"serve", "--config.file=/nonexistent/warden.yaml"}, "/nonexistent/warden.yaml"},
       {{"defragment", nowhere, "--ignore=corrupt"}, "--ignore"},
       {{"defragment", nowhere, "--min-free=200"}, "--min-free"},
@@ -97,8 +99,8 @@ TEST(Program, RefusesMistakesAndNamesThem) {
 TEST(Program, ListsItsCommands) {
   const Finished finished = RunWords({"--help"});
   EXPECT_EQ(finished.code, kSuccess);
-  for (const char* name :
-       {"serve", "check-config", "members", "status", "health", "snapshot", "backup", "version"}) {
+  for (const char* name : {"serve", "check-config", "member list", "status", "endpoint health",
+                           "snapshot", "backup", "version"}) {
     EXPECT_NE(finished.out.find(name), std::string::npos) << name;
   }
 }

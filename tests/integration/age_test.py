@@ -114,7 +114,9 @@ class Age(ArchiveTest):
         nowhere = f"http://127.0.0.1:{ports.claim(1)[0]}"
         section = {"name": "prod", "endpoints": [nowhere], "backup": backup}
         config = write_config(self.directory / "warden.yaml", [section])
-        warden = self.enterContext(WardenThatEndsWell(BINARY, config, self.directory / "warden.log"))
+        warden = self.enterContext(
+            WardenThatEndsWell(BINARY, config, self.directory / "warden.log")
+        )
 
         def are_merged() -> bool:
             return len(list_segments(here)) == len(list_segments(far)) == 2

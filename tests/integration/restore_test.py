@@ -239,7 +239,7 @@ class Restored(RestoreTest):
         _, minor, patch = map(int, release.version.split("."))
         if plan["bump_revision"] and patch < {4: 27, 5: 10}.get(minor, 0):
             flags = (f"--plan={self.file}", f"--member={last.name}", f"--with-tool={tool}")
-            words = "cannot raise the revision; use 3.4.27, 3.5.10 or a newer version"
+            words = "cannot raise the revision\nhint: use 3.4.27, 3.5.10 or a newer version"
             self.assert_refused(self.restore("run", *flags), 1, words)
             yield last, None
         else:

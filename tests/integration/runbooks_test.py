@@ -107,7 +107,7 @@ class RunbookTest(LabTest):
             "HOST": "127.0.0.1", "PEER_HOST": "127.0.0.1", "PID": str(cls.warden.pid),
             "FILE": "x.db", "FILE_A": "x.etcd-1.db", "FILE_B": "x.etcd-2.db",
             "PREFIX": "lab/", "KEY": "lab/000001", "USER_NAME": "monitor", "BACKUPS": "prod",
-            "REVISION": "2",
+            "REVISION": "2", "ETCD_WARDEN_CONFIG": str(config),
             "DESTINATION": "far", "REMOTE": str(cls.state / "far"), "WARDEN": cls.warden.url,
         }  # fmt: skip
 

@@ -1,0 +1,20 @@
+// The checks of `doctor`, for the command that has just written a configuration.
+#pragma once
+
+#include <stop_token>
+#include <string>
+
+#include "exporter/base/finding.h"
+#include "exporter/cli/output.h"
+
+namespace warden::cli {
+
+// Unless the format is JSON, prints the checks that need attention, and the number of all checks.
+Result<Findings> CheckNewInstallation(Console& console, Format format,
+                                      const std::string& config_file,
+                                      const std::string& listen_address,
+                                      const std::stop_token& stop);
+
+Json ChecksToJson(const Findings& checks);
+
+}  // namespace warden::cli

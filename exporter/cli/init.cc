@@ -1,0 +1,223 @@
+// `init`: sets up backups for the cluster that it finds.
+#include <algorithm>
+#include <memory>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "exporter/base/environment.h"
+#include "exporter/base/host.h"
+#include "exporter/base/interruption.h"
+#include "exporter/base/prompt.h"
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/cli/command.h"
+#include "exporter/cli/doctor.h"
+#include "exporter/cli/dry_run.h"
+#include "exporter/cli/endpoint_flags.h"
+#include "exporter/etcd/survey.h"
+#include "exporter/setup/config_text.h"
+#include "exporter/setup/installation.h"
+
+namespace warden::cli {
+namespace {
+
+constexpr Seconds kInitTimeout{10};
+
+struct InitFlags {
+  EndpointFlags endpoints;
+  FormatFlag format;
+  DryRunFlag dry_run;
+  std::string name = "local";
+  std::string directory;
+  std::string destination;
+  std::string rclone_config;
+  std::vector<std::string> age_recipients;
+  std::string listen_address = "127.0.0.1:12379";
+};
+
+Result<std::string> AskForDestination(Console& console, const std::stop_token& stop) {
+  if (!InputIsTerminal()) {
+    return Status(Code::kInvalidArgument,
+                  "the command asks for the destination, but standard input is not a terminal; add "
+                  "--destination with a directory, a remote of rclone, or none");
+  }
+  console.err
+      << "Where should copies of the backups go? Give a directory on another disk, or a remote of\n"
+         "rclone such as s3:bucket/etcd. With \"none\", the backups stay on this machine.\n";
+  while (true) {
+    console.err << "Destination: " << std::flush;
+    WARDEN_ASSIGN_OR_RETURN(const std::string line, ReadInputLine(stop));
+    if (!Trim(line).empty()) return std::string(Trim(line));
+  }
+}
+
+// Replaces the endpoints by those of all members, so that the daemon also works while this member
+// is down. The endpoints stay if the advertised URLs are of no use.
+Status UseAllMembers(config::ClusterConfig& cluster, const Clock& clock,
+                     const std::stop_token& stop) {
+  const auto list = [&](const config::ClusterConfig& asked) {
+    return etcd::ListMembers(*etcd::MakeCluster(etcd::OptionsOf(asked), clock),
+                             {.at = clock.Steady() + kInitTimeout, .stop = stop});
+  };
+  WARDEN_ASSIGN_OR_RETURN(const etcd::MemberList members, list(cluster));
+  config::ClusterConfig all = cluster;
+  all.endpoints.clear();
+  for (const etcd::Member& member : members) {
+    const auto endpoint =
+        config::ParseEndpoint(member.client_urls.empty() ? "" : member.client_urls.front());
+    const bool is_usable = endpoint.ok() && endpoint->tls == cluster.endpoints.front().tls &&
+                           std::ranges::count(all.endpoints, *endpoint) == 0;
+    if (is_usable) all.endpoints.push_back(*endpoint);
+  }
+  if (all.endpoints.empty()) return {};
+  std::ranges::sort(all.endpoints, {}, &config::Endpoint::url);
+  if (const auto same = list(all); same.ok() && *same == members) cluster = all;
+  return {};
+}
+
+Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flags,
+                                         const std::stop_token& stop) {
+  setup::InitOptions options{.cluster = {},
+                             .directory = flags.directory,
+                             .destination = flags.destination,
+                             .rclone_config = flags.rclone_config,
+                             .age_recipients = flags.age_recipients,
+                             .listen_address = flags.listen_address};
+  if (flags.directory.empty() && !IsRoot()) {
+    return Status(
+        Code::kInvalidArgument,
+        "only root can set up the service; run the command with sudo, or add --directory DIR");
+  }
+  if (flags.rclone_config.empty())
+    options.rclone_config = GetVariable("HOME") + "/.config/rclone/rclone.conf";
+  WARDEN_ASSIGN_OR_RETURN(options.cluster, flags.endpoints.Find(console));
+  options.cluster.name = flags.name;
+  WARDEN_RETURN_IF_ERROR(
+      UseAllMembers(options.cluster, SystemClock(), stop).WithContext("no cluster was found"));
+  if (flags.destination.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(options.destination, AskForDestination(console, stop));
+  }
+  if (options.destination == "none") options.destination.clear();
+  return options;
+}
+
+std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Installation& plan) {
+  const Files::Path directory = plan.config_file.parent_path();
+  const std::string config =
+      flags.directory.empty() ? "" : " --config.file " + ShellWord(plan.config_file.string());
+  const std::string start =
+      plan.replaces_sample ? "systemctl restart etcd-warden" : "systemctl enable --now etcd-warden";
+  std::vector<std::string> steps = {
+      "Start the daemon, which takes the first backup: " +
+          (plan.has_service
+               ? start
+               : "etcd-warden serve" + config + " --web.listen-address " + flags.listen_address),
+      "Check the backup: etcd-warden status" + config,
+      "Keep a copy of " + (directory / setup::kManifestKeyName).string() +
+          " on another machine. The key proves that a backup is yours.",
+      "Add " + (directory / "prometheus.yml").string() +
+          " and the rule files next to it to Prometheus.",
+      "Add " + (directory / "alertmanager.yml").string() +
+          " and the token next to it to Alertmanager."};
+  if (flags.listen_address.starts_with("127.")) {
+    steps.emplace_back(
+        "The daemon answers only this machine. For a Prometheus elsewhere, read: etcd-warden help "
+        "monitoring");
+  }
+  for (const setup::NewFile& file : plan.files) {
+    if (file.differs)
+      steps.push_back("Check " + file.path.string() + ": this file existed with other content.");
+  }
+  return steps;
+}
+
+Json ReportFiles(Console& console, const InitFlags& flags, const setup::Installation& plan) {
+  Json json = Json::array();
+  for (const setup::NewFile& file : plan.files) {
+    json.push_back({{"path", file.path.string()}, {"existed", file.exists}});
+    if (flags.format.format() == Format::kJson) continue;
+    const char* const written = flags.dry_run.given() ? "would write " : "wrote ";
+    console.out << (file.exists ? "kept  " : written) << file.path.string() << "\n";
+  }
+  return json;
+}
+
+int RunInit(Console& console, const InitFlags& flags) {
+  const Interruption interruption;
+  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  const auto options = GatherOptions(console, flags, interruption.token());
+  if (!options.ok()) return FailOnFlags(console, options.error());
+  const auto plan = setup::PlanInstallation(files, *options);
+  if (!plan.ok()) return Fail(console, kUsage, plan.error());
+  if (flags.dry_run.given()) {
+    const std::string& text = plan->files.back().content;
+    const Json listed = ReportFiles(console, flags, *plan);
+    PrintLine(console, flags.format.format(), "\n" + text,
+              {{"dry_run", true}, {"files", listed}, {"configuration", text}});
+    return kSuccess;
+  }
+  const Status installed = setup::Install(
+      files, *plan,
+      {.at = SystemClock().Steady() + 6 * kInitTimeout, .stop = interruption.token()});
+  if (!installed.ok()) return Fail(console, kFailed, installed);
+  const Json listed = ReportFiles(console, flags, *plan);
+  const auto checks =
+      CheckNewInstallation(console, flags.format.format(), plan->config_file.string(),
+                           flags.listen_address, interruption.token());
+  if (!checks.ok()) return Fail(console, kFailed, checks.error());
+  const std::vector<std::string> steps = ListNextSteps(flags, *plan);
+  std::string text = "\nLeft to do:";
+  for (std::size_t i = 0; i < steps.size(); ++i)
+    text += "\n" + std::to_string(i + 1) + ". " + steps[i];
+  PrintLine(console, flags.format.format(), text,
+            {{"dry_run", false},
+             {"files", listed},
+             {"checks", ChecksToJson(*checks)},
+             {"next_steps", steps}});
+  if (WorstOf(*checks) != Severity::kError) return kSuccess;
+  return Fail(console, kFailed,
+              {Code::kFailedPrecondition,
+               "the files are written, but a check has failed; correct the error, and run "
+               "`etcd-warden doctor`"});
+}
+
+}  // namespace
+
+Run DeclareInit(CLI::App& app) {
+  auto flags = std::make_shared<InitFlags>();
+  app.add_option(
+         "--destination", flags->destination,
+         "Place for copies of the backups: a directory, a remote of rclone, or none; default: ask")
+      ->type_name("DIR|REMOTE|none");
+  app.add_option(
+         "--rclone-config", flags->rclone_config,
+         "File of rclone with the remote, which is copied; default: ~/.config/rclone/rclone.conf")
+      ->type_name("FILE");
+  app.add_option(
+         "--age-recipient", flags->age_recipients,
+         "Public key of age with which the copies are encrypted; can be given several times")
+      ->type_name("KEY");
+  app.add_option("--cluster", flags->name, "Name for the cluster in metrics and alerts")
+      ->type_name("NAME")
+      ->capture_default_str();
+  app.add_option(
+         "--directory", flags->directory,
+         "Write the configuration and the backups into this directory, and set up no service")
+      ->type_name("DIR");
+  app.add_option("--web.listen-address", flags->listen_address,
+                 "Address on which the daemon will listen")
+      ->capture_default_str();
+  flags->endpoints.Declare(app);
+  flags->dry_run.Declare(app, "Print the configuration and the names of the files");
+  flags->format.Declare(app, kTextFormats);
+  app.footer(
+      "Writes a configuration with hourly backups, the archive, retention and drills; new "
+      "secrets;\n"
+      "files for Prometheus and Alertmanager; and a service of systemd with its user. Then it "
+      "runs\n"
+      "`doctor`. It overwrites no file and starts nothing.");
+  return [flags](Console& console) { return RunInit(console, *flags); };
+}
+
+}  // namespace warden::cli

@@ -1,0 +1,124 @@
+#include "exporter/cli/spelling.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/config/typed_time.h"
+
+namespace warden::cli {
+namespace {
+
+// A command that lacks the old flag and has the new one accepts both.
+struct OldFlag {
+  std::string_view old_name;
+  const char* name;
+};
+constexpr std::array<OldFlag, 6> kOldFlags = {{{"--plan", "--dry-run"},
+                                               {"--from", "--destination"},
+                                               {"--identity-file", "--identity"},
+                                               {"--for", "--hold"},
+                                               {"--command-timeout", "--timeout"},
+                                               {"--wait", "--timeout"}}};
+
+constexpr std::string_view kTimeFlag = "--at-time";
+constexpr std::size_t kTimeWordsMax = 3;  // "2026-12-24 10:15 UTC" without quotes
+
+std::vector<const CLI::App*> CommandsBelow(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App* /*each*/) { return true; });
+}
+
+std::string CurrentName(const CLI::App& app, const std::string& name) {
+  const auto* const old = std::ranges::find(kOldFlags, name, &OldFlag::old_name);
+  const bool is_old = old != kOldFlags.end() && app.get_option_no_throw(name) == nullptr &&
+                      app.get_option_no_throw(old->name) != nullptr;
+  return is_old ? old->name : name;
+}
+
+// Whether the command, or a command below it, has a flag of that name with a value.
+bool TakesValue(const CLI::App& app, const std::string& name) {
+  const CLI::Option* option = app.get_option_no_throw(CurrentName(app, name));
+  if (option != nullptr && option->get_items_expected_max() > 0) return true;
+  return std::ranges::any_of(CommandsBelow(app),
+                             [&](const CLI::App* each) { return TakesValue(*each, name); });
+}
+
+// With etcdctl, people also write flags before the command. Moves the words of the command to
+// `command`, and returns this command.
+const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& words,
+                            std::vector<std::string>& command) {
+  const CLI::App* app = &root;
+  for (auto word = words.begin(); word != words.end();) {
+    if (*word == "--" || root.get_option_no_throw(*word) != nullptr) break;
+    if (word->starts_with('-')) {
+      word += word + 1 != words.end() && TakesValue(*app, *word) ? 2 : 1;
+      continue;
+    }
+    const std::vector<const CLI::App*> below = CommandsBelow(*app);
+    const auto found = std::ranges::find(below, *word, &CLI::App::get_name);
+    if (found == below.end()) break;
+    app = *found;
+    command.push_back(*word);
+    word = words.erase(word);
+  }
+  return *app;
+}
+
+// `typed` begins with the value of the flag. Returns the number of words that the time has.
+Result<std::size_t> AddTime(std::span<const std::string> typed, WallTime now,
+                            const config::TimeZone& zone, CommandLine& line) {
+  if (ParseTime(typed.front()).ok()) {
+    line.words.push_back(typed.front());
+    return std::size_t{1};
+  }
+  for (std::size_t count = std::min(typed.size(), kTimeWordsMax);; --count) {
+    const std::span<const std::string> used = typed.first(count);
+    const std::string text = Join({used.begin(), used.end()}, " ");
+    const Result<WallTime> time = config::ParseTypedTime(text, now, zone);
+    if (time.status().code() == Code::kInvalidArgument && count > 1) continue;
+    const std::string flag = std::string(kTimeFlag) + " \"" + ToSingleLine(text, 64) + "\"";
+    if (!time.ok()) return Status(Code::kInvalidArgument, flag + ": " + time.error().message());
+    line.words.push_back(FormatTime(*time));
+    line.notes.push_back(flag + " is " + config::FormatInZone(*time, zone) + " (" +
+                         FormatTime(*time) + ")");
+    return count;
+  }
+}
+
+}  // namespace
+
+Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
+                              const config::TimeZone& zone) {
+  CommandLine line;
+  const CLI::App& app = TakeCommand(root, words, line.words);
+  bool has_flags = CommandsBelow(app).empty();
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    has_flags = has_flags && words[i] != "--";
+    if (!has_flags || !words[i].starts_with("--")) {
+      line.words.push_back(words[i]);
+      continue;
+    }
+    const std::size_t equals = std::min(words[i].find('='), words[i].size());
+    const std::string name = CurrentName(app, words[i].substr(0, equals));
+    const std::string attached = words[i].substr(equals);
+    // Without this, CLI11 would take the word after "--prefix=" as the value.
+    const bool is_split = TakesValue(app, name) && (attached == "=" || name == kTimeFlag);
+    line.words.push_back(is_split ? name : name + attached);
+    if (!is_split && (!attached.empty() || !TakesValue(app, name))) continue;
+    if (attached.empty() && ++i == words.size()) break;
+    if (!attached.empty()) words[i] = attached.substr(1);
+    if (name != kTimeFlag) {
+      line.words.push_back(words[i]);
+      continue;
+    }
+    WARDEN_ASSIGN_OR_RETURN(const std::size_t count,
+                            AddTime(std::span(words).subspan(i), now, zone, line));
+    i += count - 1;
+  }
+  return line;
+}
+
+}  // namespace warden::cli

@@ -1,0 +1,24 @@
+// Turns the words of a command line into the one spelling that the commands declare.
+#pragma once
+
+#include <CLI/App.hpp>
+#include <string>
+#include <vector>
+
+#include "exporter/base/clock.h"
+#include "exporter/base/result.h"
+#include "exporter/config/time_zone.h"
+
+namespace warden::cli {
+
+struct CommandLine {
+  std::vector<std::string> words;
+  std::vector<std::string> notes;  // for the user: how a time was understood
+};
+
+// Moves the command before its flags, replaces old names of flags, and writes times in RFC 3339.
+// kInvalidArgument: a time cannot be understood.
+Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
+                              const config::TimeZone& zone);
+
+}  // namespace warden::cli

@@ -1,0 +1,118 @@
+// One idea has one spelling in all commands, and the older spellings still work.
+#include "exporter/cli/spelling.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+
+#include "exporter/base/text.h"
+#include "exporter/cli/command.h"
+#include "exporter/cli/output.h"
+
+namespace warden::cli {
+namespace {
+
+std::vector<const CLI::App*> ListedBelow(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App* each) { return !each->get_group().empty(); });
+}
+
+std::map<std::string, const CLI::App*> ListedCommands(const CLI::App& root) {
+  std::map<std::string, const CLI::App*> commands;
+  for (const CLI::App* top : ListedBelow(root)) {
+    const std::vector<const CLI::App*> below = ListedBelow(*top);
+    if (below.empty()) commands[top->get_name()] = top;
+    for (const CLI::App* each : below) commands[top->get_name() + " " + each->get_name()] = each;
+  }
+  return commands;
+}
+
+TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
+  const std::set<std::string> without_result = {"serve", "help", "completion"};
+  const std::set<std::string> only_reading = {"alarm list",
+                                              "backup list",
+                                              "backup ranges",
+                                              "backup show",
+                                              "check-config",
+                                              "doctor",
+                                              "endpoint hashkv",
+                                              "endpoint health",
+                                              "endpoint status",
+                                              "member list",
+                                              "ping",
+                                              "restore check",
+                                              "snapshot diff",
+                                              "snapshot get",
+                                              "snapshot keys",
+                                              "snapshot status",
+                                              "snapshot verify",
+                                              "status",
+                                              "version"};
+  const std::map<std::string, std::string> types = {{"--identity", "FILE"},
+                                                    {"--ignore", "CHECK"},
+                                                    {"--destination", "NAME"},
+                                                    {"--at-time", "TIME"}};
+  Program program;
+  const std::string help = program.app().help();
+  for (const auto& [name, app] : ListedCommands(program.app())) {
+    SCOPED_TRACE(name);
+    const auto has = [app = app](const char* flag) {
+      return app->get_option_no_throw(flag) != nullptr;
+    };
+    const bool prints = !without_result.contains(name);
+    EXPECT_NE(help.find("\n  " + name + " "), std::string::npos);
+    EXPECT_EQ(has("--write-out"), prints);
+    EXPECT_EQ(has("--dry-run"), prints && !only_reading.contains(name));
+    EXPECT_EQ(has("--from"), name == "keys restore");
+    EXPECT_EQ(has("--plan"), name == "restore run" || name == "restore check");
+    EXPECT_FALSE(has("--identity-file") || has("--for") || has("--wait"));
+    EXPECT_FALSE(has("--config.file") && app->get_option("--config.file")->get_required());
+    EXPECT_TRUE(!has("--ignore") || app->get_option("--ignore")->get_delimiter() == ',');
+    for (const auto& [flag, type] : types) {
+      if (!has(flag.c_str()) || name == "init") continue;
+      EXPECT_TRUE(app->get_option(flag)->get_type_name().starts_with(type)) << flag;
+    }
+  }
+}
+
+std::string Normalized(const std::string& line) {
+  const std::vector<std::string_view> words = Split(line, ' ');
+  const Result<CommandLine> result =
+      Normalize(Program().app(), {words.begin(), words.end()}, *ParseTime("2026-12-24T12:00:00Z"),
+                config::TimeZone());
+  return result.ok() ? Join(result->words, " ") : result.error().message();
+}
+
+TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
+  for (const auto& [typed, meant] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"defragment --plan", "defragment --dry-run"},
+           {"restore run --plan p --from=s3", "restore run --plan p --destination=s3"},
+           {"keys restore --from latest --prefix --for",
+            "keys restore --from latest --prefix --for"},
+           {"--identity-file k drill", "drill --identity k"},
+           {"backup pin --for 1d -- --for", "backup pin --hold 1d -- --for"},
+           {"backup take --command-timeout=1m", "backup take --timeout=1m"},
+           {"restore check --wait 0 --command-timeout 1s",
+            "restore check --timeout 0 --command-timeout 1s"},
+           {"endpoint --cluster status", "endpoint status --cluster"},
+           {"keys restore --prefix= --apply", "keys restore --prefix  --apply"}}) {
+    EXPECT_EQ(Normalized(typed), meant);
+  }
+}
+
+TEST(Spelling, ATimeWithoutQuotesIsNotTakenForKeys) {
+  const std::string meant = "keys restore --at-time 2026-12-24T10:15:00.000Z key";
+  EXPECT_EQ(Normalized("keys restore --at-time 2026-12-24 10:15 key"), meant);
+  EXPECT_EQ(Normalized("keys restore --at-time=105 min ago key"), meant);
+  EXPECT_NE(Normalized("keys restore --at-time 2026-12-24 10:15 CET").find("ambiguous"),
+            std::string::npos);
+}
+
+TEST(Spelling, TheRemedyOfAnErrorHasALineOfItsOwn) {
+  EXPECT_EQ(SeparateRemedy("a is down; b is slow; start a; or wait"),
+            "a is down; b is slow\nhint: start a; or wait");
+  EXPECT_EQ(SeparateRemedy("a is down; b is slow"), "a is down; b is slow");
+}
+
+}  // namespace
+}  // namespace warden::cli
