@@ -16,9 +16,9 @@ set_tests_properties(deploy.install PROPERTIES COST 50)
 # Starts real servers.
 set_tests_properties(deploy.node PROPERTIES LABELS slow)
 
-# The Debian package, README.md's first steps with it, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
+# The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
-foreach(subject debian first_steps restore runbooks settings upgrade)
+foreach(subject debian manual restore runbooks settings upgrade)
   add_test(NAME deploy.${subject}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
                    --verbose)

@@ -25,7 +25,7 @@ from support import (
 )
 
 MANIFESTS = ("etcd-warden.yaml", "monitoring.yaml", "static-pod.yaml", "etcd0+strategic.yaml")
-PAGE = KUBERNETES / "KUBEADM.md"
+PAGE = ROOT / "docs" / "kubernetes.md"
 
 # As kubeadm writes it, shortened.
 KUBEADM_ETCD = """\
@@ -231,7 +231,7 @@ class WalkThrough(unittest.TestCase):
 
     def test_its_links_lead_somewhere(self) -> None:
         for target in re.findall(r"\]\(([^)#]+)(?:#[^)]*)?\)", PAGE.read_text()):
-            self.assertTrue((KUBERNETES / target).exists(), target)
+            self.assertTrue((PAGE.parent / target).exists(), target)
 
     def test_its_paths_are_those_of_the_manifests(self) -> None:
         manifests = "".join((KUBERNETES / name).read_text() for name in MANIFESTS)

@@ -86,7 +86,7 @@ class Jobs(unittest.TestCase):
             self.assertEqual(params, monitor["spec"]["endpoints"][0].get("params"))
 
     def test_the_members_have_the_labels_of_the_page_about_prometheus(self) -> None:
-        page = (ROOT / "deploy" / "PROMETHEUS.md").read_text()
+        page = (ROOT / "docs" / "monitoring.md").read_text()
         native = [
             each
             for each in of_kind(rendered(values("monitored")), "ScrapeConfig")

@@ -36,14 +36,18 @@ FORMS = {
     "variables": Form(f'Environment="ETCD_DATA_DIR=/srv/a b" ETCD_NAME=%H\n{ETCD}', {}),
     "environment file": Form(
         f"{WRONG}\nEnvironmentFile=/srv/env\n{ETCD}",
-        {"/srv/env": "# x\nETCD_NAME = 'one'\nETCD_DATA_DIR=\"/srv/\\\ndata\"\nexport ETCD_WAL_DIR=/a"},
+        {
+            "/srv/env": "# x\nETCD_NAME = 'one'\nETCD_DATA_DIR=\"/srv/\\\ndata\"\n"
+            "export ETCD_WAL_DIR=/a"
+        },
     ),
     "wildcard": Form(
         f"{WRONG}\nEnvironmentFile=-/srv/conf.d/*.conf\n{ETCD}",
         {"/srv/conf.d/1.conf": "ETCD_NAME=early\n", "/srv/conf.d/2.conf": VARIABLES},
     ),
     "variables in the command": Form(
-        f'Environment=A=/srv/data "OPTS=--wal-dir /srv/log"\n{ETCD} --data-dir=${{A}} $OPTS --name=x$A',
+        f'Environment=A=/srv/data "OPTS=--wal-dir /srv/log"\n'
+        f"{ETCD} --data-dir=${{A}} $OPTS --name=x$A",
         {},
     ),
     "drop-ins": Form(
@@ -57,13 +61,19 @@ FORMS = {
     "state directory": Form(
         f"StateDirectory=form\n{ETCD} --name=%m --data-dir=${{STATE_DIRECTORY}}/data", {}
     ),
-    "unset variable": Form(f"{WRONG}\nUnsetEnvironment=ETCD_DATA_DIR\nWorkingDirectory=/srv\n{ETCD}", {}),
-    "configuration file": Form(f"{WRONG}\n{ETCD} --config-file /srv/etcd.yml", {"/srv/etcd.yml": YAML}),
+    "unset variable": Form(
+        f"{WRONG}\nUnsetEnvironment=ETCD_DATA_DIR\nWorkingDirectory=/srv\n{ETCD}", {}
+    ),
+    "configuration file": Form(
+        f"{WRONG}\n{ETCD} --config-file /srv/etcd.yml", {"/srv/etcd.yml": YAML}
+    ),
     "relative configuration file": Form(
         f"WorkingDirectory=/srv\nEnvironment=ETCD_CONFIG_FILE=etcd.yml\n{ETCD}",
         {"/srv/etcd.yml": "name: one\ndata-dir: relative\n"},
     ),
-    "env and nice": Form("ExecStart=/usr/bin/env ETCD_DATA_DIR=/srv/data nice -n 5 /usr/bin/etcd", {}),
+    "env and nice": Form(
+        "ExecStart=/usr/bin/env ETCD_DATA_DIR=/srv/data nice -n 5 /usr/bin/etcd", {}
+    ),
     "shell": Form(
         "Environment=A=data\nExecStart=/bin/sh -c "
         "'cd /srv && GOMAXPROCS=$(nproc) exec etcd --data-dir=\"$A\" >>/srv/out 2>&1'",
@@ -94,7 +104,9 @@ FORMS = {
         is_understood=False,
     ),
     "bound directory": Form(
-        f"BindPaths=/srv/real:/mnt\n{ETCD} --data-dir=/mnt", {"/srv/real/x": ""}, is_understood=False
+        f"BindPaths=/srv/real:/mnt\n{ETCD} --data-dir=/mnt",
+        {"/srv/real/x": ""},
+        is_understood=False,
     ),
 }
 
@@ -138,14 +150,19 @@ class Settings(unittest.TestCase):
         answers = {"running": self.read(form.name)}
         self.machine.run("systemctl", "stop", form.name)
         answers["stopped"] = self.read(form.name)
-        hide = 'mount -t tmpfs none /run/systemd/private 2>&-; mount --bind /bin/false /bin/systemctl; "$@"'
+        hide = (
+            "mount -t tmpfs none /run/systemd/private 2>&-; "
+            'mount --bind /bin/false /bin/systemctl; "$@"'
+        )
         answers["without systemd"] = self.read(form.name, "unshare", "-m", "sh", "-c", hide, "sh")
         for when, answer in answers.items():
             if form.is_understood or not answer.startswith("its settings are unknown"):
                 self.assertEqual(truth, answer.partition("; only the running")[0], when)
 
     def ask_etcd(self) -> str:
-        [member] = json.loads(self.machine.out("etcdctl", "member", "list", "-w", "json"))["members"]
+        [member] = json.loads(self.machine.out("etcdctl", "member", "list", "-w", "json"))[
+            "members"
+        ]
         opened = self.machine.out("sh", "-c", "readlink /proc/$(pidof etcd)/fd/*").splitlines()
         data = next(Path(each).parents[2] for each in opened if each.endswith("/snap/db"))
         log = next(Path(each).parent for each in opened if each.endswith(".wal"))
@@ -156,7 +173,11 @@ class Settings(unittest.TestCase):
         """With an endpoint that does not answer, `doctor` describes every etcd of the machine."""
         doctor = ("etcd-warden", "doctor", "--endpoints=127.0.0.1:1", "--command-timeout=1s")
         done = self.machine.run(*prefix, *doctor, "-w", "json", check=False)
-        [found] = [each["found"] for each in json.loads(done.stdout) if each["subject"] == f"etcd of {unit}"]
+        [found] = [
+            each["found"]
+            for each in json.loads(done.stdout)
+            if each["subject"] == f"etcd of {unit}"
+        ]
         return found
 
 

@@ -1,0 +1,210 @@
+#!/usr/bin/env -S python3 -B
+"""Types the manual on a booted Debian 12, which is the first of three members and has only a copy
+of the program. With WARDEN_MANUAL=update, the pages get the output that has changed."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+from typing import Any
+
+from debian_machine import ROOT, Machine, await_true, build_package, stripped_binary
+from transcripts import type_page
+
+sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+
+from lab.process import Process
+
+PKI = "/etc/etcd/pki"
+HOSTS = {f"etcd-{number}": f"10.0.0.1{number}" for number in (1, 2, 3)}
+PAGES = ("getting-started", "commands", "backups", "point-in-time-recovery", "deleted-keys",
+         "repairing-members", "restore", "monitoring", "../README")  # fmt: skip
+KEYS = ("/shop/cart", "/shop/prices")
+
+
+def settings_of(name: str, pki: Path | str, data: Path | str) -> dict[str, str]:
+    client, peer = f"https://{HOSTS[name]}:2379", f"https://{HOSTS[name]}:2380"
+    tls = {"trusted-ca-file": "ca.crt", "cert-file": "server.crt", "key-file": "server.key"}
+    return {
+        "name": name, "data-dir": str(data), "client-cert-auth": "true",
+        "listen-client-urls": client, "advertise-client-urls": client,
+        "listen-peer-urls": peer, "initial-advertise-peer-urls": peer,
+        "initial-cluster": ",".join(f"{n}=https://{host}:2380" for n, host in HOSTS.items()),
+        **{side + flag: f"{pki}/{file}" for side in ("", "peer-") for flag, file in tls.items()},
+    }  # fmt: skip
+
+
+def make_certificates(pki: Path) -> None:
+    pki.mkdir()
+    names = "subjectAltName=" + ",".join(f"IP:{host}" for host in HOSTS.values())
+    signed = ["-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE"]
+    for name, more in (("ca", []), ("server", [*signed, "-addext", names]), ("client", signed)):
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+             "-nodes", "-days", "365", "-subj", f"/CN={name}", "-keyout", f"{name}.key",
+             "-out", f"{name}.crt", *more],
+            cwd=pki, check=True, capture_output=True,
+        )  # fmt: skip
+
+
+class Manual(unittest.TestCase):
+    def setUp(self) -> None:
+        self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="warden-manual-")))
+        self.machine = machine = Machine("manual")
+        self.addCleanup(machine.close)
+        self.package = build_package(self.scratch, "1.0.0")
+        machine.install(self.package, "etcd-server", "etcd-client", "rclone")  # and its libraries
+        machine.run("systemctl", "stop", "etcd")
+        machine.run("rm", "-rf", "/var/lib/etcd/default")
+        machine.run("mkdir", "/mnt/backups")
+        for host in HOSTS.values():
+            machine.in_network("ip", "address", "add", host, "dev", "lo")
+        pki = self.scratch / "pki"
+        make_certificates(pki)
+        for name in ("ca.crt", "server.crt", "server.key", "client.crt", "client.key"):
+            machine.copy(pki / name, f"{PKI}/{name}", 0o600 if name.endswith("key") else 0o644)
+        machine.run("chown", "etcd", f"{PKI}/server.key")
+        own = settings_of("etcd-1", PKI, "/var/lib/etcd/default")
+        lines = [f'ETCD_{key.upper().replace("-", "_")}="{value}"\n' for key, value in own.items()]
+        machine.write("/etc/default/etcd", "".join(lines))
+        # The other members share only the network with the machine.
+        self.others = {}
+        for name in list(HOSTS)[1:]:
+            flags = [f"--{k}={v}" for k, v in settings_of(name, pki, self.scratch / name).items()]
+            argv = ["nsenter", f"--target={machine.leader}", "--net", "--", "etcd", *flags]
+            self.others[name] = Process(name, argv, self.scratch / f"{name}.log")
+            self.others[name].start()
+            self.addCleanup(self.others[name].kill)
+        machine.run("systemctl", "start", "etcd")
+        for key in KEYS:
+            self.etcdctl("put", key, "1")
+
+    def etcdctl(self, *arguments: str) -> str:
+        endpoints = ",".join(f"https://{host}:2379" for host in HOSTS.values())
+        return self.machine.out(
+            "etcdctl", f"--endpoints={endpoints}", f"--cacert={PKI}/ca.crt",
+            f"--cert={PKI}/client.crt", f"--key={PKI}/client.key", "--command-timeout=30s",
+            *arguments,
+        )  # fmt: skip
+
+    def keys(self) -> list[str]:
+        return self.etcdctl("get", "--prefix", "--keys-only", "/shop/").split()
+
+    def backups(self, *flags: str) -> list[dict[str, Any]]:
+        listed = self.machine.run(
+            "etcd-warden", "backup", "list", "-w", "json", *flags, check=False
+        )
+        return json.loads(listed.stdout) if listed.returncode == 0 else []
+
+    def type(self, command: str) -> str:
+        """Makes the situation that the page describes, and runs the command."""
+        machine = self.machine
+        if command.startswith("etcd-warden keys restore") and "--dry-run" in command:
+            self.etcdctl("del", "--prefix", "/shop/")
+        elif command.startswith("etcd-warden member replace"):
+            self.etcdctl("put", KEYS[0], "2")
+            machine.run("sh", "-c", "systemctl stop etcd && rm -r /var/lib/etcd/default/member")
+        elif command == "systemctl stop etcd":
+            self.restore_others()
+        elif command == "systemctl start etcd":
+            for other in self.others.values():
+                other.start()
+        elif "s ago" in command:
+            time.sleep(3)  # the moment must lie after the backups of the previous page
+        # `script` gives `status` a terminal.
+        line = f"script -qec '{command}' /dev/null" if command.endswith("status") else command
+        done = machine.run("sh", "-c", f"cd /root && {line} 2>&1", check=False)
+        fails = command.endswith("status") and self.is_paused
+        self.assertEqual(int(fails), done.returncode, f"{command}\n{done.stdout}")
+        if command.startswith("systemctl enable"):
+            await_true(lambda: self.backups("--destination=offsite"), "the first backup is copied")
+        elif "--apply" in command or "keys undo" in command:
+            self.assertEqual(list(KEYS) if "--apply" in command else [], self.keys())
+        elif command.startswith("etcd-warden restore check"):
+            self.assertEqual([KEYS[0]], self.keys())
+        return re.sub(r"\r\n", "\n", done.stdout)
+
+    def restore_others(self) -> None:
+        plan = self.machine.root / "root" / "plan.json"
+        snapshot = self.machine.root / json.loads(plan.read_text())["snapshot"]["file"][1:]
+        self.machine.run("systemctl", "stop", "etcd")
+        for other in self.others.values():
+            other.kill()
+        for name in self.others:
+            self.machine.in_network(
+                str(stripped_binary()), "restore", "run", f"--plan={plan}", f"--member={name}",
+                f"--snapshot={snapshot}", f"--data-dir={self.scratch / name}",
+            )  # fmt: skip
+
+    def scrape_with_prometheus(self) -> None:
+        """Prometheus and Alertmanager take the files of `init` as they are."""
+        files = self.machine.root / "etc" / "etcd-warden"
+        network = ["nsenter", f"--target={self.machine.leader}", "--net", "--"]
+        for program, file, flags in (
+            ("prometheus", "prometheus.yml", [f"--storage.tsdb.path={self.scratch}/tsdb"]),
+            ("prometheus-alertmanager", "alertmanager.yml",
+             [f"--storage.path={self.scratch}/am", "--cluster.listen-address="]),
+        ):  # fmt: skip
+            argv = [*network, program, f"--config.file={files / file}", *flags]
+            server = Process(program, argv, self.scratch / f"{program}.log")
+            server.start()
+            self.addCleanup(server.kill)
+
+    def assert_is_monitored(self) -> None:
+        in_network = self.machine.in_network
+        query = ("promtool", "query", "instant", "http://127.0.0.1:9090")
+        await_true(
+            lambda: "prod" in in_network(*query, "etcdwarden_backup_stored > 0"),
+            "Prometheus sees a backup",
+            120,
+        )
+        in_network("amtool", "--alertmanager.url=http://127.0.0.1:9093", "alert", "add",
+                   "EtcdWardenTest", "backup=true", "etcd_cluster=prod")  # fmt: skip
+        await_true(
+            lambda: any(each["trigger"]["kind"] == "webhook" for each in self.backups()),
+            "the alert has caused a backup",
+        )
+
+    def test_the_pages_show_what_their_commands_print(self) -> None:
+        self.machine.apt("purge", "etcd-warden")
+        self.machine.run("userdel", "etcd-warden")
+        self.machine.run("rm", "-rf", "/var/lib/etcd-warden")
+        program = self.machine.root / "usr/local/bin/etcd-warden"
+        program.write_bytes(stripped_binary().read_bytes())
+        program.chmod(0o755)
+        self.is_paused = False
+        updates = os.environ.get("WARDEN_MANUAL") == "update"
+        differences = []
+        for page in PAGES:
+            if page == "monitoring":
+                self.assert_is_monitored()
+                os.kill(self.others["etcd-3"].pid, signal.SIGSTOP)
+                self.is_paused = True
+            differences += type_page(ROOT / "docs" / f"{page}.md", self.type, updates)
+            if page == "getting-started":
+                self.scrape_with_prometheus()
+        self.assertEqual([], differences, "\n\n".join(differences))
+
+    def test_init_takes_the_place_of_the_sample_of_the_package(self) -> None:
+        machine = self.machine
+        sample = machine.out("cat", "/etc/etcd-warden/etcd-warden.yaml")
+        printed = machine.out("etcd-warden", "init", "--destination=none")
+        self.assertIn("systemctl restart etcd-warden", printed)
+        self.assertEqual(sample, machine.out("cat", "/etc/etcd-warden/etcd-warden.yaml.sample"))
+        machine.run("systemctl", "restart", "etcd-warden")
+        await_true(self.backups, "the service has taken a backup")
+        # The user of the service cannot read the key, but root acts as this user.
+        machine.run("systemctl", "stop", "etcd-warden")
+        before = len(self.backups())
+        machine.run("etcd-warden", "backup", "take")
+        self.assertLess(before, len(self.backups()))
+
+
+if __name__ == "__main__":
+    unittest.main()
