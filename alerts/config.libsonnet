@@ -10,7 +10,7 @@
     // Selects the scrapes of etcd-warden itself.
     wardenSelector: 'job=~".*warden.*"',
     // Selects the scrapes of etcd's own metrics. kube-prometheus-stack calls the job kube-etcd. With
-    // the labels of deploy/PROMETHEUS.md, the alerts name the member and the cluster.
+    // the labels of docs/monitoring.md, the alerts name the member and the cluster.
     etcdSelector: 'job=~"etcd|kube-etcd"',
 
     // Where the runbooks are. %s is replaced by the name of the alert.

@@ -8,8 +8,8 @@ install(FILES ${warden_rules} DESTINATION ${warden_share}/rules)
 install(FILES ${warden_dashboards} DESTINATION ${warden_share}/dashboards)
 install(DIRECTORY dashboards/perses DESTINATION ${warden_share}/dashboards FILES_MATCHING PATTERN *.json)
 install(DIRECTORY alerts/runbooks DESTINATION ${warden_share} FILES_MATCHING PATTERN *.md)
-install(FILES README.md CHANGELOG.md deploy/COMMANDS.md deploy/CONFIG.md deploy/PROMETHEUS.md deploy/SECURITY.md
-        DESTINATION share/doc/etcd-warden)
+install(FILES README.md CHANGELOG.md DESTINATION share/doc/etcd-warden)
+install(DIRECTORY docs DESTINATION share/doc/etcd-warden FILES_MATCHING PATTERN *.md)
 install(FILES deploy/etcd-warden.example.yaml deploy/systemd/kubeadm.conf
         DESTINATION share/doc/etcd-warden/examples)
 

@@ -1,4 +1,4 @@
-# Values of the chart for three control-plane nodes of kubeadm, with one replica on each node. KUBEADM.md installs them, and
+# Values of the chart for three control-plane nodes of kubeadm, with one replica on each node. docs/kubernetes.md installs them, and
 # `generate` makes the plain manifests from them. deploy/helm/etcd-warden/values.yaml has all other values.
 image:
   repository: registry.example.com/etcd-warden  # replace this by the name of your image
@@ -30,7 +30,7 @@ config:
 webhook:
   tokenSecret: {name: etcd-warden-token, key: token}
 
-# The users of etcd-warden, and the login of Prometheus. KUBEADM.md shows how to make both Secrets.
+# The users of etcd-warden, and the login of Prometheus. docs/kubernetes.md shows how to make both Secrets.
 web:
   configSecret: {name: etcd-warden-web, key: web.yaml}
 monitoring:

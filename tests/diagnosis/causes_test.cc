@@ -306,7 +306,7 @@ TEST_F(Causes, ThePageOfAnotherMemberIsNoEvidence) {
 }
 
 TEST(CauseName, IsInTheManualForEachCause) {
-  std::ifstream file(std::string(WARDEN_SOURCE_DIR) + "/deploy/DIAGNOSIS.md");
+  std::ifstream file(std::string(WARDEN_SOURCE_DIR) + "/docs/diagnosis.md");
   const std::string manual{std::istreambuf_iterator<char>(file), {}};
   for (int cause = 0; cause < kCauseCount; ++cause) {
     const std::string row = "\n| `" + std::string(CauseName(static_cast<Cause>(cause))) + "` |";

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""deploy/METRICS.md describes every metric family: the golden pages say which families exist."""
+"""docs/metrics.md describes every metric family: the golden pages say which families exist."""
 
 import re
 import subprocess
@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = ROOT / "deploy" / "METRICS.md"
+PAGE = ROOT / "docs" / "metrics.md"
 GOLDEN = ROOT / "tests" / "golden"
 PREFIX = "etcdwarden_"
 # The sections whose tables leave out the label that every family of a cluster has.

@@ -135,7 +135,7 @@ class ServedManual(unittest.TestCase):
 
     def topic(self, path: Path) -> str:
         """The name of a page below /docs/."""
-        if path == ROOT / "deploy" / "README.md":
+        if path == ROOT / "docs" / "README.md":
             return ""
         if path.suffix != ".md":
             return path.name

@@ -22,7 +22,11 @@ void Collect(const Block& block, std::set<std::string>& links, std::set<std::str
 
 TEST(ManualPages, AreFoundByTheirTopic) {
   ASSERT_NE(FindPage("CONFIG"), nullptr);
-  EXPECT_EQ(FindPage("CONFIG")->path, "deploy/CONFIG.md");
+  EXPECT_EQ(FindPage("CONFIG")->path, "docs/configuration.md");
+  for (const char* old : {"COMMANDS", "DELETED_KEYS", "DIAGNOSIS", "FROM_CRON", "GROWING", "LIMITS",
+                          "METRICS", "PROMETHEUS", "SECURITY", "KUBEADM", "manual", "archive"}) {
+    EXPECT_NE(FindPage(old), nullptr) << old;
+  }
   EXPECT_EQ(FindPage("config"), FindPage("CONFIG"));
   EXPECT_EQ(FindPage("runbooks/EtcdQuotaHigh.md"), FindPage("EtcdQuotaHigh"));
   EXPECT_EQ(FindPage("runbooks/"), FindPage("runbooks"));

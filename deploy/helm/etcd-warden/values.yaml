@@ -1,5 +1,5 @@
 # The values of the chart. Helm refuses keys that are not in this file (values.schema.json).
-# ../../kubernetes/KUBEADM.md explains the installation on the control plane of kubeadm.
+# docs/kubernetes.md explains the installation on the control plane of kubeadm.
 
 # Which objects the chart makes:
 #   deployment   the pods, and all other objects
@@ -25,7 +25,7 @@ image:
 # own storage: hostPath with one replica on each node, or the mode statefulset.
 replicas: 1
 
-# The configuration of etcd-warden; deploy/CONFIG.md explains the keys. A list in your values replaces the whole list here.
+# The configuration of etcd-warden; docs/configuration.md explains the keys. A list in your values replaces the whole list here.
 # The default is for kubeadm: etcd-warden asks the member on its own node, and finds the other members in the member list.
 # Also add the addresses of the nodes to `endpoints` if the member on the node can be down when etcd-warden starts.
 config:
@@ -185,7 +185,7 @@ serviceMonitor:
   relabelings: []
   metricRelabelings: []
 
-# Scrapes with the service discovery of etcd-warden; deploy/PROMETHEUS.md explains it.
+# Scrapes with the service discovery of etcd-warden; docs/monitoring.md explains it.
 scrapeConfig:
   clusters:
     # A separate scrape for each cluster. Only for one replica, because the scrapes use the Service. The ServiceMonitor then
