@@ -48,16 +48,15 @@ AnyMember::AnyMember(const ClusterOptions& options, Milliseconds rpc_timeout, co
 std::optional<AnyMember::Failure> AnyMember::AskPatiently(const Deadline& deadline,
                                                           const Call& call) {
   std::optional<Failure> failure = Ask(deadline, call);
-  // gRPC gives up a silent connection after five seconds, however long the call may take.
-  for (auto tries = 1 + (deadline.at - connections_.clock().Steady()) / Seconds(5); tries > 0;
-       --tries) {
-    const Nanoseconds left = deadline.at - connections_.clock().Steady();
-    if (!failure || !SaysNoAnswer(failure->error) || left <= kTooShort) break;
-    if (failure->error.reason != Reason::kTimeout)
-      Pause(std::min<Nanoseconds>(left / 2, Seconds(4)), deadline.stop);
-    failure = AskEach(deadline, left, call);
-  }
-  return failure;
+  const Nanoseconds left = deadline.at - connections_.clock().Steady();
+  if (!failure || !SaysNoAnswer(failure->error) || left <= kTooShort) return failure;
+  if (failure->error.reason == Reason::kTimeout) return AskEach(deadline, left, call);
+  // gRPC gives up a silent connection after five seconds, unless the call waits for a new one.
+  const auto waiting = [&call](Connection& member, grpc::ClientContext& context) {
+    context.set_wait_for_ready(true);
+    return call(member, context);
+  };
+  return AskEach(deadline, left / std::ssize(connections_.All()), waiting);
 }
 
 std::optional<AnyMember::Failure> AnyMember::AskEach(const Deadline& deadline,
