@@ -1,7 +1,7 @@
 # The configuration of etcd-warden.service. Every key is described in
 # /usr/share/doc/etcd-warden/docs/configuration.md, and a complete example is in ../examples.
 #
-# `sudo etcd-warden init` writes a complete file in the place of this one, unless you have changed it.
+# `sudo etcd-warden init` replaces this file by a complete configuration, unless you have changed it.
 #
 # After a change:  systemctl reload etcd-warden       (fails and says why if the file is bad)
 # Without a unit:  etcd-warden check-config /etc/etcd-warden/etcd-warden.yaml

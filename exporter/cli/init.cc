@@ -53,7 +53,7 @@ Result<std::string> AskForDestination(Console& console, const std::stop_token& s
 }
 
 // Replaces the endpoints by those of all members, so that the daemon also works while this member
-// is down. The endpoints stay if the advertised URLs are of no use.
+// is down. The endpoints stay if the advertised URLs do not work.
 Status UseAllMembers(config::ClusterConfig& cluster, const Clock& clock,
                      const std::stop_token& stop) {
   const auto list = [&](const config::ClusterConfig& asked) {

@@ -8,7 +8,7 @@ BLOCK = re.compile(r"(?<=^```console\n).*?(?=^```)", re.DOTALL | re.MULTILINE)
 CUT = "…"  # stands for lines or for the end of a line that the page leaves out
 LINES_MAX = 24
 COLUMNS_MAX = 130
-# What differs from run to run.
+# These parts differ from run to run.
 VARYING = (
     (r"^\|.*\d.*", "row"),
     (r"^\+.*", "rule"),
