@@ -28,12 +28,14 @@ void ConnectionFlags::Declare(CLI::App& app, const std::string& default_timeout,
       ->envname("ETCDCTL_COMMAND_TIMEOUT")
       ->type_name("DURATION")
       ->capture_default_str();
-  // The time limit includes the time to connect.
-  app.add_option("--dial-timeout", dial_timeout_)->envname("ETCDCTL_DIAL_TIMEOUT")->group("");
+  app.add_option("--dial-timeout", dial_timeout_,
+                 "Accepted because etcdctl has this flag; it has no effect")
+      ->envname("ETCDCTL_DIAL_TIMEOUT")
+      ->capture_default_str();
   DeclareConfigFile(app, config_file_);
   if (style.has_all_members) {
     app.add_flag("--cluster", cluster_,
-                 "Use all members of the member list; --cluster=NAME also chooses a cluster of the "
+                 "Use all members of the member list; --cluster NAME also chooses a cluster of the "
                  "configuration");
   } else {
     app.add_option("--cluster", cluster_,

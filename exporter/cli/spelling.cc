@@ -103,7 +103,11 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
     }
     const std::size_t equals = std::min(words[i].find('='), words[i].size());
     const std::string name = CurrentName(app, words[i].substr(0, equals));
-    const std::string attached = words[i].substr(equals);
+    std::string attached = words[i].substr(equals);
+    // In the commands of etcdctl, the name after --cluster is optional.
+    const bool has_name = words[i] == "--cluster" && !TakesValue(app, name) &&
+                          i + 1 < words.size() && !words[i + 1].starts_with('-');
+    if (has_name && app.get_option_no_throw(name) != nullptr) attached = "=" + words[++i];
     // Without this, CLI11 would take the word after "--prefix=" as the value.
     const bool is_split = TakesValue(app, name) && (attached == "=" || name == kTimeFlag);
     line.words.push_back(is_split ? name : name + attached);

@@ -94,6 +94,7 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
            {"backup take --command-timeout=1m", "backup take --timeout=1m"},
            {"restore check --wait 0 --command-timeout 1s",
             "restore check --timeout 0 --command-timeout 1s"},
+           {"defrag --cluster prod", "defrag --cluster=prod"},
            {"endpoint --cluster status", "endpoint status --cluster"},
            {"keys restore --prefix= --apply", "keys restore --prefix  --apply"}}) {
     EXPECT_EQ(Normalized(typed), meant);
