@@ -265,7 +265,7 @@ class States(PageTest):
         right = "document.querySelector('h1').innerText === '40 of 200 clusters need attention: 40 are down'"
         page.wait_for(f"document.getElementById('reload').click() || {right}", 90)
         self.check_looks(page, "fleet")
-        answer = request(warden.url)
+        answer = request(warden.url, timeout=60)
         self.assertLess(len(answer.body), 300_000)
         # As one types, without a request for it. The page also updates itself now and then.
         page.resize(*WIDE)

@@ -115,7 +115,7 @@ class RestoreTest(VersionTest):
     def assert_refused(self, done: Done, code: int, *words: str) -> None:
         """It ended with that exit code and, on stderr, with these words."""
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
-        self.assertRegex(done.stderr, r"(^|\n)etcd-warden: .+\n$")
+        self.assertRegex(done.stderr, r"(^|\n)etcd-warden: .+\n(hint: .+\n)?$")
         for each in words:
             self.assertIn(each, done.stderr)
 
