@@ -11,12 +11,15 @@
 namespace warden::doctor {
 namespace {
 
-std::string DescribeCopies(const offsite::DestinationSubject& destination, WallTime now) {
+std::string DescribeCopies(const offsite::DestinationSubject& destination,
+                           const backup::SummaryPtr& local, WallTime now) {
   const std::vector<backup::Brief>& copies = destination.copies->backups;
   if (copies.empty()) return "no copy at " + destination.name + " is recorded";
+  const bool is_behind =
+      local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
   return offsite::CountCopies(copies.size()) + " at " + destination.name +
          ", the newest of a backup that was taken " + Relative(copies.front().created, now) +
-         (destination.pending > 0 ? "; " + std::to_string(destination.pending) + " pending" : "");
+         (is_behind ? "; the newest backup has no copy yet" : "");
 }
 
 std::string DescribeLastDrill(const drill::DrillReceipt* last, WallTime now) {
@@ -54,7 +57,7 @@ Findings SummarizeBackups(const health::Sources& sources) {
   std::vector<std::string> copies;
   copies.reserve(facts.destinations.size());
   for (const auto& destination : facts.destinations)
-    copies.push_back(DescribeCopies(destination, now));
+    copies.push_back(DescribeCopies(destination, facts.catalogue.listing, now));
   if (copies.empty()) {
     copies = {config.destinations.empty() ? "no destination is configured" : "no copy is recorded"};
   }
