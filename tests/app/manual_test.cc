@@ -11,7 +11,8 @@ TEST_F(PageTest, ServesTheManual) {
   const HttpReply contents = Get(port_, "/docs/");
   EXPECT_EQ(contents.code, 200);
   EXPECT_EQ(contents.headers.at("content-type"), "text/html; charset=utf-8");
-  EXPECT_TRUE(Has(contents.body, "href=\"../docs/CONFIG\"")) << contents.body;
+  EXPECT_TRUE(Has(contents.body, "href=\"../docs/configuration\"")) << contents.body;
+  EXPECT_EQ(Get(port_, "/docs/CONFIG").code, 200);
   EXPECT_TRUE(Has(Get(port_, "/docs/EtcdQuotaHigh").body, "<h1 id=\"etcdquotahigh\">"));
   // As runbook_url of the alerts may name it.
   const HttpReply deeper = Get(port_, "/docs/runbooks/EtcdQuotaHigh.md");

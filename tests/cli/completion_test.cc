@@ -159,6 +159,7 @@ TEST_F(WholeTree, OffersEveryCommandAndEveryFlag) {
     path.emplace_back("-");
     const Completion completion = Complete(root, path);
     for (const CLI::Option* option : app.get_options()) {
+      if (option->get_group().empty()) continue;  // accepted only for scripts of etcdctl
       for (const std::string& name : option->get_lnames()) {
         EXPECT_TRUE(std::ranges::count(completion.offers, "--" + name, &Offer::word) == 1)
             << ::testing::PrintToString(path) << name;
@@ -178,6 +179,7 @@ TEST_F(WholeTree, NamesEveryValueThatIsAFile) {
   Program program;
   ForEachCommand(program.app(), {}, [&](const CLI::App& app, std::vector<std::string> path) {
     for (const CLI::Option* option : app.get_options()) {
+      if (option->get_group().empty()) continue;
       for (const std::string& name : option->get_lnames()) {
         if (!name.ends_with(".file") && !name.ends_with("-file") && name != "cert" &&
             name != "key" && name != "cacert")
@@ -193,11 +195,10 @@ TEST_F(WholeTree, NamesEveryValueThatIsAFile) {
 
 TEST_F(WholeTree, IsAskedByTheScripts) {
   using Answer = std::pair<int, std::string>;
-  EXPECT_EQ(
-      Ask({"complete-words", "--", "snapshot", "sa"}),
-      (Answer{0,
-              "save\tSave a snapshot and prove it: its bytes, its records, and by the voters\n"
-              ":none\n"}));
+  EXPECT_EQ(Ask({"complete-words", "--", "snapshot", "sa"}),
+            (Answer{0,
+                    "save\tSave a snapshot, verify it, and compare it with the voters\n"
+                    ":none\n"}));
   EXPECT_EQ(Ask({"complete-words", "--", "snapshot", "save", ""}), (Answer{0, ":files\n"}));
   EXPECT_EQ(Ask({"complete-words", "--", "snapshot", "save", "--all"}).second.substr(0, 14),
             "--all-members\t");
@@ -213,7 +214,7 @@ TEST_F(WholeTree, HasAScriptForEachShell) {
   }
   EXPECT_EQ(Ask({"completion", "tcsh"}),
             (std::pair<int, std::string>{
-                kUsage, "etcd-warden: \"tcsh\" is not supported; use bash, zsh or fish\n"}));
+                kUsage, "etcd-warden: \"tcsh\" is not supported\nhint: use bash, zsh or fish\n"}));
 }
 
 TEST_F(WholeTree, IsInTheManualPage) {

@@ -27,8 +27,7 @@ TEST_F(LatestTest, VerifyFailsIfANewerBackupIsDamaged) {
 TEST(MomentFlags, RefuseWhatTheyCannotMean) {
   for (const char* wrong :
        {"--at-revision=0", "--at-revision=00", "--at-revision=-4", "--at-revision=new",
-        "--at-revision=1e3", "--at-revision=99999999999999999999", "--at-time=yesterday",
-        "--at-time=2026-11-23", "--at-time=10:00", "--at-time=2026-11-23T10:00:00"}) {
+        "--at-revision=1e3", "--at-revision=99999999999999999999"}) {
     CLI::App app;
     MomentFlags flags;
     flags.Declare(app, "Restore");

@@ -102,9 +102,9 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
 }
 
 TEST(Spelling, ATimeWithoutQuotesIsNotTakenForKeys) {
-  const std::string meant = "keys restore --at-time 2026-12-24T10:15:00.000Z key";
-  EXPECT_EQ(Normalized("keys restore --at-time 2026-12-24 10:15 key"), meant);
-  EXPECT_EQ(Normalized("keys restore --at-time=105 min ago key"), meant);
+  const std::string meant = "keys restore --at-time 2026-12-24T10:15:00.000Z /key";
+  EXPECT_EQ(Normalized("keys restore --at-time 2026-12-24 10:15 /key"), meant);
+  EXPECT_EQ(Normalized("keys restore --at-time=105 min ago /key"), meant);
   EXPECT_NE(Normalized("keys restore --at-time 2026-12-24 10:15 CET").find("ambiguous"),
             std::string::npos);
 }

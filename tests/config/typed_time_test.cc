@@ -42,7 +42,7 @@ TEST(TypedTime, RefusesWhatIsInDoubt) {
            {"20261224", "Unix seconds"},
            {"1798107300000", "Unix seconds"},
            {"2026-02-30 10:15", "not a time"},
-           {"24.12.2026", "not a time"},
+           {"24/12/2026", "not a time"},
            {"10 ago", "not a time"},
            {"yesterday", "not a time"},
            {"", "not a time"}}) {

@@ -303,7 +303,7 @@ class LostCatalogue(FormsTest):
         for name in ("latest", backup["id"]):
             done = self.command.run("restore", "plan", name, new)
             self.assertEqual(1, done.returncode, done.stdout)
-            for words in ("destination far has", backup["id"], "--from", "--identity FILE"):
+            for words in ("destination far has", backup["id"], "--destination", "--identity FILE"):
                 self.assertIn(words, done.stderr)
             self.assertIn(" gone: ", done.stderr)
         plan = self.directory / "plan.json"
