@@ -80,9 +80,9 @@ Row ToScreenRow(const diagnosis::MemberVerdict& member) {
 
 std::string DescribeVoters(const diagnosis::Verdict& verdict) {
   if (verdict.voters == 0) return "no member has sent the member list";
-  const std::string working = std::to_string(verdict.voters_working) + " of " +
-                              Count(static_cast<std::uint64_t>(verdict.voters), "voter") +
-                              (verdict.voters_working == 1 ? " works" : " work");
+  std::string working = std::to_string(verdict.voters_working) + " of " +
+                        Count(static_cast<std::uint64_t>(verdict.voters), "voter") +
+                        (verdict.voters_working == 1 ? " works" : " work");
   const int tolerance = verdict.FailureTolerance();
   if (tolerance < 0) return working;
   return working + (tolerance == 0 ? ", and no voter may fail"
