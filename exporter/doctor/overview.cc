@@ -38,7 +38,7 @@ Findings SummarizeBackups(const health::Sources& sources) {
         {.severity = Severity::kUnknown, .subject = "backups", .found = acting.error().message()}};
   }
   const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
-  const Findings checks = CheckNewest(facts, sources.config.name);
+  Findings checks = CheckNewest(facts, sources.config.name);
   const bool is_known = facts.unreadable.ok() || facts.unreadable.code() == Code::kNotFound;
   if (!is_known) return checks;
   health::Cluster assessed;
