@@ -210,9 +210,12 @@ Status AgeInstallation(std::span<char*> arguments) {
 }  // namespace
 }  // namespace warden::bench
 
-int main(int count, char** arguments) {
+int main(int count, char** arguments) try {
   const warden::Status aged =
       warden::bench::AgeInstallation({arguments, static_cast<std::size_t>(count)});
   if (!aged.ok()) std::cerr << "age_history: " << aged.message() << "\n";
   return aged.ok() ? 0 : 1;
+} catch (...) {
+  std::cerr << "age_history: an exception has ended the program\n";
+  return 1;
 }
