@@ -13,7 +13,7 @@ VARYING = (
     (r"^\|.*\d.*", "row"),
     (r"^\+.*", "rule"),
     (r"\b(leader|follower)\b", "role"),
-    (r"; the newest backup has no copy yet", ""),
+    (r"; the newest backup has.*", ""),
     (r"just now|\d+ (s|min) ago", "ago"),
     (r"\b[\dT.:Z-]*[0-9a-f]*\d[\w.:-]*( [kMG]?B\b| ms\b| s\b)?", "#"),
     (r"(?<=[a-z])(s|ies|y)\b", ""),

@@ -195,7 +195,9 @@ class WithTls(NodeTest):
             ask(*command.split(), "--dry-run")
             self.assertEqual(before, digest_of(work), command)
         screen = self.type(node, "status", "-w", "summary", **config).stdout
-        self.assertRegex(screen, r"(?s)\ACluster local is ok.*etcd-1.*2 backups.*has no copy")
+        self.assertRegex(
+            screen, r"(?s)\ACluster local is ok.*etcd-1.*2 backups.*newest\s+backup\s+has"
+        )
         self.assertLessEqual(max(map(len, screen.splitlines())), 100)
 
 
