@@ -98,7 +98,8 @@ def assemble(warden: WarmWarden, revision: int) -> list[str]:
 
 
 def newest_moment(warden: WarmWarden) -> int:
-    return int(Command(BINARY).json("backup", "assemble", f"--config.file={warden.config}")["revision"])
+    state = Command(BINARY).json("snapshot", "status", "latest", f"--config.file={warden.config}")
+    return int(state["revision"])
 
 
 def run(lab: Laboratory) -> list[Row]:
