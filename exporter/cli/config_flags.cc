@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/output.h"
 #include "exporter/setup/default_target.h"
@@ -12,6 +13,9 @@ void DeclareConfigFile(CLI::App& app, std::string& file) {
   app.add_option("--config.file", file,
                  std::string("Configuration file; default: $") + setup::kConfigVariable + ", or " +
                      setup::kInstalledConfig)
+      ->check([](const std::string& name) {
+        return name.empty() ? "the name is empty (is a variable not set?); name a file" : "";
+      })
       ->type_name("FILE");
 }
 
@@ -46,6 +50,11 @@ void ConfigFlags::Declare(CLI::App& app) {
   app.add_option("--cluster", cluster_,
                  "Name of the cluster; required if several clusters have backups")
       ->type_name("NAME");
+}
+
+std::string ConfigFlags::Repeat() const {
+  return (file_.empty() ? "" : " --config.file " + ShellWord(file_)) +
+         (cluster_.empty() ? "" : " --cluster " + ShellWord(cluster_));
 }
 
 Result<config::ValidConfig> ConfigFlags::Load(Console& console) const {

@@ -3,6 +3,7 @@
 
 #include <CLI/App.hpp>
 #include <string>
+#include <utility>
 
 #include "exporter/base/result.h"
 #include "exporter/cli/console.h"
@@ -25,10 +26,16 @@ Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
 // For commands that need the backups of a configuration.
 class ConfigFlags {
  public:
+  ConfigFlags() = default;
+  ConfigFlags(std::string file, std::string cluster)
+      : file_(std::move(file)), cluster_(std::move(cluster)) {}
+
   void Declare(CLI::App& app);
   const std::string& cluster() const { return cluster_; }
   // Whether one of the flags is given, or Load was called.
   bool is_used() const { return !file_.empty() || !cluster_.empty() || !chosen_.empty(); }
+  // The given flags for another command, each behind a blank.
+  std::string Repeat() const;
   // Fails as ChooseConfigFile and config::Load. Prints the choice only once.
   Result<config::ValidConfig> Load(Console& console) const;
 

@@ -1,5 +1,6 @@
 #include "exporter/cli/connection.h"
 
+#include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/config_flags.h"
 #include "exporter/config/spelling.h"
@@ -66,7 +67,9 @@ Result<ConnectionFlags::Choice> ConnectionFlags::Choose(const Clock& clock,
   setup::DefaultTarget found;
   if (!endpoints_.names_cluster()) {
     PosixFiles files;
-    const std::string file = endpoints_.has_user() ? "" : setup::FindConfigFile(files);
+    // A user of etcd need not have the right to read the installed file.
+    const bool skips_file = endpoints_.has_user() && GetVariable(setup::kConfigVariable).empty();
+    const std::string file = skips_file ? "" : setup::FindConfigFile(files);
     WARDEN_ASSIGN_OR_RETURN(found, setup::FindDefaultTarget(files, file, clock));
   }
   if (!found.config_file.empty()) {
@@ -77,6 +80,7 @@ Result<ConnectionFlags::Choice> ConnectionFlags::Choose(const Clock& clock,
     Note(console, "using the etcd of this machine at 127.0.0.1:2379; add --config.file " +
                       found.passed_over + " for the clusters in this file");
     Choice plain;
+    WARDEN_RETURN_IF_ERROR(endpoints_.SetUser(plain.by_hand));
     plain.by_hand.endpoints = {*config::ParseEndpoint("127.0.0.1:2379")};
     return plain;
   }
@@ -93,6 +97,9 @@ Result<ConnectionFlags::Target> ConnectionFlags::Resolve(const Clock& clock,
     WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig file, config::Load(choice.config_file));
     WARDEN_ASSIGN_OR_RETURN(const config::ClusterConfig* named, ChooseCluster(*file, choice.name));
     cluster = *named;
+    if (config_file_.empty() && this->cluster().empty()) {
+      WARDEN_RETURN_IF_ERROR(endpoints_.SetUser(cluster));
+    }
   }
   return Target{.options = etcd::OptionsOf(cluster),
                 .deadline = {.at = clock.Steady() + timeout, .stop = {}},

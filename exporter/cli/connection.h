@@ -11,6 +11,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/cli/command.h"
+#include "exporter/cli/config_flags.h"
 #include "exporter/cli/endpoint_flags.h"
 #include "exporter/cli/output.h"
 #include "exporter/config/config.h"
@@ -51,6 +52,7 @@ class ConnectionFlags {
   Result<Choice> Choose(const Clock& clock, Console& console) const;
   Result<Milliseconds> Timeout() const;
   std::string cluster() const;  // the name that --cluster gives; may be empty
+  ConfigFlags config() const { return {config_file_, cluster()}; }
   bool wants_all_members() const {
     return style_.has_all_members && !cluster_.empty() && cluster_ != "false";
   }

@@ -3,12 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/environment.h"
 #include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/output.h"
 #include "exporter/setup/default_target.h"
 
 namespace warden::cli {
+
+namespace {
+
+constexpr const char* kSrvVariable = "ETCDCTL_DISCOVERY_SRV";
+
+}  // namespace
 
 void EndpointFlags::Declare(CLI::App& app) {
   app_ = &app;
@@ -50,7 +57,11 @@ std::string EndpointFlags::FindTyped() const {
 }
 
 bool EndpointFlags::names_cluster() const {
-  return std::ranges::any_of(places_, [](const CLI::Option* each) { return each->count() > 0; });
+  // A switch that has its default value says nothing about the cluster.
+  return insecure_skip_tls_verify_ || !insecure_transport_ || !GetVariable(kSrvVariable).empty() ||
+         std::ranges::any_of(places_, [](const CLI::Option* each) {
+           return each->count() > 0 && each->get_items_expected_max() > 0;
+         });
 }
 
 Status EndpointFlags::ParseInto(config::ClusterConfig& cluster) const {
@@ -65,6 +76,15 @@ Status EndpointFlags::ParseInto(config::ClusterConfig& cluster) const {
   std::vector<std::string> urls;
   for (const std::string& each : endpoints_) {
     if (!Trim(each).empty()) urls.emplace_back(Trim(each));
+  }
+  if (urls.empty() && places_.front()->count() > 0) {
+    return {Code::kInvalidArgument,
+            "--endpoints is empty (is a variable not set?); name the endpoints, or omit the flag"};
+  }
+  if (urls.empty() && !GetVariable(kSrvVariable).empty()) {
+    return {
+        Code::kInvalidArgument,
+        std::string(kSrvVariable) + " is set, but SRV records are not supported; give --endpoints"};
   }
   if (urls.empty()) urls.emplace_back("127.0.0.1:2379");
   for (const std::string& url : urls) {
@@ -95,7 +115,12 @@ Result<config::ClusterConfig> EndpointFlags::Describe(
                       (cluster.endpoints.size() > 1 ? " and other endpoints" : "") +
                       (names_cluster() ? " (variables of etcdctl)" : " (the default of etcdctl)"));
   }
-  if (user_.empty()) return cluster;
+  WARDEN_RETURN_IF_ERROR(SetUser(cluster));
+  return cluster;
+}
+
+Status EndpointFlags::SetUser(config::ClusterConfig& cluster) const {
+  if (user_.empty()) return {};
   const std::size_t colon = user_.find(':');
   const std::string password = colon == std::string::npos ? password_ : user_.substr(colon + 1);
   if (password.empty()) {
@@ -104,7 +129,7 @@ Result<config::ClusterConfig> EndpointFlags::Describe(
   }
   cluster.auth =
       config::AuthConfig{.username = user_.substr(0, colon), .password = Secret::Literal(password)};
-  return cluster;
+  return {};
 }
 
 Result<config::ClusterConfig> EndpointFlags::Find(Console& console) const {

@@ -23,6 +23,8 @@ class EndpointFlags {
   // Whether flags or variables give endpoints or settings of TLS.
   bool names_cluster() const;
   bool has_user() const { return !user_.empty(); }
+  // Sets the user of the flags, if they have one.
+  Status SetUser(config::ClusterConfig& cluster) const;
 
   // The cluster of the flags, or else `local`, or else 127.0.0.1:2379; it has no name. Prints the
   // choice if no flag has made it.

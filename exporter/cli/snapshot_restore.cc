@@ -6,6 +6,7 @@
 
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
+#include "exporter/base/writable.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/endpoint_flags.h"
 #include "exporter/cli/plan_flags.h"
@@ -92,6 +93,8 @@ Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const restore::MemberPlace place = PlaceOfFlags(flags);
   WARDEN_RETURN_IF_ERROR(restore::CheckIsEmpty(files, place));
+  WARDEN_RETURN_IF_ERROR(CheckWritable(place.data_dir));
+  if (place.wal_dir) WARDEN_RETURN_IF_ERROR(CheckWritable(*place.wal_dir));
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Plan plan,
       restore::CreatePlan(PlanOptionsOf(flags, place), tools.ForRecovery(interruption.token())));

@@ -6,6 +6,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/text.h"
+#include "exporter/base/writable.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
@@ -129,6 +130,9 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
                             ? Status()
                             : backup::CheckSaveTarget(files, std::filesystem::absolute(flags.file));
     if (!free.ok()) return Fail(console, kUsage, free);
+    const Status writable =
+        to_output ? Status() : CheckWritable(Files::Path(flags.file).parent_path());
+    if (!writable.ok()) return Fail(console, kFailed, writable);
     return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target.options, flags.file,
                                          flags.all_members);
   }

@@ -24,8 +24,11 @@ constexpr std::array<OldFlag, 6> kOldFlags = {{{"--plan", "--dry-run"},
                                                {"--command-timeout", "--timeout"},
                                                {"--wait", "--timeout"}}};
 
-constexpr std::string_view kTimeFlag = "--at-time";
 constexpr std::size_t kTimeWordsMax = 3;  // "2026-12-24 10:15 UTC" without quotes
+
+bool IsTimeFlag(std::string_view name) {
+  return name == "--at-time" || name == "--since" || name == "--until";
+}
 
 std::vector<const CLI::App*> CommandsBelow(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* /*each*/) { return true; });
@@ -54,7 +57,11 @@ const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& word
   for (auto word = words.begin(); word != words.end();) {
     if (*word == "--" || root.get_option_no_throw(*word) != nullptr) break;
     if (word->starts_with('-')) {
-      word += word + 1 != words.end() && TakesValue(*app, *word) ? 2 : 1;
+      const bool has_next = word + 1 != words.end();
+      // The --cluster of etcdctl has no value.
+      const bool is_switch =
+          has_next && *word == "--cluster" && (word[1] == "endpoint" || word[1] == "defrag");
+      word += has_next && !is_switch && TakesValue(*app, *word) ? 2 : 1;
       continue;
     }
     const std::vector<const CLI::App*> below = CommandsBelow(*app);
@@ -67,9 +74,20 @@ const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& word
   return *app;
 }
 
+// If the zone is unknown, only a time that does not depend on it is accepted.
+Result<WallTime> ParseInZone(const std::string& text, WallTime now,
+                             const Result<config::TimeZone>& zone) {
+  if (zone.ok()) return config::ParseTypedTime(text, now, *zone);
+  Result<WallTime> time = config::ParseTypedTime(text, now, config::TimeZone());
+  const auto other = config::ParseTypedTime(text, now, config::TimeZone::WithOffset(Seconds(3600)));
+  if (time.status().code() == Code::kInvalidArgument) return time;
+  if (time.ok() && other.ok() && *time == *other) return time;
+  return Status(Code::kFailedPrecondition, zone.error().message());
+}
+
 // `typed` begins with the value of the flag. Returns the number of words that the time has.
-Result<std::size_t> AddTime(std::span<const std::string> typed, WallTime now,
-                            const config::TimeZone& zone, CommandLine& line) {
+Result<std::size_t> AddTime(const std::string& name, std::span<const std::string> typed,
+                            WallTime now, const Result<config::TimeZone>& zone, CommandLine& line) {
   if (ParseTime(typed.front()).ok()) {
     line.words.push_back(typed.front());
     return std::size_t{1};
@@ -77,13 +95,16 @@ Result<std::size_t> AddTime(std::span<const std::string> typed, WallTime now,
   for (std::size_t count = std::min(typed.size(), kTimeWordsMax);; --count) {
     const std::span<const std::string> used = typed.first(count);
     const std::string text = Join({used.begin(), used.end()}, " ");
-    const Result<WallTime> time = config::ParseTypedTime(text, now, zone);
+    // As with kubectl and journalctl, "--since 2h" means two hours ago.
+    const bool is_age = name != "--at-time" && text != "0" && ParseDuration(text).ok();
+    const Result<WallTime> time = ParseInZone(text + (is_age ? " ago" : ""), now, zone);
     if (time.status().code() == Code::kInvalidArgument && count > 1) continue;
-    const std::string flag = std::string(kTimeFlag) + " \"" + ToSingleLine(text, 64) + "\"";
+    const std::string flag = name + " \"" + ToSingleLine(text, 64) + "\"";
     if (!time.ok()) return Status(Code::kInvalidArgument, flag + ": " + time.error().message());
     line.words.push_back(FormatTime(*time));
-    line.notes.push_back(flag + " is " + config::FormatInZone(*time, zone) + " (" +
-                         FormatTime(*time) + ")");
+    line.notes.push_back(flag + " is " +
+                         config::FormatInZone(*time, zone.ok() ? *zone : config::TimeZone()) +
+                         " (" + FormatTime(*time) + ")");
     return count;
   }
 }
@@ -91,7 +112,7 @@ Result<std::size_t> AddTime(std::span<const std::string> typed, WallTime now,
 }  // namespace
 
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
-                              const config::TimeZone& zone) {
+                              const Result<config::TimeZone>& zone) {
   CommandLine line;
   const CLI::App& app = TakeCommand(root, words, line.words);
   bool has_flags = CommandsBelow(app).empty();
@@ -109,17 +130,17 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
                           i + 1 < words.size() && !words[i + 1].starts_with('-');
     if (has_name && app.get_option_no_throw(name) != nullptr) attached = "=" + words[++i];
     // Without this, CLI11 would take the word after "--prefix=" as the value.
-    const bool is_split = TakesValue(app, name) && (attached == "=" || name == kTimeFlag);
+    const bool is_split = TakesValue(app, name) && (attached == "=" || IsTimeFlag(name));
     line.words.push_back(is_split ? name : name + attached);
     if (!is_split && (!attached.empty() || !TakesValue(app, name))) continue;
     if (attached.empty() && ++i == words.size()) break;
     if (!attached.empty()) words[i] = attached.substr(1);
-    if (name != kTimeFlag) {
+    if (!IsTimeFlag(name)) {
       line.words.push_back(words[i]);
       continue;
     }
     WARDEN_ASSIGN_OR_RETURN(const std::size_t count,
-                            AddTime(std::span(words).subspan(i), now, zone, line));
+                            AddTime(name, std::span(words).subspan(i), now, zone, line));
     i += count - 1;
   }
   return line;

@@ -19,6 +19,6 @@ struct CommandLine {
 // Moves the command before its flags, replaces old names of flags, and writes times in RFC 3339.
 // kInvalidArgument: a time cannot be understood.
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
-                              const config::TimeZone& zone);
+                              const Result<config::TimeZone>& zone);
 
 }  // namespace warden::cli

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 
 namespace warden::config {
@@ -63,6 +64,23 @@ Result<TimeZone> TimeZone::Load(const std::string& name) {
   return Status(Code::kInvalidArgument, "\"" + ToSingleLine(name, 64) +
                                             "\" is not in the time zone database of this machine; "
                                             "write a zone such as Europe/Berlin, UTC or Local");
+}
+
+Result<TimeZone> TimeZone::OfUser() {
+  const std::string name = GetVariable("TZ");
+  const bool means_utc = name.empty() || name == "UTC" || name == ":UTC" || name == "UTC0" ||
+                         name.ends_with("localtime");
+  // absl falls back to UTC, also for the rules of POSIX such as "CET-1CEST".
+  if (means_utc || absl::LocalTimeZone() != absl::UTCTimeZone()) return Load("Local");
+  return Status(Code::kInvalidArgument,
+                "TZ=" + ToSingleLine(name, 64) +
+                    " is not in the time zone database; add an offset such as +01:00 to the time, "
+                    "or set TZ to a zone such as Europe/Berlin");
+}
+
+TimeZone TimeZone::WithOffset(Seconds offset) {
+  const absl::TimeZone zone = absl::FixedTimeZone(static_cast<int>(offset.count()));
+  return {zone.name(), std::make_shared<const Data>(Data{zone})};
 }
 
 TimeZone::TimeZone() : name_("UTC") {

@@ -42,6 +42,9 @@ class TimeZone {
   // A name of the IANA database ("Europe/Berlin"), "UTC", or "Local" for the machine's own zone
   // (UTC where it has none). kInvalidArgument: there is no such zone on this machine.
   static Result<TimeZone> Load(const std::string& name);
+  // As "Local", but fails if the variable TZ names a zone that cannot be loaded.
+  static Result<TimeZone> OfUser();
+  static TimeZone WithOffset(Seconds offset);
   // UTC, which needs no database.
   TimeZone();
 

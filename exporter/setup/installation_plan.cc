@@ -50,10 +50,13 @@ Result<std::string> PlanDestination(Files& files, const InitOptions& options, In
   if (is_remote || given.empty()) return given;
   const Result<DirectoryEntry> found = files.Stat(given);
   if (!given.starts_with('/') || !found.ok() || !found->is_directory) {
-    return Status(Code::kInvalidArgument,
-                  "--destination " + given +
-                      ": this is not the absolute path of a directory; give an existing directory, "
-                      "a remote of rclone such as s3:bucket/etcd, or none");
+    return Status(
+        Code::kInvalidArgument,
+        "--destination " + given +
+            (given.starts_with('/') && !found.ok()
+                 ? ": the directory does not exist"
+                 : ": this is not the absolute path of a directory") +
+            "; give an existing directory, a remote of rclone such as s3:bucket/etcd, or none");
   }
   const Path directory = datadir::Shortest(Path(given) / options.cluster.name);
   if (plan.has_service && IsHiddenFromService(directory)) {

@@ -92,6 +92,9 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentT
     if (space.is_leader && look.spaces.size() > 1)
       action.reason += "; the leadership moves away first";
   }
+  if (!FindNoSpace(look.view).empty()) {
+    plan.checks.emplace_back("the alarm NOSPACE will be ended if all files are below their quota");
+  }
   plan.readiness = plan.refusal;
   const bool needs_all =
       selection.members.empty() && !selection.ignored.contains(kMembersCheck) && !MayPause(look);

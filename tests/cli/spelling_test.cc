@@ -29,25 +29,12 @@ std::map<std::string, const CLI::App*> ListedCommands(const CLI::App& root) {
 
 TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
   const std::set<std::string> without_result = {"serve", "help", "completion"};
-  const std::set<std::string> only_reading = {"alarm list",
-                                              "backup list",
-                                              "backup ranges",
-                                              "backup show",
-                                              "check-config",
-                                              "doctor",
-                                              "endpoint hashkv",
-                                              "endpoint health",
-                                              "endpoint status",
-                                              "member list",
-                                              "ping",
-                                              "restore check",
-                                              "snapshot diff",
-                                              "snapshot get",
-                                              "snapshot keys",
-                                              "snapshot status",
-                                              "snapshot verify",
-                                              "status",
-                                              "version"};
+  const std::set<std::string> only_reading = {
+      "alarm list",      "backup list",     "backup ranges",   "backup show",     "check-config",
+      "doctor",          "endpoint hashkv", "endpoint health", "endpoint status", "keys diff",
+      "keys history",    "keys show",       "keys top",        "member list",     "ping",
+      "restore check",   "snapshot diff",   "snapshot get",    "snapshot keys",   "snapshot status",
+      "snapshot verify", "status",          "version"};
   const std::map<std::string, std::string> types = {{"--identity", "FILE"},
                                                     {"--ignore", "CHECK"},
                                                     {"--destination", "NAME"},
@@ -63,7 +50,7 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
     EXPECT_NE(help.find("\n  " + name + " "), std::string::npos);
     EXPECT_EQ(has("--write-out"), prints);
     EXPECT_EQ(has("--dry-run"), prints && !only_reading.contains(name));
-    EXPECT_EQ(has("--from"), name == "keys restore");
+    EXPECT_EQ(has("--from"), name.starts_with("keys ") && name != "keys undo");
     EXPECT_EQ(has("--plan"), name == "restore run" || name == "restore check");
     EXPECT_FALSE(has("--identity-file") || has("--for") || has("--wait"));
     EXPECT_FALSE(has("--config.file") && app->get_option("--config.file")->get_required());
@@ -94,6 +81,8 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
            {"backup take --command-timeout=1m", "backup take --timeout=1m"},
            {"restore check --wait 0 --command-timeout 1s",
             "restore check --timeout 0 --command-timeout 1s"},
+           {"--cluster endpoint health", "endpoint health --cluster"},
+           {"keys top --since 2h", "keys top --since 2026-12-24T10:00:00.000Z"},
            {"defrag --cluster prod", "defrag --cluster=prod"},
            {"endpoint --cluster status", "endpoint status --cluster"},
            {"keys restore --prefix= --apply", "keys restore --prefix  --apply"}}) {
@@ -107,6 +96,18 @@ TEST(Spelling, ATimeWithoutQuotesIsNotTakenForKeys) {
   EXPECT_EQ(Normalized("keys restore --at-time=105 min ago /key"), meant);
   EXPECT_NE(Normalized("keys restore --at-time 2026-12-24 10:15 CET").find("ambiguous"),
             std::string::npos);
+}
+
+TEST(Spelling, ATimeOfTheDayNeedsAKnownZone) {
+  const auto accepts = [](const char* time) {
+    return Normalize(Program().app(), {"keys", "show", "--at-time", time},
+                     *ParseTime("2026-12-24T12:00:00Z"), Status(Code::kInvalidArgument, "TZ"))
+        .ok();
+  };
+  EXPECT_FALSE(accepts("10:15"));
+  EXPECT_FALSE(accepts("2026-12-24 10:15"));
+  EXPECT_TRUE(accepts("2026-12-24 10:15 +01:00"));
+  EXPECT_TRUE(accepts("10m ago"));
 }
 
 TEST(Spelling, TheRemedyOfAnErrorHasALineOfItsOwn) {

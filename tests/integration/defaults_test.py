@@ -131,6 +131,26 @@ class WithTls(NodeTest):
                 self.assert_reaches(self.cluster, done)
                 self.assertRegex(done.stderr, rf"\A.*the etcd of this machine at {URL} .*\n\Z")
 
+    def test_settings_that_name_no_cluster_never_lead_to_another_cluster(self) -> None:
+        node = self.make_node("unnamed", self.nodes["kubeadm"])
+        self.assert_reaches(
+            self.cluster, self.type(node, "member", "list", ETCDCTL_INSECURE_TRANSPORT="true")
+        )
+        missing = {"ETCD_WARDEN_CONFIG": "/missing.yaml", "ETCDCTL_USER": "root:SECRET"}
+        for arguments, variables, cause in (
+            ("member list", missing, "/missing.yaml"),
+            ("member list", {"ETCDCTL_DISCOVERY_SRV": "example.invalid"}, "SRV records"),
+            ("member list --endpoints=", {}, "--endpoints is empty"),
+            ("member list --config.file=", {}, "the name is empty"),
+            ("keys show a --at-time 10:15", {"TZ": "CET-1CEST"}, "TZ=CET-1CEST"),
+            ("--user=root:SECRET get key", {}, "unknown command: get"),
+            ("member list -u root:SECRET --pasword=SECRET", {}, "-u --pasword"),
+        ):
+            done = self.type(node, *arguments.split(), **variables)
+            self.assertEqual(2, done.returncode, arguments)
+            self.assertIn(cause, done.stderr)
+            self.assertNotIn("SECRET", done.stderr)
+
     def test_a_user_who_cannot_read_the_key_is_told_to_use_sudo(self) -> None:
         node = self.make_node("user", self.nodes["kubeadm"])
         # The capabilities are gone, and the files belong to another user.
