@@ -4,15 +4,18 @@
 // https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace warden::keys {
+namespace warden::kubernetes {
 
-inline constexpr std::string_view kObjectPrefix = "/registry/";
-inline constexpr std::string_view kNamespaces = "/registry/namespaces/";
+inline constexpr std::string_view kProtobufMark("k8s\0", 4);
+
+// The bytes of a field of a Protobuf message; empty if there is none.
+std::string_view BytesOf(std::string_view message, std::uint32_t number);
 
 struct Owner {
   std::string kind;
@@ -30,4 +33,8 @@ struct Object {
 // nullopt: the value is not an object with metadata, or it is encrypted.
 std::optional<Object> ParseObject(std::string_view value);
 
-}  // namespace warden::keys
+// Both are fast enough for every write of a cluster.
+bool IsBeingDeleted(std::string_view value);
+bool IsFinishedPod(std::string_view pod);
+
+}  // namespace warden::kubernetes

@@ -1,23 +1,12 @@
-#include "exporter/keys/object.h"
+#include "exporter/kubernetes/object.h"
 
 #include "exporter/base/json.h"
 #include "exporter/mvcc/wire.h"
 
-namespace warden::keys {
+namespace warden::kubernetes {
 namespace {
 
 using mvcc::WireReader;
-
-constexpr std::string_view kProtobufMark("k8s\0", 4);
-
-// The bytes of a field; empty if there is none.
-std::string_view BytesOf(std::string_view message, std::uint32_t number) {
-  WireReader field(message);
-  while (field.Next()) {
-    if (field.is_bytes() && field.number() == number) return field.bytes();
-  }
-  return {};
-}
 
 // Of an OwnerReference: the kind is field 1, the name 3, the uid 4.
 Owner OwnerIn(std::string_view message) {
@@ -67,9 +56,36 @@ std::optional<Object> ParseJsonObject(std::string_view text) {
 
 }  // namespace
 
+std::string_view BytesOf(std::string_view message, std::uint32_t number) {
+  WireReader field(message);
+  while (field.Next()) {
+    if (field.is_bytes() && field.number() == number) return field.bytes();
+  }
+  return {};
+}
+
 std::optional<Object> ParseObject(std::string_view value) {
   if (value.starts_with(kProtobufMark)) return ParseProtobuf(value.substr(kProtobufMark.size()));
   return value.starts_with('{') ? ParseJsonObject(value) : std::nullopt;
 }
 
-}  // namespace warden::keys
+bool IsBeingDeleted(std::string_view value) {
+  if (value.starts_with(kProtobufMark)) {
+    return !BytesOf(BytesOf(BytesOf(value.substr(kProtobufMark.size()), 2), 1), 9).empty();
+  }
+  if (!value.starts_with('{') || value.find("\"deletionTimestamp\"") == value.npos) return false;
+  return ParseObject(value).value_or(Object()).is_being_deleted;
+}
+
+// Field 3 of a Pod is its status, whose field 1 is the phase.
+bool IsFinishedPod(std::string_view pod) {
+  if (!pod.starts_with(kProtobufMark)) {
+    return pod.find(R"("phase":"Succeeded")") != pod.npos ||
+           pod.find(R"("phase":"Failed")") != pod.npos;
+  }
+  const std::string_view phase =
+      BytesOf(BytesOf(BytesOf(pod.substr(kProtobufMark.size()), 2), 3), 1);
+  return phase == "Succeeded" || phase == "Failed";
+}
+
+}  // namespace warden::kubernetes

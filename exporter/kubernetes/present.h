@@ -1,0 +1,27 @@
+// Prepares decoded objects for people. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/base/json.h"
+
+namespace warden::kubernetes {
+
+// Replaces the values of a Secret, and the annotations that can repeat them. A value that `other`
+// has differently is marked as changed.
+void HideSecret(ParsedJson& secret, const ParsedJson* other = nullptr);
+
+// kubectl leaves out this field, unless it is asked for.
+void RemoveManagedFields(ParsedJson& object);
+// Removes what the cluster has added, so that `kubectl apply` accepts the object.
+void Clean(ParsedJson& object);
+
+// The paths of the fields that differ, such as "spec.replicas", without those that change with
+// every write.
+std::vector<std::string> ListChangedFields(const ParsedJson& before, const ParsedJson& after);
+// The field manager that has made the change; empty if the object does not tell. `before` is null
+// for a new object.
+std::string FindManager(const ParsedJson& before, const ParsedJson& after);
+
+}  // namespace warden::kubernetes

@@ -1,0 +1,162 @@
+#include "exporter/kubernetes/resource.h"
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/kubernetes/schema.h"
+
+namespace warden::kubernetes {
+namespace {
+
+using Spelling = std::pair<std::string_view, std::string_view>;
+
+// The folders that do not have the name of their resource.
+constexpr auto kOddFolders = std::to_array<Spelling>({{"services/specs/", "services"},
+                                                      {"services/endpoints/", "endpoints"},
+                                                      {"minions/", "nodes"},
+                                                      {"controllers/", "replicationcontrollers"},
+                                                      {"ingress/", "ingresses"}});
+
+constexpr auto kShortNames = std::to_array<Spelling>({{"cj", "cronjobs"},
+                                                      {"cm", "configmaps"},
+                                                      {"crd", "customresourcedefinitions"},
+                                                      {"crds", "customresourcedefinitions"},
+                                                      {"csr", "certificatesigningrequests"},
+                                                      {"deploy", "deployments"},
+                                                      {"ds", "daemonsets"},
+                                                      {"ep", "endpoints"},
+                                                      {"ev", "events"},
+                                                      {"hpa", "horizontalpodautoscalers"},
+                                                      {"ing", "ingresses"},
+                                                      {"limits", "limitranges"},
+                                                      {"netpol", "networkpolicies"},
+                                                      {"no", "nodes"},
+                                                      {"ns", "namespaces"},
+                                                      {"pc", "priorityclasses"},
+                                                      {"pdb", "poddisruptionbudgets"},
+                                                      {"po", "pods"},
+                                                      {"pv", "persistentvolumes"},
+                                                      {"pvc", "persistentvolumeclaims"},
+                                                      {"quota", "resourcequotas"},
+                                                      {"rc", "replicationcontrollers"},
+                                                      {"rs", "replicasets"},
+                                                      {"sa", "serviceaccounts"},
+                                                      {"sc", "storageclasses"},
+                                                      {"sts", "statefulsets"},
+                                                      {"svc", "services"}});
+
+bool IsOneOf(const ObjectKey& key, std::initializer_list<std::string_view> plurals) {
+  return key.group.empty() && std::ranges::count(plurals, key.plural) > 0;
+}
+
+// Removes the next element and its slash. Returns an empty text if no slash follows.
+std::string_view TakeElement(std::string_view& rest) {
+  const std::size_t slash = rest.find('/');
+  if (slash == std::string_view::npos) return {};
+  const std::string_view element = rest.substr(0, slash);
+  rest.remove_prefix(slash + 1);
+  return element;
+}
+
+// The name of the result is all that follows the folder.
+std::optional<ObjectKey> ParseFolder(std::string_view key) {
+  if (!key.starts_with(kObjectPrefix)) return std::nullopt;
+  std::string_view rest = key.substr(kObjectPrefix.size());
+  ObjectKey parsed;
+  const auto* const odd = std::ranges::find_if(
+      kOddFolders, [&](const Spelling& each) { return rest.starts_with(each.first); });
+  if (odd != kOddFolders.end()) {
+    parsed.plural = odd->second;
+    rest.remove_prefix(odd->first.size());
+  } else {
+    parsed.plural = TakeElement(rest);
+    const bool is_group = parsed.plural.find('.') != std::string_view::npos;
+    if (is_group) parsed.group = std::exchange(parsed.plural, TakeElement(rest));
+  }
+  if (parsed.plural.empty()) return std::nullopt;
+  parsed.folder = key.substr(0, key.size() - rest.size());
+  parsed.name = rest;
+  return parsed;
+}
+
+}  // namespace
+
+std::string ObjectKey::Resource() const {
+  return std::string(plural) + (group.empty() ? "" : "." + std::string(group));
+}
+
+bool ObjectKey::is_custom() const {
+  return !group.empty() && group != "apiextensions.k8s.io" && group != "apiregistration.k8s.io";
+}
+
+bool ObjectKey::is_transient() const {
+  return IsOneOf(*this, {"events", "leases", "masterleases", "peerserverleases"});
+}
+
+bool ObjectKey::is_derived() const {
+  return IsOneOf(*this, {"pods", "replicasets", "jobs", "controllerrevisions", "endpoints",
+                         "endpointslices", "ipaddresses", "volumeattachments"}) ||
+         (Is("configmaps") && name == "kube-root-ca.crt");
+}
+
+bool ObjectKey::is_data() const {
+  return IsOneOf(*this, {"persistentvolumeclaims", "secrets", "configmaps", "serviceaccounts"});
+}
+
+bool ObjectKey::is_workload() const {
+  return IsOneOf(*this, {"pods", "deployments", "statefulsets", "daemonsets", "replicasets",
+                         "replicationcontrollers", "jobs", "cronjobs"});
+}
+
+std::optional<ObjectKey> ParseKey(std::string_view key) {
+  std::optional<ObjectKey> parsed = ParseFolder(key);
+  if (!parsed) return std::nullopt;
+  parsed->name_space = TakeElement(parsed->name);
+  const bool has_name = !parsed->name.empty() && parsed->name.find('/') == std::string_view::npos;
+  return has_name ? parsed : std::nullopt;
+}
+
+std::string ResourceOfPrefix(std::string_view prefix) {
+  const std::optional<ObjectKey> parsed = ParseFolder(prefix);
+  if (!parsed) return "";
+  const bool is_known =
+      !parsed->group.empty() || parsed->is_transient() || IsBuiltInResource(parsed->plural);
+  return is_known ? parsed->Resource() : "";
+}
+
+std::string PublicNameOf(std::string_view key, const std::vector<std::string>& named) {
+  std::string name;
+  for (const std::string& prefix : named) {
+    if (key.starts_with(prefix) && prefix.size() > name.size()) name = prefix;
+  }
+  if (name.empty()) name = ResourceOfPrefix(key);
+  // Endpoints are stored below the prefix of the Services.
+  if (name == "endpoints") name = "services";
+  return name.empty() ? std::string(kOtherKeys) : name;
+}
+
+std::string PluralOf(std::string_view singular) {
+  const std::string word(singular);
+  if (word.ends_with('s') || word.ends_with('x') || word.ends_with("ch")) return word + "es";
+  const bool ends_with_consonant_and_y =
+      word.size() > 1 && word.ends_with('y') &&
+      std::string_view("aeiou").find(word[word.size() - 2]) == std::string_view::npos;
+  return ends_with_consonant_and_y ? word.substr(0, word.size() - 1) + "ies" : word + "s";
+}
+
+bool NamesResource(std::string_view type, const ObjectKey& key) {
+  const std::size_t dot = std::min(type.find('.'), type.size());
+  const std::string word = ToLower(type.substr(0, dot));
+  const std::string_view group = type.substr(std::min(dot + 1, type.size()));
+  const auto* const known = std::ranges::find(kShortNames, word, &Spelling::first);
+  const std::string_view plural = known == kShortNames.end() ? word : known->second;
+  if (plural != key.plural && PluralOf(word) != key.plural) return false;
+  // Keys of built-in resources do not name their groups. These resources win, as with kubectl.
+  if (key.group.empty()) return group.find('.') == std::string::npos || group.ends_with(".k8s.io");
+  return group.empty() ? !IsBuiltInResource(key.plural) : group == key.group;
+}
+
+}  // namespace warden::kubernetes

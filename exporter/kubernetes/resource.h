@@ -1,0 +1,63 @@
+// Where the API server stores its objects, and what the resources mean for a restore. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warden::kubernetes {
+
+inline constexpr std::string_view kObjectPrefix = "/registry/";
+inline constexpr std::string_view kNamespaces = "/registry/namespaces/";
+inline constexpr std::string_view kVolumes = "/registry/persistentvolumes/";
+inline constexpr std::string_view kServices = "/registry/services/specs/";
+inline constexpr std::string_view kDefinitions =
+    "/registry/apiextensions.k8s.io/customresourcedefinitions/";
+
+// The parts of a key /registry/[GROUP/]PLURAL/[NAMESPACE/]NAME. They refer to the key.
+struct ObjectKey {
+  std::string_view folder;      // the key up to the namespace or the name, with the last slash
+  std::string_view group;       // empty for most built-in resources
+  std::string_view plural;      // as kubectl spells it
+  std::string_view name_space;  // may be empty
+  std::string_view name;
+
+  // "pods", "widgets.example.com"
+  std::string Resource() const;
+  // The namespace that the object is in, or that it is.
+  std::string_view Scope() const { return is_namespace() ? name : name_space; }
+
+  bool is_namespace() const { return folder == kNamespaces; }
+  bool is_claim() const { return Is("persistentvolumeclaims"); }
+  // A CustomResourceDefinition describes the resource.
+  bool is_custom() const;
+  // Events and leases, which come and go all the time.
+  bool is_transient() const;
+  // Controllers make these objects from other objects, and replace them routinely.
+  bool is_derived() const;
+  // Claims, Secrets, ConfigMaps and service accounts, which a controller would create empty.
+  bool is_data() const;
+  // Pods, and the objects from which controllers make pods.
+  bool is_workload() const;
+
+  bool Is(std::string_view built_in) const { return group.empty() && plural == built_in; }
+};
+// nullopt: the key does not have the form of the API server.
+std::optional<ObjectKey> ParseKey(std::string_view key);
+
+// The resource of a key or of a prefix such as mvcc::PrefixOf returns. Empty: it is neither
+// built in nor of an API group, so its name may be private.
+std::string ResourceOfPrefix(std::string_view prefix);
+
+// The name of a key or a prefix in metrics: the longest of the `named` prefixes that it begins
+// with, its resource, or kOtherKeys.
+std::string PublicNameOf(std::string_view key, const std::vector<std::string>& named);
+inline constexpr std::string_view kOtherKeys = "other";
+
+// "ingress" becomes "ingresses".
+std::string PluralOf(std::string_view singular);
+// Whether kubectl would take `type` for the resource: "deploy", "Deployment", "deployments.apps".
+bool NamesResource(std::string_view type, const ObjectKey& key);
+
+}  // namespace warden::kubernetes
