@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/keys/forecast.h"
 #include "exporter/mvcc/record.h"
 
 namespace warden::cli {
@@ -50,6 +51,26 @@ Json LeftToJson(const std::vector<keys::LeftKey>& left) {
   return json;
 }
 
+void PrintLosses(Console& console, const std::vector<keys::Loss>& losses) {
+  if (losses.empty()) return;
+  console.out << "Kubernetes does not have " << Count(losses.size(), "object")
+              << " of the backup:\n";
+  std::vector<keys::Loss> sorted = losses;
+  std::ranges::stable_partition(sorted, &keys::Loss::is_failure);
+  for (std::size_t i = 0; i < std::min(sorted.size(), kKeysShown); ++i) {
+    console.out << "  " << mvcc::PrintableKey(sorted[i].key) << ": " << sorted[i].reason << "\n";
+  }
+  if (losses.size() > kKeysShown) {
+    console.out << "  and " << losses.size() - kKeysShown << " more; -w json lists all\n";
+  }
+}
+
+std::vector<std::string> PrintableKeys(const std::vector<std::string>& keys) {
+  std::vector<std::string> printable;
+  std::ranges::transform(keys, std::back_inserter(printable), mvcc::PrintableKey);
+  return printable;
+}
+
 std::string NameOfDifference(const keys::Difference& difference) {
   return difference.is_missing() ? "missing" : "changed";
 }
@@ -72,6 +93,11 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
     console.out << "and " << differences.size() - kKeysShown << " more; -w json lists all\n";
   }
   for (const std::string& remark : report.remarks) console.out << "NOTE  " << remark << "\n";
+  if (!report.related.empty()) {
+    console.out << "NOTE  --with-related also restores "
+                << keys::ListNames(PrintableKeys(report.related)) << "\n";
+  }
+  if (!report.is_applied) PrintLosses(console, report.losses);
   if (report.comparison.total.changed > 0 && !report.with_changed) {
     console.out << "Changed keys stay as they are; --changed writes their old values as well.\n";
   }
@@ -84,6 +110,7 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
 }
 
 void PrintRestored(Console& console, const keys::RestoreReport& report) {
+  if (report.is_applied) PrintLosses(console, report.losses);
   if (report.receipt.empty()) return;
   const keys::Restored& restored = report.restored;
   console.out << Count(restored.written, "key") << (restored.written == 1 ? " was" : " were")
@@ -108,12 +135,20 @@ Json ToJson(const keys::RestoreReport& report) {
     if (each.lease != 0) json["lease"] = FormatId(static_cast<std::uint64_t>(each.lease));
     listed.push_back(std::move(json));
   }
+  Json losses = Json::array();
+  for (const keys::Loss& each : report.losses) {
+    losses.push_back({{"key", mvcc::PrintableKey(each.key)},
+                      {"reason", each.reason},
+                      {"fails", each.is_failure}});
+  }
   Json json{{"cluster_id", FormatId(report.comparison.cluster_id)},
             {"revision", report.comparison.revision},
             {"total", CountsToJson(report.comparison.total)},
             {"prefixes", std::move(prefixes)},
             {"keys", std::move(listed)},
             {"remarks", report.remarks},
+            {"related", PrintableKeys(report.related)},
+            {"lost", std::move(losses)},
             {"applied", report.is_applied}};
   if (!report.is_applied) return json;
   json["written"] = report.restored.written;

@@ -1,6 +1,5 @@
 // `keys restore`: brings deleted keys back into a living cluster.
 #include <CLI/Validators.hpp>
-#include <algorithm>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -10,10 +9,13 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/cli/confirm.h"
 #include "exporter/cli/connection.h"
+#include "exporter/cli/key_flags.h"
 #include "exporter/cli/keys_report.h"
 #include "exporter/cli/progress.h"
-#include "exporter/cli/source_flags.h"
+#include "exporter/history/deletions.h"
+#include "exporter/keys/readability.h"
 
 namespace warden::cli {
 namespace {
@@ -27,65 +29,82 @@ struct KeysRestoreFlags {
   MomentFlags moment;
   std::string from;
   std::string destination;
-  std::vector<std::string> prefixes;
-  std::vector<std::string> namespaces;
-  std::vector<std::string> keys;
+  SelectorFlags selector;
+  EncryptionFlag encryption;
+  std::vector<std::string> ignored;
+  std::string settle = "3s";
   std::string leases = "drop";
   std::string receipt;
   int rate = 500;
   bool unproven = false;
   bool all = false;
+  bool before_deletion = false;
+  bool with_related = false;
   bool changed = false;
   bool apply = false;
   bool into_another_cluster = false;
 };
 
-Status CheckSelection(const KeysRestoreFlags& flags) {
-  const bool has_some = !flags.prefixes.empty() || !flags.namespaces.empty() || !flags.keys.empty();
-  if (flags.all == has_some) {
-    return {Code::kInvalidArgument,
-            flags.all
-                ? "--all cannot be used together with other keys"
-                : "no keys are selected: name the keys, or add --prefix, --namespace or --all"};
+Result<kubernetes::Selector> ReadSelection(const KeysRestoreFlags& flags) {
+  Result<kubernetes::Selector> selector = flags.selector.Read();
+  if (!selector.ok()) {
+    return Status(Code::kInvalidArgument, selector.error().message() + "; --all selects all keys");
   }
-  if (std::ranges::count(flags.prefixes, "") > 0) {
-    return {Code::kInvalidArgument,
-            "--prefix is empty (is a variable not set?); --all selects all keys"};
-  }
-  const bool has_empty =
-      std::ranges::count(flags.keys, "") + std::ranges::count(flags.namespaces, "") > 0;
-  return has_empty ? Status(Code::kInvalidArgument, "the name of a key or a namespace is empty")
-                   : Status();
+  if (flags.all == selector->empty()) return selector;
+  return Status(Code::kInvalidArgument,
+                flags.all
+                    ? "--all cannot be used together with other keys"
+                    : "no keys are selected: name the keys, or add --prefix, --namespace or --all");
 }
 
-keys::RestoreOptions ReadKeysOptions(const KeysRestoreFlags& flags,
-                                     const config::ClusterConfig& cluster) {
-  return {.selection = {.prefixes = flags.all ? std::vector<std::string>(1) : flags.prefixes,
-                        .keys = {flags.keys.begin(), flags.keys.end()}},
-          .namespaces = flags.namespaces,
-          .with_changed = flags.changed,
-          .keep_leases = flags.leases == "keep",
-          .is_preview = !flags.apply,
-          .allows_other_cluster = flags.into_another_cluster,
-          .configured_quota = cluster.quota_backend_bytes,
-          .lock_prefix = cluster.backup && cluster.backup->lock ? cluster.backup->lock->prefix : "",
-          .receipt = flags.receipt,
-          .keys_per_second = flags.rate};
+Result<keys::RestoreOptions> ReadKeysOptions(const KeysRestoreFlags& flags,
+                                             const kubernetes::Selector& selector,
+                                             const config::ClusterConfig& cluster) {
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::EncryptionKeys encryption, flags.encryption.Read());
+  WARDEN_ASSIGN_OR_RETURN(const Milliseconds settle_time,
+                          ParseDuration(flags.settle).WithContext("--settle"));
+  return keys::RestoreOptions{
+      .selection = {.prefixes = flags.all ? std::vector<std::string>(1) : selector.prefixes,
+                    .keys = selector.names},
+      .namespaces = selector.namespaces,
+      .with_changed = flags.changed,
+      .keep_leases = flags.leases == "keep",
+      .is_preview = !flags.apply,
+      .allows_other_cluster = flags.into_another_cluster,
+      .configured_quota = cluster.quota_backend_bytes,
+      .lock_prefix = cluster.backup && cluster.backup->lock ? cluster.backup->lock->prefix : "",
+      .receipt = flags.receipt,
+      .keys_per_second = flags.rate,
+      .encryption = std::move(encryption),
+      .ignored = flags.ignored,
+      .with_related = flags.with_related,
+      .is_after_deletion = flags.before_deletion,
+      .settle_time = settle_time};
 }
 
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
+  if (flags.from.empty() && !flags.before_deletion) {
+    return {Code::kInvalidArgument, "--from is required; give --from latest, or --before-deletion"};
+  }
+  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
+  WARDEN_ASSIGN_OR_RETURN(const keys::RestoreOptions options,
+                          ReadKeysOptions(flags, selector, target.cluster));
   const Interruption interruption;  // before all threads
   const auto edits = etcd::MakeEdits(target.options, clock);
   BackupTools tools(console);
-  const recovery_point::Request request{
-      .source = flags.from,
-      .target = flags.moment.target(),
-      .cluster = target.config_file.empty() ? nullptr : &target.cluster,
-      .destination = flags.destination,
-      .fetch = flags.identity.ForFetch(flags.unproven),
-      .prefers_backup = true,
-      .opens_keys = true};
+  recovery_point::Request request{.source = flags.from.empty() ? "latest" : flags.from,
+                                  .target = flags.moment.target(),
+                                  .cluster = target.config_file.empty() ? nullptr : &target.cluster,
+                                  .destination = flags.destination,
+                                  .fetch = flags.identity.ForFetch(flags.unproven),
+                                  .prefers_backup = true,
+                                  .opens_keys = true};
+  if (flags.before_deletion) {
+    WARDEN_ASSIGN_OR_RETURN(request,
+                            history::BeforeLastDeletion(request, selector, options.encryption,
+                                                        tools.ForRecovery(interruption.token())));
+  }
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
                           recovery_point::Open(request, tools.ForRecovery(interruption.token())));
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools.ForRecovery()));
@@ -94,7 +113,8 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .keys = point.snapshot->keys(),
       .revision = revision,
       .name = found.name,
-      .file = found.is_backup ? flags.from + " --config.file " + target.config_file : flags.from,
+      .file =
+          found.is_backup ? request.source + " --config.file " + target.config_file : flags.from,
       .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
       .lineage = found.lineage,
       .newer_values = &found.newer_values,
@@ -103,7 +123,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   PosixFiles own_files(PosixFiles::NewFiles::kOfCaller);
   ConsoleProgress progress(console, console.err);
   WARDEN_ASSIGN_OR_RETURN(keys::KeyRestorer restorer,
-                          keys::KeyRestorer::Prepare(source, ReadKeysOptions(flags, target.cluster),
+                          keys::KeyRestorer::Prepare(source, options,
                                                      {*cluster, *edits, own_files, clock, progress,
                                                       interruption.token(), target.timeout}));
   const bool is_json = flags.format.format() == Format::kJson;
@@ -119,11 +139,25 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
-  if (const Status selected = CheckSelection(flags); !selected.ok()) {
-    return Fail(console, kUsage, selected);
-  }
-  const Status done = RestoreKeys(console, flags, clock, target);
-  return done.ok() ? kSuccess : FailOnFlags(console, done);
+  return ExitCode(console, RestoreKeys(console, flags, clock, target));
+}
+
+void DeclareObjectFlags(CLI::App& app, KeysRestoreFlags& flags) {
+  app.add_flag("--with-related", flags.with_related,
+               "Also restore the missing objects that the preview names: owners, owned objects, "
+               "namespaces, definitions and retained volumes");
+  flags.encryption.Declare(app);
+  app.add_option("--ignore", flags.ignored,
+                 "Write values although the API server may be unable to read them: encryption, "
+                 "version")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(OneOf({std::string(keys::kEncryptionCheck), std::string(keys::kVersionCheck)}))
+      ->type_name("CHECK");
+  app.add_option("--settle", flags.settle,
+                 "After this time, check that Kubernetes has kept the written objects")
+      ->type_name("DURATION")
+      ->capture_default_str();
 }
 
 }  // namespace
@@ -133,27 +167,14 @@ Run DeclareKeysRestore(CLI::App& app) {
   app.add_option("--from", flags->from,
                  "Snapshot file, packed or not, the id of a backup, or "
                  "\"latest\": the newest backup, or with --at-time or --at-revision that state of "
-                 "the archive")
-      ->required()
+                 "the archive. Default with --before-deletion: latest")
       ->type_name("SNAPSHOT|BACKUP-ID");
-  app.add_option(
-         "--destination", flags->destination,
-         "Destination from which to read what is missing or damaged in the backup directory")
-      ->type_name("NAME");
-  app.add_flag("--unproven", flags->unproven,
-               "With --destination: also accept files without proof of origin");
-  const auto add_list = [&](const char* name, std::vector<std::string>& values, const char* help) {
-    return app.add_option(name, values, help)->allow_extra_args(false);  // keys can follow
-  };
-  add_list("--prefix", flags->prefixes,
-           "Restore the keys that begin with this prefix; can be given several times")
-      ->type_name("PREFIX");
-  add_list("--namespace", flags->namespaces,
-           "Restore this namespace of Kubernetes and its objects; can be given several times")
-      ->type_name("NAME");
-  app.add_option("KEY", flags->keys, "Restore these keys")->type_name("KEY");
+  DeclareDestination(app, flags->destination, flags->unproven);
+  flags->selector.Declare(app, "Restore");
   app.add_flag("--all", flags->all, "Restore all keys of the snapshot");
   flags->moment.Declare(app, "Restore");
+  DeclareBeforeDeletion(app, flags->before_deletion, "Restore");
+  DeclareObjectFlags(app, *flags);
   app.add_flag("--changed", flags->changed,
                "Also write the old values of keys that the cluster has with another value");
   app.add_option("--leases", flags->leases,
@@ -187,6 +208,7 @@ Run DeclareKeysRestore(CLI::App& app) {
       "key that another client writes meanwhile is left alone. Values are never printed. The\n"
       "receipt contains the replaced values, so protect it like a backup. The user needs the role\n"
       "root, or the permission readwrite on the keys.\n"
+      "  etcd-warden keys restore --before-deletion --namespace shop\n"
       "  etcd-warden keys restore --from latest --prefix /registry/secrets/shop/");
   return OnTarget(std::move(flags), RunKeysRestore);
 }

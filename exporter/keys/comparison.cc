@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "exporter/kubernetes/resource.h"
 #include "exporter/mvcc/census.h"
 #include "exporter/mvcc/key_table.h"
 
@@ -20,6 +21,7 @@ struct Sought {
   std::string key;
   std::size_t place = 0;          // among the selected keys, in the order of the snapshot
   std::int64_t mod_revision = 0;  // 0: the cluster lacks the key
+  std::int64_t create_revision = 0;
   std::uint64_t value_hash = 0;
 };
 
@@ -95,6 +97,7 @@ class LivingReader {
       while (next < sought.size() && sought[next].key < entry.key) ++next;
       if (next == sought.size() || sought[next].key != entry.key) continue;
       sought[next].mod_revision = entry.mod_revision;
+      sought[next].create_revision = entry.create_revision;
       sought[next++].value_hash = mvcc::HashOf(entry.value);
     }
     return next;
@@ -106,6 +109,7 @@ class LivingReader {
 
 struct Living {
   std::int64_t mod_revision = 0;
+  std::int64_t create_revision = 0;
   std::uint64_t value_hash = 0;
 };
 
@@ -123,8 +127,14 @@ Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& select
   std::ranges::sort(sought, {}, &Sought::key);
   WARDEN_RETURN_IF_ERROR(LivingReader(tools, comparison).Read(selection, sought));
   std::vector<Living> living(sought.size());
-  for (const Sought& each : sought) living[each.place] = {each.mod_revision, each.value_hash};
+  for (const Sought& each : sought) {
+    living[each.place] = {each.mod_revision, each.create_revision, each.value_hash};
+  }
   return living;
+}
+
+bool IsObject(const Difference& difference) {
+  return difference.key.starts_with(kubernetes::kObjectPrefix);
 }
 
 void AddTo(const Difference& difference, bool is_to_write, Counts& counts) {
@@ -159,15 +169,35 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
                               .value_bytes = record.value.size(),
                               .lease = record.lease,
                               .create_revision = record.create_revision,
-                              .mod_revision = found.mod_revision};
+                              .mod_revision = found.mod_revision,
+                              .living_since = found.create_revision};
         const bool is_to_write = difference.is_missing() || with_changed;
         AddTo(difference, is_to_write, prefix);
         AddTo(difference, is_to_write, comparison.total);
-        if (is_to_write) comparison.differences.push_back(std::move(difference));
+        if (is_to_write) {
+          comparison.differences.push_back(std::move(difference));
+        } else if (found.create_revision != record.create_revision && IsObject(difference)) {
+          comparison.recreated.push_back(std::move(difference));
+        }
         return Status();
       },
       tools.stop));
   return comparison;
+}
+
+Status ForEachObject(const Past& past, const std::vector<Difference>& differences,
+                     const std::stop_token& stop,
+                     const std::function<void(const mvcc::Record&, const Difference*)>& visitor) {
+  if (std::ranges::none_of(differences, IsObject)) return {};
+  auto next = differences.begin();
+  return past.ForEach(
+      [&](const mvcc::Entry& entry) {
+        const bool differs = next != differences.end() && entry.number == next->number;
+        const Difference* own = differs ? &*next++ : nullptr;
+        if (entry.record.key.starts_with(kubernetes::kObjectPrefix)) visitor(entry.record, own);
+        return Status();
+      },
+      stop);
 }
 
 Result<std::optional<etcd::KeyEntry>> ReadKey(etcd::Edits& edits, const std::string& key,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <stop_token>
@@ -11,6 +12,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/etcd/edits.h"
 #include "exporter/keys/selection.h"
+#include "exporter/kubernetes/encryption.h"
 
 namespace warden::keys {
 
@@ -22,6 +24,7 @@ struct Difference {
   std::int64_t lease = 0;            // in the snapshot; 0: none
   std::int64_t create_revision = 0;  // in the snapshot
   std::int64_t mod_revision = 0;     // in the cluster; 0: the key is missing
+  std::int64_t living_since = 0;     // the create_revision in the cluster
 
   bool is_missing() const { return mod_revision == 0; }
   std::uint64_t bytes() const { return key.size() + value_bytes; }
@@ -40,6 +43,8 @@ struct Counts {
 
 struct Comparison {
   std::vector<Difference> differences;  // only those to write, by `number`
+  // Objects that are not to write, although their keys were created again; by `number`.
+  std::vector<Difference> recreated;
   std::map<std::string, Counts> prefixes;
   Counts total;
   std::uint64_t cluster_id = 0;  // of the living cluster
@@ -51,6 +56,7 @@ struct CompareTools {
   const Clock& clock;
   std::stop_token stop;
   Milliseconds call_timeout{10'000};
+  kubernetes::EncryptionKeys encryption = {};
 
   Deadline Within() const { return {.at = clock.Steady() + call_timeout, .stop = stop}; }
 };
@@ -60,6 +66,12 @@ struct CompareTools {
 // write as well. Fails as Edits::Read or Past::ForEach.
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
                            const CompareTools& tools);
+
+// Visits the keys of the snapshot below /registry/, each with its difference or nullptr. Visits
+// nothing if no difference is such a key. Fails as Past::ForEach.
+Status ForEachObject(const Past& past, const std::vector<Difference>& differences,
+                     const std::stop_token& stop,
+                     const std::function<void(const mvcc::Record&, const Difference*)>& visitor);
 
 // The key as the cluster has it now; nullopt: there is no such key.
 Result<std::optional<etcd::KeyEntry>> ReadKey(etcd::Edits& edits, const std::string& key,

@@ -7,72 +7,61 @@
 #include <utility>
 
 #include "exporter/base/text.h"
-#include "exporter/keys/object.h"
+#include "exporter/keys/living.h"
+#include "exporter/keys/related.h"
+#include "exporter/kubernetes/resource.h"
 #include "exporter/mvcc/record.h"
 
 namespace warden::keys {
 namespace {
 
-// Of values that the API server encrypts.
-constexpr std::string_view kEncryptedMark = "k8s:enc:";
-constexpr std::size_t kNamesShown = 5;
-
-struct RestoredObject {
-  std::size_t index = 0;  // of its difference
-  Object object;
-};
+using kubernetes::kNamespaces;
+using kubernetes::Object;
+using kubernetes::Owner;
 using Objects = std::vector<const RestoredObject*>;
-using Uids = std::set<std::string, std::less<>>;
 
-std::string ListNames(const std::vector<std::string>& names) {
-  const auto shown = static_cast<std::ptrdiff_t>(std::min(names.size(), kNamesShown));
-  const std::string first = Join({names.begin(), names.begin() + shown}, ", ");
-  if (names.size() <= kNamesShown) return first;
-  return first + " and " + std::to_string(names.size() - kNamesShown) + " more";
+bool IsEncrypted(std::string_view value) {
+  return !kubernetes::EncryptionMark(value).empty();
 }
 
 class Forecaster {
  public:
   Forecaster(const Past& past, const std::vector<Difference>& differences,
              const CompareTools& tools)
-      : past_(past), differences_(differences), tools_(tools) {
-    forecast_.ranks.resize(differences.size());
-  }
+      : past_(past), differences_(differences), tools_(tools), living_(tools) {}
 
   Result<Forecast> Run(bool drops_leases) {
     WARDEN_RETURN_IF_ERROR(ReadObjects());
     WARDEN_RETURN_IF_ERROR(FindOtherOwners());
     AskForOwners();
-    RankByOwners();
+    forecast_.ranks =
+        RankDifferences(differences_, objects_, encrypted_.empty() ? Uids() : unclear_uids_);
     RemarkOnOwners();
     RemarkOnDeleted();
     RemarkOnNamespaces();
+    WARDEN_RETURN_IF_ERROR(LookBeyondSelection(past_, differences_, tools_, forecast_));
     if (drops_leases) RemarkOnLeases();
-    if (!doubt_.empty()) {
-      forecast_.remarks.push_back("not all owners and namespaces could be checked: " + doubt_);
+    if (!living_.doubt().empty()) {
+      forecast_.remarks.push_back("not all owners and namespaces could be checked: " +
+                                  living_.doubt());
     }
     return std::move(forecast_);
   }
 
  private:
   Status ReadObjects() {
-    auto next = differences_.begin();
-    return past_.ForEach(
-        [&](const mvcc::Entry& entry) {
-          if (next == differences_.end() || entry.number != next->number) return Status();
-          const auto index = static_cast<std::size_t>(next++ - differences_.begin());
-          if (!entry.record.key.starts_with(kObjectPrefix)) return Status();
-          if (std::optional<Object> object = ParseObject(entry.record.value)) {
-            restored_uids_.insert(object->uid);
-            objects_.push_back({.index = index, .object = *std::move(object)});
-            return Status();
-          }
-          if (entry.record.key.starts_with(kNamespaces)) return Status();
-          forecast_.ranks[index] = kRankByAge;
-          if (entry.record.value.starts_with(kEncryptedMark)) encrypted_.push_back(index);
-          return Status();
-        },
-        tools_.stop);
+    const auto read = [&](const mvcc::Record& record, const Difference* own) {
+      if (own == nullptr) return;
+      const auto index = static_cast<std::size_t>(own - differences_.data());
+      const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
+      if (std::optional<Object> object = kubernetes::ParseObject(value)) {
+        restored_uids_.insert(object->uid);
+        objects_.push_back({.index = index, .object = *std::move(object)});
+      } else if (IsEncrypted(value) && !record.key.starts_with(kNamespaces)) {
+        encrypted_.push_back(index);
+      }
+    };
+    return ForEachObject(past_, differences_, tools_.stop, read);
   }
 
   // An owner is older than its objects, so the snapshot has each owner that can still exist.
@@ -85,15 +74,13 @@ class Forecaster {
     }
     if (wanted.empty()) return {};
     bool has_encrypted = false;
-    WARDEN_RETURN_IF_ERROR(past_.ForEach(
-        [&](const mvcc::Entry& entry) {
-          if (!entry.record.key.starts_with(kObjectPrefix)) return Status();
-          const std::optional<Object> object = ParseObject(entry.record.value);
-          if (object && wanted.erase(object->uid) > 0) owner_keys_[object->uid] = entry.record.key;
-          has_encrypted = has_encrypted || entry.record.value.starts_with(kEncryptedMark);
-          return Status();
-        },
-        tools_.stop));
+    const auto find = [&](const mvcc::Record& record, const Difference* /*own*/) {
+      const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
+      const std::optional<Object> object = kubernetes::ParseObject(value);
+      if (object && wanted.erase(object->uid) > 0) owner_keys_[object->uid] = record.key;
+      has_encrypted = has_encrypted || IsEncrypted(value);
+    };
+    WARDEN_RETURN_IF_ERROR(ForEachObject(past_, differences_, tools_.stop, find));
     // The other owners may be among the encrypted objects.
     if (has_encrypted) unclear_uids_.insert(wanted.begin(), wanted.end());
     return {};
@@ -101,53 +88,14 @@ class Forecaster {
 
   void AskForOwners() {
     for (const auto& [uid, key] : owner_keys_) {
-      bool is_encrypted = false;
-      const std::optional<Object> owner = ReadObject(key, &is_encrypted);
-      const bool is_unknown = !owner && !doubt_.empty();
-      if (is_encrypted) {
+      const std::optional<std::string> value = living_.Read(key);
+      const Object owner = kubernetes::ParseObject(value.value_or("")).value_or(Object());
+      if (value && IsEncrypted(*value)) {
         unclear_uids_.insert(uid);
-      } else if (is_unknown || (owner && owner->uid == uid && !owner->is_being_deleted)) {
+      } else if (value ? owner.uid == uid && !owner.is_being_deleted : !living_.doubt().empty()) {
         lasting_uids_.insert(uid);
-      }
-    }
-  }
-
-  // nullopt: the cluster does not have the object, or `doubt_` says why this is unknown.
-  std::optional<Object> ReadObject(const std::string& key, bool* is_encrypted = nullptr) {
-    if (!doubt_.empty()) return std::nullopt;
-    const auto found = ReadKey(tools_.edits, key, tools_.Within());
-    if (!found.ok()) doubt_ = found.error().message();
-    if (!found.ok() || !*found) return std::nullopt;
-    if (is_encrypted != nullptr) *is_encrypted = (*found)->value.starts_with(kEncryptedMark);
-    return ParseObject((*found)->value).value_or(Object());
-  }
-
-  // Each object comes behind all of its owners that are restored: if another owner exists, the
-  // garbage collector removes the missing owners from the object for ever.
-  void RankByOwners() {
-    Uids waiting = restored_uids_;
-    if (!encrypted_.empty()) waiting.insert(unclear_uids_.begin(), unclear_uids_.end());
-    const auto must_wait = [&](const RestoredObject& each) {
-      return std::ranges::any_of(each.object.owners, [&](const Owner& owner) {
-        return owner.uid != each.object.uid && waiting.contains(owner.uid);
-      });
-    };
-    Objects left = AllObjects();
-    Objects ready;
-    for (int rank = 1; !left.empty(); ++rank) {  // namespaces have rank 0
-      ready.clear();
-      std::erase_if(left, [&](const RestoredObject* each) {
-        if (must_wait(*each)) return false;
-        ready.push_back(each);
-        return true;
-      });
-      // What remains belongs to encrypted objects, or to itself.
-      const bool is_last = ready.empty();
-      if (is_last) ready.swap(left);
-      for (const RestoredObject* each : ready) {
-        const bool is_namespace = differences_[each->index].key.starts_with(kNamespaces);
-        forecast_.ranks[each->index] = is_namespace ? 0 : is_last ? kRankByAge : rank;
-        waiting.erase(each->object.uid);
+      } else if (!value) {
+        forecast_.related.insert(key);
       }
     }
   }
@@ -226,13 +174,17 @@ class Forecaster {
                                 Count(static_cast<std::uint64_t>(count), "object") +
                                 " again, because the deletion had begun before the backup: " +
                                 KeyOf(*std::ranges::find_if(objects_, is_deleted)) +
-                                "; restore from an older backup or with --at-revision");
+                                "; restore with --before-deletion, or from an older backup");
   }
 
   void RemarkOnNamespaces() {
     std::map<std::string, const Object*> restored;  // namespaces by name
     std::set<std::string> names;
     const Object encrypted;
+    for (const std::size_t index : encrypted_) {
+      const auto key = kubernetes::ParseKey(differences_[index].key);
+      if (key && !key->name_space.empty()) names.emplace(key->name_space);
+    }
     for (const Difference& each : differences_) {
       if (each.key.starts_with(kNamespaces)) {
         restored[each.key.substr(kNamespaces.size())] = &encrypted;
@@ -249,10 +201,12 @@ class Forecaster {
       std::optional<Object> found;
       if (const auto own = restored.find(name); own != restored.end()) {
         found = *own->second;
-      } else {
-        found = ReadObject(std::string(kNamespaces) + name);
+      } else if (const auto value = living_.Read(std::string(kNamespaces) + name)) {
+        found = kubernetes::ParseObject(*value).value_or(Object());
+      } else if (living_.doubt().empty()) {
+        missing.push_back(ToSingleLine(name));
+        forecast_.related.insert(std::string(kNamespaces) + name);
       }
-      if (!found && doubt_.empty()) missing.push_back(ToSingleLine(name));
       if (found && found->is_being_deleted) deleted.push_back(ToSingleLine(name));
     }
     if (!missing.empty()) {
@@ -290,17 +244,26 @@ class Forecaster {
   const Past& past_;
   const std::vector<Difference>& differences_;
   const CompareTools& tools_;
+  LivingObjects living_;
   std::vector<RestoredObject> objects_;
   std::vector<std::size_t> encrypted_;  // differences whose owners are unknown
   Uids restored_uids_;
   std::map<std::string, std::string> owner_keys_;  // in the snapshot, by uid
   Uids lasting_uids_;
   Uids unclear_uids_;  // owners that can be encrypted, in the snapshot or in the cluster
-  std::string doubt_;  // why the cluster did not answer; empty: it did
+  std::string buffer_;  // for a decrypted value
   Forecast forecast_;
 };
 
 }  // namespace
+
+std::string ListNames(const std::vector<std::string>& names) {
+  constexpr std::size_t kNamesShown = 5;
+  const auto shown = static_cast<std::ptrdiff_t>(std::min(names.size(), kNamesShown));
+  std::string first = Join({names.begin(), names.begin() + shown}, ", ");
+  if (names.size() <= kNamesShown) return first;
+  return first + " and " + std::to_string(names.size() - kNamesShown) + " more";
+}
 
 Result<Forecast> Foresee(const Past& past, const std::vector<Difference>& differences,
                          bool drops_leases, const CompareTools& tools) {

@@ -1,28 +1,27 @@
-// What will happen to keys after they were written. Kubernetes deletes objects whose owners do not
-// exist, at once: so owners must be written first, and the user must know of missing owners.
-//
-// Encrypted objects hide their owners. They are written last, one after the other in the order of
-// their creation.
+// What will happen to keys after they were written: in which order Kubernetes keeps them, and what
+// the user must know of missing owners and namespaces.
 #pragma once
 
-#include <limits>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "exporter/keys/comparison.h"
+#include "exporter/keys/order.h"
 
 namespace warden::keys {
-
-// Nobody knows the owners of encrypted objects. So keys with this rank come last, in the order of
-// their creation: most owners are older than their objects.
-inline constexpr int kRankByAge = std::numeric_limits<int>::max();
 
 struct Forecast {
   // For each difference: keys with a lower rank must be written first.
   std::vector<int> ranks;
   // Sentences for people; empty if nothing is known to happen.
   std::vector<std::string> remarks;
+  // Keys outside of the selection that the cluster lacks, and that can come back with it.
+  std::set<std::string> related;
 };
+
+// "a, b, c, d, e and 3 more"
+std::string ListNames(const std::vector<std::string>& names);
 
 // Looks for owners and namespaces among the differences, in the snapshot and in the cluster. If the
 // cluster refuses an answer, a remark says so. Fails as Past::ForEach.

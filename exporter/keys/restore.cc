@@ -5,7 +5,8 @@
 #include <tuple>
 #include <utility>
 
-#include "exporter/keys/forecast.h"
+#include "exporter/keys/order.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
 namespace {
@@ -34,8 +35,13 @@ class Restorer {
         restored_(restored),
         after_(plan.revision) {}
 
-  // From now on, each write waits for the one before.
-  void KeepOrder() { order_ = Order::kKept; }
+  // Keys of another rank are written only after all earlier keys.
+  Status EnterRank(int rank) {
+    if (rank == rank_) return {};
+    WARDEN_RETURN_IF_ERROR(Flush());
+    rank_ = rank;
+    return {};
+  }
 
   Status Add(const Difference& difference, std::string value) {
     edits_.push_back({.key = difference.key,
@@ -54,10 +60,11 @@ class Restorer {
     if (!edits.empty()) {
       WARDEN_RETURN_IF_ERROR(tools_.receipt.Add(announced));
       const std::size_t first = std::exchange(numbered_, numbered_ + edits.size());
-      WARDEN_RETURN_IF_ERROR(transactions_.Make(
-          edits, order_, tools_.stop, [&](std::size_t place, Ending ending, std::int64_t revision) {
-            return Take(edits[place], first + place, ending, revision);
-          }));
+      WARDEN_RETURN_IF_ERROR(
+          transactions_.Make(edits, rank_ == kRankByAge ? Order::kKept : Order::kAny, tools_.stop,
+                             [&](std::size_t place, Ending ending, std::int64_t revision) {
+                               return Take(edits[place], first + place, ending, revision);
+                             }));
     }
     bytes_done_ += bytes;
     if (tools_.progress) tools_.progress(bytes_done_, bytes_total_);
@@ -98,6 +105,7 @@ class Restorer {
       return tools_.receipt.Left(number);
     }
     ++restored_.written;
+    if (edit.key.starts_with(kubernetes::kObjectPrefix)) restored_.objects[edit.key] = revision;
     restored_.bytes += edit.key.size() + edit.value->size();
     return tools_.receipt.Written(number, revision);
   }
@@ -108,7 +116,7 @@ class Restorer {
   const std::uint64_t bytes_total_;
   Transactions transactions_;
   Restored& restored_;
-  Order order_ = Order::kAny;
+  int rank_ = 0;
   std::vector<etcd::Edit> edits_;
   std::uint64_t bytes_ = 0;  // of `edits_`
   std::uint64_t bytes_done_ = 0;
@@ -131,11 +139,15 @@ Status ForEachValue(const Past& past, const Wanted& wanted, const std::stop_toke
       stop);
 }
 
-// Each pass over the snapshot collects as many values as may be in memory.
-Status RestoreByAge(const Past& past, Wanted wanted, const std::stop_token& stop,
-                    Restorer& restorer) {
-  std::ranges::sort(wanted, {}, [](const Difference* each) {
-    return std::tuple(each->create_revision, each->number);
+// Each pass over the snapshot collects as many values as may be in memory. So the controllers get
+// no time between two ranks.
+Status RestoreInOrder(const Past& past, const RestorePlan& plan, Wanted wanted,
+                      const std::stop_token& stop, Restorer& restorer) {
+  const auto rank_of = [&](const Difference* each) {
+    return plan.ranks[static_cast<std::size_t>(each - plan.differences.data())];
+  };
+  std::ranges::sort(wanted, {}, [&](const Difference* each) {
+    return std::tuple(rank_of(each), each->create_revision, each->number);
   });
   for (auto begin = wanted.begin(); begin != wanted.end();) {
     auto end = begin;
@@ -152,6 +164,7 @@ Status RestoreByAge(const Past& past, Wanted wanted, const std::stop_token& stop
           return Status();
         }));
     for (; begin != end; ++begin) {
+      WARDEN_RETURN_IF_ERROR(restorer.EnterRank(rank_of(*begin)));
       WARDEN_RETURN_IF_ERROR(restorer.Add(**begin, std::move(values[(*begin)->number])));
     }
   }
@@ -167,25 +180,18 @@ bool Restored::has_failed() const {
 
 Status Restore(const Past& past, const RestorePlan& plan, const RestoreWishes& wishes,
                const RestoreTools& tools, Restored& restored) {
-  std::map<int, Wanted> by_rank;
+  Wanted unordered;
+  Wanted ordered;
   for (std::size_t i = 0; i < plan.differences.size(); ++i) {
-    by_rank[plan.ranks[i]].push_back(&plan.differences[i]);
+    (plan.ranks[i] == 0 ? unordered : ordered).push_back(&plan.differences[i]);
   }
   Restorer restorer(plan, wishes, tools, restored);
-  // A pass over the snapshot for each rank: there are few, and the values may not fit in memory.
-  for (const auto& [rank, wanted] : by_rank) {
-    if (rank == kRankByAge) {
-      restorer.KeepOrder();
-      WARDEN_RETURN_IF_ERROR(RestoreByAge(past, wanted, tools.stop, restorer));
-    } else {
-      WARDEN_RETURN_IF_ERROR(ForEachValue(past, wanted, tools.stop,
-                                          [&](const Difference& each, std::string_view value) {
-                                            return restorer.Add(each, std::string(value));
-                                          }));
-    }
-    WARDEN_RETURN_IF_ERROR(restorer.Flush());
-  }
-  return {};
+  const auto add = [&](const Difference& each, std::string_view value) {
+    return restorer.Add(each, std::string(value));
+  };
+  if (!unordered.empty()) WARDEN_RETURN_IF_ERROR(ForEachValue(past, unordered, tools.stop, add));
+  WARDEN_RETURN_IF_ERROR(RestoreInOrder(past, plan, std::move(ordered), tools.stop, restorer));
+  return restorer.Flush();
 }
 
 std::size_t LeaveOutEnded(const std::set<std::int64_t>& leases,

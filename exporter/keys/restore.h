@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <stop_token>
 #include <string>
@@ -32,6 +33,8 @@ struct Restored {
   std::uint64_t written = 0;
   std::uint64_t bytes = 0;  // of the keys and values that were written
   std::vector<LeftKey> left;
+  std::map<std::string, std::int64_t>
+      objects;  // the written keys of Kubernetes, with the revisions
 
   // Whether etcd refused keys that a restore should have written.
   bool has_failed() const;
@@ -40,7 +43,7 @@ struct Restored {
 // What to write.
 struct RestorePlan {
   std::vector<Difference> differences;  // by `number`
-  std::vector<int> ranks;               // of each: keys with a lower rank come first, see Forecast
+  std::vector<int> ranks;               // of each: keys with a lower rank come first, see order.h
   std::int64_t revision = 0;            // of the cluster, when it was compared
 };
 

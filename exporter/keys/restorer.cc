@@ -12,6 +12,7 @@
 #include "exporter/etcd/metrics_reader.h"
 #include "exporter/etcd/observe_all.h"
 #include "exporter/keys/forecast.h"
+#include "exporter/keys/readability.h"
 #include "exporter/keys/room.h"
 
 namespace warden::keys {
@@ -50,11 +51,11 @@ std::string DescribeClusterMismatch(const RestoreSource& source, std::uint64_t l
 
 // Says how to get the values that the archive has and the backup lacks; empty: there are none.
 std::string DescribeNewerValues(const RestoreSource& source, const RestoreOptions& options,
-                                const Comparison& comparison) {
+                                const std::vector<Difference>& differences) {
   if (source.newer_values == nullptr) return "";
   // The archive can lack the deletion of a key, because it lags or has stopped.
   std::set<std::string_view> to_write;
-  for (const Difference& each : comparison.differences) {
+  for (const Difference& each : differences) {
     if (source.newer_values->contains(each.key)) to_write.insert(each.key);
   }
   std::size_t count = 0;
@@ -71,10 +72,13 @@ std::string DescribeNewerValues(const RestoreSource& source, const RestoreOption
   if (deletions.empty()) return text + "--from latest with --at-time TIME restores such values";
   const std::string before =
       "--from latest --at-revision " + std::to_string(*deletions.begin() - 1);
-  if (deletions.size() == 1) return text + before + " restores the values from before the deletion";
+  if (deletions.size() == 1) {
+    return text + "--before-deletion or " + before +
+           " restores the values from before the deletion";
+  }
   return text + "such keys were deleted between revision " + std::to_string(*deletions.begin()) +
-         " and revision " + std::to_string(*deletions.rbegin()) + ". Use " + before +
-         ", or --at-time with the time before the accident";
+         " and revision " + std::to_string(*deletions.rbegin()) + ". Use --before-deletion, " +
+         before + ", or --at-time with the time before the accident";
 }
 
 Result<ReceiptWriter> CreateReceipt(Files& files, const Files::Path& path,
@@ -110,32 +114,68 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
   Selection& selection = options_.selection;
   selection.never.emplace_back(kLockKeys);
   if (!options_.lock_prefix.empty()) selection.never.push_back(options_.lock_prefix + "/");
-  for (const std::string& name : options_.namespaces) {
-    WARDEN_RETURN_IF_ERROR(AddNamespace(past_, name, context_.stop, selection));
+  WARDEN_RETURN_IF_ERROR(ResolveNames(past_, options_.namespaces, context_.stop, selection));
+  const CompareTools tools = MakeCompareTools();
+  WARDEN_RETURN_IF_ERROR(PlanKeys(tools));
+  // Related keys can have further related keys.
+  while (options_.with_related && !report_.related.empty()) {
+    selection.keys.insert(report_.related.begin(), report_.related.end());
+    WARDEN_RETURN_IF_ERROR(PlanKeys(tools));
   }
-  const CompareTools tools{.edits = context_.edits,
-                           .clock = context_.clock,
-                           .stop = context_.stop,
-                           .call_timeout = context_.call_timeout};
-  WARDEN_ASSIGN_OR_RETURN(report_.comparison,
-                          Compare(past_, selection, options_.with_changed, tools));
-  const std::string newer = DescribeNewerValues(source, options_, report_.comparison);
-  if (!newer.empty()) report_.remarks.push_back(newer);
+  const std::string newer = DescribeNewerValues(source, options_, report_.plan.differences);
+  if (!newer.empty()) report_.remarks.insert(report_.remarks.begin(), newer);
   if (report_.comparison.total.all() == 0) {
     return {Code::kNotFound,
             source.name + " has none of these keys at this revision; `etcd-warden snapshot keys " +
                 source.file + "` lists the keys that it has" + (newer.empty() ? "" : "; " + newer)};
   }
+  WARDEN_ASSIGN_OR_RETURN(report_.losses, FindReplaced(past_, report_.comparison.recreated,
+                                                       options_.is_after_deletion, tools));
+  WARDEN_RETURN_IF_ERROR(CheckCluster(source));
+  return CheckReadability(tools);
+}
+
+CompareTools KeyRestorer::MakeCompareTools() const {
+  return {.edits = context_.edits,
+          .clock = context_.clock,
+          .stop = context_.stop,
+          .call_timeout = context_.call_timeout,
+          .encryption = options_.encryption};
+}
+
+Status KeyRestorer::PlanKeys(const CompareTools& tools) {
+  report_ = {};
+  WARDEN_ASSIGN_OR_RETURN(report_.comparison,
+                          Compare(past_, options_.selection, options_.with_changed, tools));
   report_.with_changed = options_.with_changed;
   report_.is_applied = !options_.is_preview;
   report_.plan.differences = std::exchange(report_.comparison.differences, {});
   report_.plan.revision = report_.comparison.revision;
   if (options_.keep_leases) WARDEN_RETURN_IF_ERROR(CheckLeases(tools.Within()));
-  WARDEN_RETURN_IF_ERROR(CheckCluster(source));
   WARDEN_ASSIGN_OR_RETURN(Forecast forecast,
                           Foresee(past_, report_.plan.differences, !options_.keep_leases, tools));
   report_.plan.ranks = std::move(forecast.ranks);
   std::ranges::move(forecast.remarks, std::back_inserter(report_.remarks));
+  std::erase_if(forecast.related, [&](const std::string& key) {
+    return options_.selection.Contains(key) || options_.selection.keys.contains(key);
+  });
+  report_.related = {forecast.related.begin(), forecast.related.end()};
+  return {};
+}
+
+Status KeyRestorer::CheckReadability(const CompareTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<Obstacle> obstacles,
+                          FindUnreadable(past_, report_.plan.differences, tools));
+  for (const Obstacle& each : obstacles) {
+    const bool is_ignored = std::ranges::count(options_.ignored, each.check) > 0;
+    std::string text = each.text;
+    if (!is_ignored) {
+      text += ". Such a value breaks the API server, so it is written only with --ignore ";
+      text += each.check;
+    }
+    if (!is_ignored && !options_.is_preview) return {Code::kFailedPrecondition, text};
+    report_.remarks.push_back(text);
+  }
   return {};
 }
 
@@ -179,7 +219,27 @@ Status KeyRestorer::RefuseOrRemark(const std::string& obstacle) {
 }
 
 Status KeyRestorer::Execute() {
-  if (options_.is_preview || report_.plan.differences.empty()) return {};
+  if (options_.is_preview) return {};
+  const Status written = report_.plan.differences.empty() ? Status() : WriteKeys();
+  std::ranges::move(ListOvertaken(report_.restored, report_.plan.differences),
+                    std::back_inserter(report_.losses));
+  WARDEN_RETURN_IF_ERROR(written);
+  WARDEN_RETURN_IF_ERROR(LookAgain().WithContext(
+      "the keys are written, but it is unknown whether Kubernetes has kept them"));
+  return JudgeLosses(report_.losses);
+}
+
+Status KeyRestorer::LookAgain() {
+  if (report_.restored.objects.empty()) return {};
+  Pause(options_.settle_time, context_.stop);
+  WARDEN_ASSIGN_OR_RETURN(
+      const std::vector<Loss> undone,
+      FindUndone(past_, options_.selection, report_.restored, MakeCompareTools()));
+  report_.losses.insert(report_.losses.end(), undone.begin(), undone.end());
+  return {};
+}
+
+Status KeyRestorer::WriteKeys() {
   const Clock& clock = context_.clock;
   const bool is_named = !options_.receipt.empty();
   const Files::Path path = std::filesystem::absolute(

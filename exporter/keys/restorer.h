@@ -12,6 +12,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/base/progress.h"
 #include "exporter/etcd/cluster.h"
+#include "exporter/keys/losses.h"
 #include "exporter/keys/undo.h"
 
 namespace warden::keys {
@@ -31,7 +32,7 @@ struct RestoreSource {
 
 struct RestoreOptions {
   Selection selection;
-  std::vector<std::string> namespaces = {};  // of Kubernetes; they extend the selection
+  std::vector<std::string> namespaces = {};  // of Kubernetes; see ResolveNames
   bool with_changed = false;                 // also write the old values of changed keys
   bool keep_leases = false;
   bool is_preview = true;  // write nothing; obstacles to writes are then remarks and not failures
@@ -40,6 +41,12 @@ struct RestoreOptions {
   std::string lock_prefix = {};  // of the configured backup lock, whose keys are never restored
   Files::Path receipt = {};      // empty: a new name in the current directory
   int keys_per_second = 0;       // 0: no limit
+  kubernetes::EncryptionKeys encryption = {};
+  std::vector<std::string> ignored = {};  // checks of readability.h
+  bool with_related = false;              // also restore the keys of Forecast::related
+  bool is_after_deletion = false;         // the state is that just before a deletion
+  // After so long, the written objects of Kubernetes are read again.
+  Milliseconds settle_time{};
 };
 
 // All references outlive the call, or the KeyRestorer.
@@ -61,6 +68,8 @@ struct RestoreReport {
   bool is_applied = false;
   std::string receipt;  // empty if nothing was written
   Restored restored;
+  std::vector<std::string> related;  // keys that --with-related would add
+  std::vector<Loss> losses;
 };
 
 // For one thread.
@@ -80,6 +89,11 @@ class KeyRestorer {
  private:
   KeyRestorer(Past past, std::string source_name, RestoreOptions options, Context context);
   Status Plan(const RestoreSource& source);
+  Status PlanKeys(const CompareTools& tools);
+  Status CheckReadability(const CompareTools& tools);
+  Status WriteKeys();
+  Status LookAgain();
+  CompareTools MakeCompareTools() const;
   Status CheckLeases(const Deadline& deadline);
   Status CheckCluster(const RestoreSource& source);
   Status RefuseOrRemark(const std::string& obstacle);

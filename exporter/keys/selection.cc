@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <optional>
 
-#include "exporter/keys/object.h"
+#include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/resource.h"
+#include "exporter/kubernetes/selector.h"
 
 namespace warden::keys {
 
@@ -17,6 +19,7 @@ bool Selection::Contains(std::string_view key) const {
 // has a group before the resource. So the objects of a namespace have a few prefixes.
 Status AddNamespace(const Past& past, const std::string& name, const std::stop_token& stop,
                     Selection& selection) {
+  using kubernetes::kObjectPrefix;
   const std::string folder = "/" + name + "/";
   std::set<std::string, std::less<>> folders;
   WARDEN_RETURN_IF_ERROR(past.ForEach(
@@ -27,14 +30,44 @@ Status AddNamespace(const Past& past, const std::string& name, const std::stop_t
         if (parent.size() < kObjectPrefix.size() + folder.size()) return Status();
         if (folders.contains(parent)) return Status();
         // Encrypted objects do not tell their namespace.
-        const std::optional<Object> object = ParseObject(entry.record.value);
+        const auto object = kubernetes::ParseObject(entry.record.value);
         if (!object || object->name_space == name) folders.emplace(parent);
         return Status();
       },
       stop));
   selection.prefixes.insert(selection.prefixes.end(), folders.begin(), folders.end());
-  selection.keys.insert(std::string(kNamespaces) + name);
+  selection.keys.insert(std::string(kubernetes::kNamespaces) + name);
   return {};
+}
+
+Status ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                    const std::stop_token& stop, Selection& selection) {
+  kubernetes::Selector objects{.namespaces = std::move(namespaces)};
+  for (const std::string& name : selection.keys) {
+    if (!name.starts_with('/')) objects.names.insert(name);
+  }
+  if (!objects.names.empty()) {
+    WARDEN_RETURN_IF_ERROR(past.ForEach(
+        [&](const mvcc::Entry& entry) {
+          const auto literal = objects.names.find(entry.record.key);
+          if (literal != objects.names.end()) objects.names.erase(literal);
+          return Status();
+        },
+        stop));
+  }
+  if (objects.has_whole_namespaces()) {
+    for (const std::string& name : objects.namespaces) {
+      WARDEN_RETURN_IF_ERROR(AddNamespace(past, name, stop, selection));
+    }
+    return {};
+  }
+  if (objects.names.empty()) return {};
+  return past.ForEach(
+      [&](const mvcc::Entry& entry) {
+        if (objects.Matches(entry.record.key)) selection.keys.emplace(entry.record.key);
+        return Status();
+      },
+      stop);
 }
 
 }  // namespace warden::keys

@@ -27,4 +27,9 @@ struct Selection {
 Status AddNamespace(const Past& past, const std::string& name, const std::stop_token& stop,
                     Selection& selection);
 
+// Adds the objects that the keys of the selection name as kubectl would, or else the namespaces. A
+// name that is a key of the snapshot means only this key.
+Status ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                    const std::stop_token& stop, Selection& selection);
+
 }  // namespace warden::keys

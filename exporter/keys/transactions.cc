@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "exporter/keys/comparison.h"
-#include "exporter/keys/object.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
 namespace {
@@ -51,7 +51,7 @@ std::vector<Transactions::Transaction> Transactions::NextWave(std::span<const et
   std::size_t bytes = 0;
   bool was_object = false;
   for (std::size_t place = 0; place < edits_max; ++place) {
-    const bool is_object = left[place].key.starts_with(kObjectPrefix);
+    const bool is_object = left[place].key.starts_with(kubernetes::kObjectPrefix);
     bytes += SizeOfEdit(left[place]);
     if (place > 0 && bytes > kRequestBytes) break;
     if (place == 0 || is_object || was_object) {

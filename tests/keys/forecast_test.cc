@@ -1,12 +1,13 @@
 // Objects of Kubernetes that would be deleted again.
 #include "exporter/keys/forecast.h"
 
-#include "exporter/keys/object.h"
+#include "exporter/kubernetes/object.h"
 #include "tests/keys/fixture.h"
 
 namespace warden::keys {
 namespace {
 
+using kubernetes::ParseObject;
 using testing::WireBytes;
 using testing::WireVarint;
 
@@ -108,8 +109,7 @@ TEST_F(ForecastTest, WritesAChainOfOwnersFromItsTop) {
                {kNamespace, Stored("n", "", false, "")}});
   const Forecast forecast = ForeseeAll();
   EXPECT_EQ(forecast.remarks, Names());
-  EXPECT_EQ(RankOf(forecast, kNamespace), 0);
-  EXPECT_LT(RankOf(forecast, kNamespace), RankOf(forecast, "/registry/deployments/shop/web"));
+  EXPECT_GT(RankOf(forecast, kNamespace), RankOf(forecast, kPod));
   EXPECT_LT(RankOf(forecast, "/registry/deployments/shop/web"), RankOf(forecast, kSet));
   EXPECT_LT(RankOf(forecast, kSet), RankOf(forecast, kPod));
 }

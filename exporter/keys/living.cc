@@ -1,0 +1,36 @@
+#include "exporter/keys/living.h"
+
+#include <algorithm>
+
+namespace warden::keys {
+
+std::optional<std::string> LivingObjects::Read(const std::string& key) {
+  if (!doubt_.empty()) return std::nullopt;
+  const auto found = ReadKey(tools_.edits, key, tools_.Within());
+  if (!found.ok()) doubt_ = found.error().message();
+  if (!found.ok() || !*found) return std::nullopt;
+  std::string buffer;
+  return std::string(tools_.encryption.Open(key, (*found)->value, buffer));
+}
+
+void LivingObjects::ForEach(std::string_view prefix,
+                            const std::function<bool(const etcd::KeyEntry&)>& visitor) {
+  constexpr std::int64_t kGrowth = 8;
+  constexpr std::int64_t kLimitMax = 512;
+  etcd::KeyRange range = etcd::RangeOfPrefix(prefix);
+  range.limit = 1;  // most callers need only the first value
+  while (doubt_.empty()) {
+    const Result<etcd::KeyPage> page = tools_.edits.Read(range, tools_.Within());
+    if (page.status().code() == Code::kOutOfRange && range.limit > 1) {
+      range.limit /= kGrowth;
+      continue;
+    }
+    if (!page.ok()) doubt_ = page.error().message();
+    if (!page.ok() || !std::ranges::all_of(page->entries, visitor)) return;
+    if (!page->has_more || page->entries.empty()) return;
+    range.from = page->entries.back().key + '\0';
+    range.limit = std::min(range.limit * kGrowth, kLimitMax);
+  }
+}
+
+}  // namespace warden::keys

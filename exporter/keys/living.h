@@ -1,0 +1,33 @@
+// Reads the objects of the living cluster for the checks before a restore. After the first failure
+// it asks no further, and remembers why.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "exporter/keys/comparison.h"
+
+namespace warden::keys {
+
+// For one thread.
+class LivingObjects {
+ public:
+  // `tools` outlives the object.
+  explicit LivingObjects(const CompareTools& tools) : tools_(tools) {}
+
+  // Returns the value, decrypted if that is possible. nullopt: the key is missing, or see doubt().
+  std::optional<std::string> Read(const std::string& key);
+  // Visits the stored values with this prefix until the visitor returns false.
+  void ForEach(std::string_view prefix, const std::function<bool(const etcd::KeyEntry&)>& visitor);
+
+  // Why the cluster has not answered; empty: it has.
+  const std::string& doubt() const { return doubt_; }
+
+ private:
+  const CompareTools& tools_;
+  std::string doubt_;
+};
+
+}  // namespace warden::keys

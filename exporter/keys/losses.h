@@ -1,0 +1,34 @@
+// The objects of a restore that Kubernetes does not have in the end.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/base/clock.h"
+#include "exporter/keys/restore.h"
+
+namespace warden::keys {
+
+struct Loss {
+  std::string key;
+  std::string reason;
+  // Otherwise the loss is only reported, because controllers replace such objects routinely.
+  bool is_failure = true;
+};
+
+// Before the restore: the objects whose names belong to other objects now. A claim is a failure.
+// With `after_deletion`, so is each object that no controller derives. Fails as ReadKey.
+Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Difference>& recreated,
+                                       bool after_deletion, const CompareTools& tools);
+
+// The objects that another client has created while the restore was running.
+std::vector<Loss> ListOvertaken(const Restored& restored, const std::vector<Difference>& planned);
+
+// After the restore: the written objects that are deleted or replaced. Fails as Compare.
+Result<std::vector<Loss>> FindUndone(const Past& past, const Selection& selection,
+                                     const Restored& restored, const CompareTools& tools);
+
+// Success if no loss is a failure. Otherwise says how to get the objects back.
+Status JudgeLosses(const std::vector<Loss>& losses);
+
+}  // namespace warden::keys

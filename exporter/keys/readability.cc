@@ -1,0 +1,195 @@
+#include "exporter/keys/readability.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/keys/living.h"
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/resource.h"
+
+namespace warden::keys {
+namespace {
+
+using Versions = std::set<std::string>;
+
+// The restored values of one resource that are alike.
+struct Alike {
+  std::size_t count = 0;
+  std::string example;
+  bool is_configured = true;  // the EncryptionConfiguration reads all of them
+
+  void Add(std::string_view key) {
+    if (count++ == 0) example = key;
+  }
+  std::string Describe() const {
+    return Count(count, "value") + " (" + mvcc::PrintableKey(example) + ")";
+  }
+};
+
+// nullopt: the definition cannot be read.
+std::optional<Versions> ListVersions(std::string_view definition, bool only_stored) {
+  const Result<kubernetes::Decoded> decoded = kubernetes::Decode(definition);
+  if (!decoded.ok()) return std::nullopt;
+  Versions versions;
+  if (only_stored) {
+    const auto stored = FindStrings(kubernetes::FieldAt(decoded->json, "status"), "storedVersions");
+    return Versions(stored.begin(), stored.end());
+  }
+  for (const ParsedJson& each : kubernetes::FieldAt(decoded->json, "spec.versions")) {
+    versions.insert(kubernetes::TextAt(each, "name"));
+  }
+  if (versions.empty()) versions.insert(kubernetes::TextAt(decoded->json, "spec.version"));
+  return versions;
+}
+
+class ReadabilityCheck {
+ public:
+  explicit ReadabilityCheck(const CompareTools& tools) : tools_(tools) {}
+
+  void Note(const mvcc::Record& record, bool is_restored) {
+    const auto key = kubernetes::ParseKey(record.key);
+    if (!key || (!is_restored && key->folder != kubernetes::kDefinitions)) return;
+    std::string buffer;
+    const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
+    if (key->folder == kubernetes::kDefinitions) {
+      definitions_[std::string(key->name)] = {.versions = ListVersions(value, false),
+                                              .stored = ListVersions(value, true),
+                                              .is_restored = is_restored};
+    }
+    if (!is_restored) return;
+    const std::string mark(kubernetes::EncryptionMark(record.value));
+    Alike& alike = by_mark_[{std::string(key->folder), mark}];
+    alike.Add(record.key);
+    alike.is_configured = alike.is_configured && tools_.encryption.is_given() &&
+                          tools_.encryption.CanRead(record.key, record.value);
+    if (!key->is_custom()) return;
+    const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
+    const std::string version = decoded.ok() ? kubernetes::TextAt(decoded->json, "apiVersion") : "";
+    by_version_[{key->Resource(), version.substr(version.rfind('/') + 1)}].Add(record.key);
+  }
+
+  std::vector<Obstacle> Finish() {
+    for (const auto& [kind, alike] : by_mark_) CheckEncryption(kind.first, kind.second, alike);
+    for (const auto& [kind, alike] : by_version_) CheckVersion(kind.first, kind.second, alike);
+    for (const auto& [name, definition] : definitions_) {
+      if (definition.is_restored) CheckOldDefinition(name, definition);
+    }
+    return std::move(obstacles_);
+  }
+
+ private:
+  struct Definition {
+    std::optional<Versions> versions;
+    std::optional<Versions> stored;
+    bool is_restored = false;
+  };
+  struct LivingMarks {
+    bool has_same = false;
+    std::optional<std::string> other;  // the mark of a value that is encrypted in another way
+    bool are_configured = true;
+    std::string doubt;
+  };
+
+  LivingMarks FindMark(std::string_view folder, const std::string& mark) const {
+    LivingMarks found;
+    LivingObjects living(tools_);
+    living.ForEach(folder, [&](const etcd::KeyEntry& entry) {
+      const std::string_view own = kubernetes::EncryptionMark(entry.value);
+      found.has_same = own == mark;
+      if (!found.has_same) found.other = own;
+      found.are_configured = found.are_configured && tools_.encryption.is_given() &&
+                             tools_.encryption.CanRead(entry.key, entry.value);
+      return !found.has_same;
+    });
+    found.doubt = living.doubt();
+    return found;
+  }
+
+  void CheckEncryption(const std::string& folder, const std::string& mark, const Alike& alike) {
+    LivingMarks living = FindMark(folder, mark);
+    if (!living.has_same && !living.other && living.doubt.empty() && !mark.empty()) {
+      living = FindMark("/registry/secrets/", mark);
+    }
+    // A configuration that reads the living values is the current one, so it decides.
+    const bool has_living = living.has_same || living.other;
+    const bool is_current = tools_.encryption.is_given() && living.are_configured;
+    const bool passes = is_current && (has_living || !mark.empty())
+                            ? alike.is_configured && living.doubt.empty()
+                            : living.has_same || (mark.empty() && !living.other);
+    if (passes) return;
+    const auto describe = [](const std::string& each) {
+      return each.empty() ? "without encryption" : "with " + kubernetes::DescribeMark(each);
+    };
+    std::string evidence = "no living value shows that the API server has this key";
+    if (living.other) evidence = "the living values are stored " + describe(*living.other);
+    if (is_current && !alike.is_configured) evidence = "--encryption-config cannot read that";
+    if (!living.doubt.empty()) evidence = "the living values cannot be read: " + living.doubt;
+    obstacles_.push_back(
+        {kEncryptionCheck, "the API server may be unable to read " + alike.Describe() +
+                               ", stored " + describe(mark) + ": " + evidence +
+                               "; add the old key or provider to the configuration of all API "
+                               "servers, and give this file with --encryption-config"});
+  }
+
+  // Without a definition, the API server does not read the resource at all.
+  void CheckVersion(const std::string& resource, const std::string& version, const Alike& alike) {
+    const Definition& old = definitions_[resource];
+    if (old.is_restored) return;
+    LivingObjects living(tools_);
+    const auto definition = living.Read(std::string(kubernetes::kDefinitions) + resource);
+    if (!definition && living.doubt().empty()) return;
+    const std::optional<Versions> known = ListVersions(definition.value_or(""), false);
+    const std::optional<Versions> needed = version.empty() ? old.stored : Versions{version};
+    if (!known || !needed) {
+      return obstacles_.push_back(
+          {kVersionCheck,
+           "the version of " + alike.Describe() + " cannot be checked: " +
+               (living.doubt().empty() ? "give --encryption-config" : living.doubt())});
+    }
+    if (std::ranges::includes(*known, *needed)) return;
+    obstacles_.push_back({kVersionCheck, "the API server cannot read " + alike.Describe() +
+                                             " of version " + DescribeVersions(*needed) +
+                                             ": the definition " + ToSingleLine(resource) +
+                                             " has only " + DescribeVersions(*known) +
+                                             "; add the old version to the definition first"});
+  }
+
+  // An old definition must not make the living objects unreadable.
+  void CheckOldDefinition(const std::string& name, const Definition& old) {
+    const auto living = LivingObjects(tools_).Read(std::string(kubernetes::kDefinitions) + name);
+    const std::optional<Versions> stored = ListVersions(living.value_or(""), true);
+    if (!stored || !old.versions || std::ranges::includes(*old.versions, *stored)) return;
+    obstacles_.push_back(
+        {kVersionCheck, "living objects are stored in version " + DescribeVersions(*stored) +
+                            ", but the old definition " + ToSingleLine(name) + " has only " +
+                            DescribeVersions(*old.versions) + "; leave the definition out"});
+  }
+
+  static std::string DescribeVersions(const Versions& versions) {
+    return ToSingleLine(Join({versions.begin(), versions.end()}, ", "));
+  }
+
+  const CompareTools& tools_;
+  std::map<std::pair<std::string, std::string>, Alike> by_mark_;     // with the folder
+  std::map<std::pair<std::string, std::string>, Alike> by_version_;  // with the resource
+  std::map<std::string, Definition> definitions_;                    // of the snapshot
+  std::vector<Obstacle> obstacles_;
+};
+
+}  // namespace
+
+Result<std::vector<Obstacle>> FindUnreadable(const Past& past,
+                                             const std::vector<Difference>& differences,
+                                             const CompareTools& tools) {
+  ReadabilityCheck check(tools);
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop,
+                                       [&](const mvcc::Record& record, const Difference* own) {
+                                         check.Note(record, own != nullptr);
+                                       }));
+  return check.Finish();
+}
+
+}  // namespace warden::keys

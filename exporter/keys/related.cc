@@ -1,0 +1,212 @@
+#include "exporter/keys/related.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/keys/living.h"
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/resource.h"
+
+namespace warden::keys {
+namespace {
+
+using kubernetes::FieldAt;
+using kubernetes::TextAt;
+
+ParsedJson DecodeOrNull(std::string_view value) {
+  Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
+  return decoded.ok() ? std::move(decoded->json) : ParsedJson();
+}
+
+// "the cluster IP 10.96.0.72", "the node port 30082"
+std::set<std::string> ListAddresses(const ParsedJson& service) {
+  std::set<std::string> addresses;
+  const auto add = [&](const std::string& kind, const std::string& address) {
+    if (!address.empty() && address != "None") addresses.insert(kind + ToSingleLine(address, 64));
+  };
+  add("the cluster IP ", TextAt(service, "spec.clusterIP"));
+  for (const std::string& each : FindStrings(FieldAt(service, "spec"), "clusterIPs")) {
+    add("the cluster IP ", each);
+  }
+  add("the node port ", TextAt(service, "spec.healthCheckNodePort"));
+  for (const ParsedJson& port : FieldAt(service, "spec.ports")) {
+    add("the node port ", TextAt(port, "nodePort"));
+  }
+  return addresses;
+}
+
+class Surroundings {
+ public:
+  Surroundings(const CompareTools& tools, Forecast& forecast)
+      : tools_(tools), living_(tools), forecast_(forecast) {}
+
+  void Note(const mvcc::Record& record, bool is_restored) {
+    const auto key = kubernetes::ParseKey(record.key);
+    if (!key) return;
+    std::string buffer;
+    const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
+    const std::string name(record.key);
+    if (key->folder == kubernetes::kDefinitions || key->folder == kubernetes::kVolumes) {
+      const bool is_volume = key->folder == kubernetes::kVolumes;
+      saved_[name] = {.is_restored = is_restored,
+                      .is_deleted_with_claim =
+                          is_volume && TextAt(DecodeOrNull(value),
+                                              "spec.persistentVolumeReclaimPolicy") == "Delete"};
+    }
+    if (is_restored) return NoteRestored(name, *key, value);
+    if (value.starts_with('{') && value.find("ownerReferences") == value.npos) return;
+    const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
+    for (const kubernetes::Owner& owner : object.owners)
+      owned_.insert({owner.uid, {name, object.uid}});
+  }
+
+  void Finish() {
+    for (const std::string& definition : definitions_) CheckDefinition(definition);
+    for (const Claim& claim : claims_) CheckVolume(claim);
+    if (!addresses_.empty()) CheckAddresses();
+    CheckOwned();
+    if (unreadable_ > 0) {
+      Remark("the volumes or addresses of " + Count(unreadable_, "object") +
+             " could not be checked, because values are encrypted; give --encryption-config");
+    }
+    if (!living_.doubt().empty()) {
+      Remark("not all definitions, volumes and addresses could be checked: " + living_.doubt());
+    }
+  }
+
+ private:
+  struct Saved {
+    bool is_restored = false;
+    bool is_deleted_with_claim = false;
+  };
+  struct Claim {
+    std::string key;
+    std::string uid;
+    std::string volume;
+  };
+  struct Owned {
+    std::string key;
+    std::string uid;
+  };
+
+  void Remark(std::string text) { forecast_.remarks.push_back(std::move(text)); }
+
+  void NoteRestored(const std::string& name, const kubernetes::ObjectKey& key,
+                    std::string_view value) {
+    const std::optional<kubernetes::Object> object = kubernetes::ParseObject(value);
+    if (object) uids_.push_back(object->uid);
+    if (key.is_custom())
+      definitions_.insert(std::string(kubernetes::kDefinitions) + key.Resource());
+    if (!key.is_claim() && key.folder != kubernetes::kServices) return;
+    if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
+    if (!object) return;
+    const ParsedJson json = DecodeOrNull(value);
+    if (!key.is_claim()) {
+      services_.insert(name);
+      for (const std::string& address : ListAddresses(json)) addresses_[address] = name;
+    } else if (const std::string volume = TextAt(json, "spec.volumeName"); !volume.empty()) {
+      claims_.push_back({name, object->uid, std::string(kubernetes::kVolumes) + volume});
+    }
+  }
+
+  bool IsMissing(const std::string& key) { return !living_.Read(key) && living_.doubt().empty(); }
+
+  void CheckDefinition(const std::string& key) {
+    const auto saved = saved_.find(key);
+    if (saved == saved_.end() || saved->second.is_restored || !IsMissing(key)) return;
+    Remark("the API server does not serve objects whose definition is missing: " +
+           mvcc::PrintableKey(key));
+    forecast_.related.insert(key);
+  }
+
+  void CheckVolume(const Claim& claim) {
+    const auto saved = saved_.find(claim.volume);
+    if (saved != saved_.end() && saved->second.is_restored) return;
+    const std::optional<std::string> living = living_.Read(claim.volume);
+    const std::string lost = "the claim " + mvcc::PrintableKey(claim.key) +
+                             " will be Lost, because its volume " +
+                             mvcc::PrintableKey(claim.volume);
+    if (living) {
+      const std::string holder = TextAt(DecodeOrNull(*living), "spec.claimRef.uid");
+      if (kubernetes::IsBeingDeleted(*living)) return Remark(lost + " is being deleted");
+      if (!holder.empty() && holder != claim.uid) Remark(lost + " belongs to another claim now");
+    } else if (!living_.doubt().empty()) {
+      return;
+    } else if (saved == saved_.end()) {
+      Remark(lost + " is missing, also in the backup");
+    } else if (saved->second.is_deleted_with_claim) {
+      Remark(lost +
+             " is missing. Its reclaim policy was Delete, so its storage is probably gone; if the "
+             "storage exists, restore the key of the volume as well");
+    } else {
+      Remark(lost + " is missing");
+      forecast_.related.insert(claim.volume);
+    }
+  }
+
+  void CheckAddresses() {
+    living_.ForEach(kubernetes::kServices, [&](const etcd::KeyEntry& entry) {
+      if (services_.contains(entry.key)) return true;
+      std::string buffer;
+      const std::string_view value = tools_.encryption.Open(entry.key, entry.value, buffer);
+      if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
+      for (const std::string& address : ListAddresses(DecodeOrNull(value))) {
+        const auto own = addresses_.find(address);
+        if (own == addresses_.end()) continue;
+        Remark(address + " of " + mvcc::PrintableKey(own->second) + " was given to " +
+               mvcc::PrintableKey(entry.key) +
+               ", and both Services would have it; create one of them again with kubectl");
+      }
+      return true;
+    });
+  }
+
+  void CheckOwned() {
+    std::vector<std::string> missing;
+    std::set<std::string> seen;
+    while (!uids_.empty()) {
+      const auto [begin, end] = owned_.equal_range(uids_.back());
+      uids_.pop_back();
+      for (auto each = begin; each != end; ++each) {
+        const Owned& owned = each->second;
+        if (!seen.insert(owned.key).second || !IsMissing(owned.key)) continue;
+        missing.push_back(mvcc::PrintableKey(owned.key));
+        forecast_.related.insert(owned.key);
+        uids_.push_back(owned.uid);
+      }
+    }
+    if (missing.empty()) return;
+    Remark("the selected objects have owned " + Count(missing.size(), "missing object") + ": " +
+           ListNames(missing));
+  }
+
+  const CompareTools& tools_;
+  LivingObjects living_;
+  Forecast& forecast_;
+  std::map<std::string, Saved> saved_;       // the definitions and volumes of the snapshot
+  std::multimap<std::string, Owned> owned_;  // the objects outside of the plan, by their owners
+  // Of the restored objects:
+  std::vector<std::string> uids_;
+  std::set<std::string> definitions_;
+  std::vector<Claim> claims_;
+  std::set<std::string> services_;
+  std::map<std::string, std::string> addresses_;  // with the key of their Service
+  std::size_t unreadable_ = 0;
+};
+
+}  // namespace
+
+Status LookBeyondSelection(const Past& past, const std::vector<Difference>& differences,
+                           const CompareTools& tools, Forecast& forecast) {
+  Surroundings surroundings(tools, forecast);
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop,
+                                       [&](const mvcc::Record& record, const Difference* own) {
+                                         surroundings.Note(record, own != nullptr);
+                                       }));
+  surroundings.Finish();
+  return {};
+}
+
+}  // namespace warden::keys

@@ -1,0 +1,15 @@
+// Looks beyond the selection of a restore: for what its objects need or have owned, and for
+// addresses that were given away.
+#pragma once
+
+#include <vector>
+
+#include "exporter/keys/forecast.h"
+
+namespace warden::keys {
+
+// Adds remarks and related keys. Fails as Past::ForEach.
+Status LookBeyondSelection(const Past& past, const std::vector<Difference>& differences,
+                           const CompareTools& tools, Forecast& forecast);
+
+}  // namespace warden::keys
