@@ -98,6 +98,8 @@ clusters:
       archive:                                # stores every change, so that any moment can be restored
         keep_within: 1d
         merge_after: 5m                       # small files of the archive are merged as they age
+        mass_deletion: 100                    # so many deleted keys raise an alert
+      named_prefixes: [/vault/]               # metrics may name these keys
       lock:                                   # only if several etcd-wardens watch the cluster
         prefix: /etcd-warden
         ttl: 1m

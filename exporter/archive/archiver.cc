@@ -32,6 +32,7 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
       tools_(tools),
       watcher_(etcd::MakeWatcher(etcd::OptionsOf(config), tools.clock)),
       store_(tools.files, config.backup->directory),
+      activity_(config.backup->named_prefixes, tools.clock.Now()),
       follower_(
           MakeFollowerTools(), store_,
           {.segment_time = config.backup->destinations.empty() ? kSegmentTime : kCopiedSegmentTime,
@@ -51,7 +52,9 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                      return ReadSettings(with_users, stop);
                    },
                .merge_after = config.backup->archive->merge_after,
-               .on_judgement = [this] { following_.Wake(); }},
+               .on_judgement = [this] { following_.Wake(); },
+               .activity = &activity_,
+               .mass_deletion = config.backup->archive->mass_deletion},
               store_) {
   const auto& drill = config.backup->drill;
   const CopierTools copier_tools{.cluster = config.name,
@@ -74,7 +77,7 @@ Archiver::~Archiver() {
 }
 
 ArchiveSubject Archiver::Subject() const {
-  ArchiveSubject subject{.standing = board_.Get(), .copies = {}};
+  ArchiveSubject subject{.standing = board_.Get(), .copies = {}, .changes = activity_.Totals()};
   for (const auto& copier : copiers_) subject.copies[copier->destination()] = copier->state();
   return subject;
 }
@@ -108,7 +111,8 @@ FollowerTools Archiver::MakeFollowerTools() {
           .board = board_,
           .wake = [this] { following_.Wake(); },
           .on_leases = [this] { leases_.Wake(); },
-          .on_change = on_change};
+          .on_change = on_change,
+          .activity = &activity_};
 }
 
 DigestKeys Archiver::ReadKeys() const {

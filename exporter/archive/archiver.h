@@ -52,6 +52,7 @@ class Archiver {
 
   // How the archive and its copies stand.
   ArchiveSubject Subject() const;
+  RecentChanges Recent() const { return activity_.Recent(); }
   const ArchiveStore& store() const { return store_; }
 
  private:
@@ -66,6 +67,7 @@ class Archiver {
   const ArchiveStore store_;
   mutable std::atomic<bool> keys_are_readable_ = true;
   StandingBoard board_;
+  Activity activity_;
   Follower follower_;
   Keeper keeper_;
   std::vector<std::unique_ptr<SegmentCopier>> copiers_;

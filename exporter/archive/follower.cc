@@ -202,6 +202,11 @@ Status Follower::Take(const etcd::WatchMessage& message) {
   WARDEN_RETURN_IF_ERROR(TakePulses());
   const std::int64_t before = recorder_.recorded().received;
   WARDEN_RETURN_IF_ERROR(Recording(recorder_.Accept(message)));
+  if (tools_.activity != nullptr) {
+    // A chain begins with a revision that was written before.
+    const std::int64_t known = std::max(before, recorder_.lowest_base());
+    tools_.activity->Add(message, known, tools_.clock.Now());
+  }
   watch_.last_message = tools_.clock.Steady();
   if (message.is_first) {
     watch_.began = watch_.last_message;

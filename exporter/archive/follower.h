@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/archive/activity.h"
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/standing.h"
 #include "exporter/archive/store.h"
@@ -43,6 +44,7 @@ struct FollowerTools {
   std::function<void()> on_leases = [] {};  // the board has new leases to ask for
   // The board has another chain, period or complete segment.
   std::function<void(const Recorded& before, const Recorded& now)> on_change = {};
+  Activity* activity = nullptr;  // counts the changes
 };
 
 // For one thread.

@@ -62,6 +62,15 @@ History::History(const ArchiveReader& archive, const Era& era) : archive_(&archi
   for (Usable& each : segments_) each.highest = highest = std::max(highest, each.last);
 }
 
+std::vector<History::Part> History::Parts() const {
+  std::vector<Part> parts;
+  for (const Usable& each : segments_) {
+    const std::int64_t first = std::max(each.first, parts.empty() ? 0 : parts.back().last + 1);
+    if (first <= each.last) parts.push_back({each.file, first, each.last});
+  }
+  return parts;
+}
+
 std::int64_t History::Reach(std::int64_t revision) const {
   for (const Usable& each : segments_) {
     if (each.first <= revision + 1) revision = std::max(revision, each.last);

@@ -41,6 +41,14 @@ class History {
   // Has the segments of the era, as far as they are not in quarantine. `archive` outlives it.
   History(const ArchiveReader& archive, const Era& era);
 
+  // All revisions of the era in ascending order, each in one part.
+  struct Part {
+    const SegmentFile* file = nullptr;
+    std::int64_t first = 0;
+    std::int64_t last = 0;
+  };
+  std::vector<Part> Parts() const;
+
   // The newest revision to which the names of the segments lead from this revision.
   std::int64_t Reach(std::int64_t revision) const;
   // Downloads the segments that lead from one revision to the other.

@@ -101,7 +101,8 @@ std::optional<SegmentTimes> ReadIndexTimes(const ArchiveStore& store, const Segm
 }
 
 Result<ChangedKeys> ReadIndexKeys(const ArchiveStore& store, const SegmentFile& file,
-                                  std::string_view prefix, const DigestKeys& keys) {
+                                  const std::function<bool(std::string_view)>& is_wanted,
+                                  const DigestKeys& keys) {
   const Files::Path path = store.IndexPath(file);
   WARDEN_ASSIGN_OR_RETURN(const std::string stored, store.files().ReadAll(path, kIndexBytesMax));
   const Status damaged(Code::kDataLoss, path.string() + ": the index is damaged");
@@ -118,10 +119,11 @@ Result<ChangedKeys> ReadIndexKeys(const ArchiveStore& store, const SegmentFile& 
     if (rest.size() < 4) return damaged;
     const std::size_t counts = 4 + std::size_t{NumberAt<std::uint32_t>(rest, 0)};
     if (rest.size() < counts + kCountsBytes) return damaged;
-    if (const std::string_view key = rest.substr(4, counts - 4); key.starts_with(prefix)) {
-      found[std::string(key)] = {.puts = NumberAt<std::uint64_t>(rest, counts),
-                                 .deletions = NumberAt<std::uint64_t>(rest, counts + 8),
-                                 .bytes = NumberAt<std::uint64_t>(rest, counts + 16)};
+    if (const std::string_view key = rest.substr(4, counts - 4); is_wanted(key)) {
+      found.emplace_hint(found.end(), key,
+                         KeyChanges{.puts = NumberAt<std::uint64_t>(rest, counts),
+                                    .deletions = NumberAt<std::uint64_t>(rest, counts + 8),
+                                    .bytes = NumberAt<std::uint64_t>(rest, counts + 16)});
     }
     rest.remove_prefix(counts + kCountsBytes);
   }

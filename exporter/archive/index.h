@@ -1,5 +1,6 @@
-// The index of a merged segment: its times and its keys. A reader can tell from it whether it needs
-// the segment. It is in the file index/<chain>.<first>-<last>.index; numbers are little-endian.
+// The index of a merged or large segment: its times and its keys. A reader can tell from it whether
+// it needs the segment. It is in the file index/<chain>.<first>-<last>.index; numbers are
+// little-endian.
 //
 //   head     "EWIDX1\r\n" | first revision u64 | last revision u64 | first time u64 | last time u64
 //   digest   64 bytes: the keyed digest of the SHA-256 of head and keys; zeros without a key
@@ -9,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,9 +40,10 @@ Status WriteIndex(const ArchiveStore& store, const SegmentFile& file, const Segm
                   const DigestKeys& keys);
 // Reads only the head, which is not verified: use the times only as a guess.
 std::optional<SegmentTimes> ReadIndexTimes(const ArchiveStore& store, const SegmentFile& file);
-// The keys with this prefix that the segment changes. kNotFound: there is no index. kDataLoss: it
+// The wanted keys that the segment changes. kNotFound: there is no index. kDataLoss: it
 // is damaged, or `keys` do not prove it.
 Result<ChangedKeys> ReadIndexKeys(const ArchiveStore& store, const SegmentFile& file,
-                                  std::string_view prefix, const DigestKeys& keys);
+                                  const std::function<bool(std::string_view)>& is_wanted,
+                                  const DigestKeys& keys);
 
 }  // namespace warden::archive

@@ -7,6 +7,7 @@
 
 #include "exporter/archive/bases.h"
 #include "exporter/archive/deleted.h"
+#include "exporter/archive/mass_deletion.h"
 #include "exporter/archive/proof.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/summary_cache.h"
@@ -44,11 +45,13 @@ void EraseHold(backup::Manifest& backup) {
 }  // namespace
 
 Nanoseconds Keeper::Run(const std::stop_token& stop) {
+  NoticeMassDeletions();
   const Recorded now = tools_.board.Get().recorded;
   const SteadyTime steady = tools_.clock.Steady();
   const Seconds interval = std::min(kLookInterval, tools_.merge_after);
   const bool is_due = steady - looked_ >= interval || now.chain != seen_.chain ||
                       now.period_from != seen_.period_from ||
+                      (!unkept_.empty() && steady >= keep_again_) ||
                       (awaits_range_ && now.covered != seen_.covered) ||
                       (!asked_for_.empty() && looked_ < ask_again_ && steady >= ask_again_);
   if (is_woken_.exchange(false) || is_due) {
@@ -114,6 +117,7 @@ Status Keeper::Look(const std::stop_token& stop) {
   }
   reported_holes_ = kept.holes;
   if (inspection.unchecked > 0) Wake();
+  KeepStates(archive, inspection.intact_backups, keys, stop);
   const KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
                                     tools_.keep_within, tools_.clock.Now());
   const Status carried = Carry(plan);
@@ -130,6 +134,45 @@ Status Keeper::Look(const std::stop_token& stop) {
   WARDEN_RETURN_IF_ERROR(looked);
   WARDEN_RETURN_IF_ERROR(carried);
   return merged;
+}
+
+void Keeper::NoticeMassDeletions() {
+  if (tools_.activity == nullptr) return;
+  const std::vector<Incident> found =
+      FindMassDeletions(tools_.activity->Incidents(), tools_.mass_deletion, tools_.clock.Now());
+  std::set<WallTime> noticed;
+  for (const Incident& each : found) {
+    noticed.insert(each.began);
+    if (noticed_.contains(each.began)) continue;
+    tools_.log.Log(LogLevel::kWarn, "a mass deletion has begun",
+                   {{"etcd_cluster", tools_.cluster},
+                    {"revision_before", std::to_string(each.first_revision - 1)}});
+    tools_.board.NoteMassDeletion(each.began);
+    unkept_.push_back(each);
+    keep_again_ = {};
+  }
+  noticed_ = std::move(noticed);
+}
+
+void Keeper::KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+                        const DigestKeys& keys, const std::stop_token& stop) {
+  if (tools_.clock.Steady() < keep_again_) return;
+  std::erase_if(unkept_, [&](const Incident& each) {
+    const Result<std::string> kept =
+        KeepStateBefore(each, tools_.catalogue, archive, backups,
+                        {.files = tools_.files, .clock = tools_.clock, .keys = keys, .stop = stop});
+    if (kept.ok()) {
+      tools_.log.Log(LogLevel::kInfo, "the state before a mass deletion is pinned",
+                     {{"etcd_cluster", tools_.cluster}, {"backup", *kept}});
+      return true;
+    }
+    tools_.log.Log(LogLevel::kWarn, "cannot keep the state before a mass deletion",
+                   {{"etcd_cluster", tools_.cluster}, {"error", kept.error()}});
+    // The revision can still be on its way to the disk, and space can become free.
+    const Nanoseconds age = tools_.clock.Now() - each.began;
+    keep_again_ = tools_.clock.Steady() + std::clamp<Nanoseconds>(age, Seconds(1), kAskAgainLast);
+    return age > (kept.error().code() == Code::kNotFound ? kLookInterval : tools_.keep_within);
+  });
 }
 
 Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
@@ -158,7 +201,13 @@ Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& ke
                          .can_sign = !keys.empty()};
   const auto facts_of = [this](const SegmentFile& file) { return inspector_.FactsOf(file); };
   Status failure;
-  for (const Merge& merge : PlanMerges(listing, facts_of, rules, tools_.clock.Now())) {
+  const std::vector<Merge> merges = PlanMerges(listing, facts_of, rules, tools_.clock.Now());
+  if (merges.empty()) {
+    return IndexSegments(store_, listing, facts_of, keys,
+                         tools_.clock.Now() - 2 * rules.merge_after,
+                         [&] { return tools_.clock.Steady() < end; });
+  }
+  for (const Merge& merge : merges) {
     if (stop.stop_requested()) break;
     const Result<SegmentFacts> facts = ExecuteMerge(store_, merge, keys);
     if (!facts.ok()) {

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/archive/activity.h"
 #include "exporter/archive/inspector.h"
 #include "exporter/archive/retention.h"
 #include "exporter/archive/settings.h"
@@ -40,6 +41,8 @@ struct KeeperTools {
   std::function<ClusterSettings(bool with_users, const std::stop_token&)> read_settings;
   Seconds merge_after{300};
   std::function<void()> on_judgement = [] {};  // the board has a new judgement
+  const Activity* activity = nullptr;
+  std::uint64_t mass_deletion = 0;  // as in the configuration
 };
 
 class Keeper {
@@ -69,6 +72,9 @@ class Keeper {
                const std::stop_token& stop);
   Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& before,
                  const backup::Manifest& after, const std::stop_token& stop);
+  void NoticeMassDeletions();
+  void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+                  const DigestKeys& keys, const std::stop_token& stop);
   Status Carry(const KeepPlan& plan);
   // Only the backups that can belong to the archive; most are abridged.
   Result<std::vector<backup::Manifest>> ListBackups(const ArchiveReader& archive) const;
@@ -92,6 +98,9 @@ class Keeper {
   SteadyTime asked_for_users_{};
   std::vector<std::string> reported_holes_;
   std::string reported_;
+  std::set<WallTime> noticed_;    // the begins of mass deletions
+  std::vector<Incident> unkept_;  // mass deletions whose earlier state is not pinned yet
+  SteadyTime keep_again_{};
   Recorded seen_;
   SteadyTime looked_{};
   std::optional<SteadyTime> watched_;

@@ -129,6 +129,22 @@ std::vector<Merge> PlanMerges(const ArchiveListing& listing, const FactsOf& fact
   return merges;
 }
 
+Status IndexSegments(const ArchiveStore& store, const ArchiveListing& listing,
+                     const FactsOf& facts_of, const DigestKeys& keys, WallTime older_than,
+                     const std::function<bool()>& has_time) {
+  constexpr std::uint64_t kIndexedBytesMin = 1 << 20;
+  for (const SegmentFile& file : listing.segments) {
+    const std::optional<SegmentFacts> facts = file.is_open ? std::nullopt : facts_of(file);
+    const bool is_worth_it = facts && facts->plain_bytes >= kIndexedBytesMin &&
+                             facts->time < older_than && facts->is_signed != keys.empty();
+    if (!is_worth_it || ReadIndexTimes(store, file)) continue;
+    if (!has_time()) break;
+    WARDEN_ASSIGN_OR_RETURN(const Segment segment, ReadSigned(store, file, keys));
+    WARDEN_RETURN_IF_ERROR(WriteIndex(store, file, segment, keys));
+  }
+  return {};
+}
+
 Result<SegmentFacts> ExecuteMerge(const ArchiveStore& store, const Merge& merge,
                                   const DigestKeys& keys) {
   if (merge.merged.size_bytes == 0) WARDEN_RETURN_IF_ERROR(WriteMerged(store, merge, keys));

@@ -43,6 +43,12 @@ struct MergeRules {
 std::vector<Merge> PlanMerges(const ArchiveListing& listing, const FactsOf& facts_of,
                               const MergeRules& rules, WallTime now);
 
+// Writes the index of each large segment that is too old for a merge and lacks one, until the time
+// is up.
+Status IndexSegments(const ArchiveStore& store, const ArchiveListing& listing,
+                     const FactsOf& facts_of, const DigestKeys& keys, WallTime older_than,
+                     const std::function<bool()>& has_time);
+
 // Writes the merged segment and its index, unless it exists, and deletes the parts. Returns the
 // facts of the merged segment. After a failure, the archive still has every revision.
 Result<SegmentFacts> ExecuteMerge(const ArchiveStore& store, const Merge& merge,

@@ -163,6 +163,13 @@ std::optional<SegmentTimes> ArchiveReader::GuessTimes(const SegmentFile& file) c
   return file.is_here ? ReadIndexTimes(*here_, file) : std::nullopt;
 }
 
+std::optional<ChangedKeys> ArchiveReader::ReadKeys(
+    const SegmentFile& file, const std::function<bool(std::string_view)>& is_wanted) const {
+  if (!file.is_here || file.is_open) return std::nullopt;
+  Result<ChangedKeys> keys = ReadIndexKeys(*here_, file, is_wanted, keys_);
+  return keys.ok() ? std::optional(*std::move(keys)) : std::nullopt;
+}
+
 Status ArchiveReader::Prefetch(const std::vector<SegmentFile>& files) const {
   std::vector<std::string> names;
   for (const SegmentFile& file : files) {

@@ -53,6 +53,9 @@ class ArchiveReader {
   Result<Segment> Read(const SegmentFile& file) const;
   // As ReadIndexTimes; only the backup directory has indexes.
   std::optional<SegmentTimes> GuessTimes(const SegmentFile& file) const;
+  // As ReadIndexKeys. nullopt: no index can be trusted, so the segment must be read.
+  std::optional<ChangedKeys> ReadKeys(const SegmentFile& file,
+                                      const std::function<bool(std::string_view)>& is_wanted) const;
   // Applies the rule of trust to the record of the chain.
   Status Admit(const Chain& chain) const;
   // Downloads the segments that only the destination has.

@@ -61,6 +61,7 @@ class Recorder {
 
   // Without a chain, the first message begins one.
   bool has_chain() const { return chain_.has_value(); }
+  std::int64_t lowest_base() const { return chain_ ? chain_->lowest_base() : 0; }
   // From which revision to watch a cluster at the revision `newest`. The newest revision of the
   // chain has to come again: if it is another one now, the cluster has another history. A chain
   // without a revision begins anew.

@@ -28,6 +28,21 @@ void RenderCopies(metrics::Page& page, const std::string& cluster, const std::st
              static_cast<double>(copied.holes->size()), {here, there});
 }
 
+void RenderChanges(metrics::Page& page, const std::string& cluster, const std::string& name,
+                   const ChangeCounts& counts) {
+  const metrics::Label own{metrics::kClusterLabel, cluster};
+  const metrics::Label resource{"resource", name};
+  for (const bool is_put : {true, false}) {
+    page.Counter("archive_changes_total",
+                 "Puts and deletions of keys that the continuous archive has received.",
+                 static_cast<double>(is_put ? counts.puts : counts.deletions),
+                 {own, {"operation", is_put ? "put" : "delete"}, resource});
+  }
+  page.Counter("archive_change_bytes_total",
+               "Size of the changes that the continuous archive has received, before compression.",
+               static_cast<double>(counts.bytes), {own, resource});
+}
+
 }  // namespace
 
 void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubject& subject) {
@@ -38,6 +53,10 @@ void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubjec
   const auto gauge = [&](std::string_view name, std::string_view help, double value) {
     page.Gauge(name, help, value, {label});
   };
+  for (const auto& [name, counts] : subject.changes) RenderChanges(page, cluster, name, counts);
+  gauge("archive_mass_deletion_timestamp_seconds",
+        "Time at which the newest unusual mass deletion began. 0 if none is known.",
+        subject.mass_deletion ? ToUnixSeconds(subject.mass_deletion->time) : 0);
   gauge("archive_following", "1 if the continuous archive follows the cluster.",
         standing.is_following ? 1 : 0);
   gauge("archive_covered_timestamp_seconds",

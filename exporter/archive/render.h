@@ -4,7 +4,9 @@
 #include <map>
 #include <string>
 
+#include "exporter/archive/activity.h"
 #include "exporter/archive/destination.h"
+#include "exporter/archive/mass_deletion.h"
 #include "exporter/archive/standing.h"
 #include "exporter/metrics/page.h"
 
@@ -13,6 +15,8 @@ namespace warden::archive {
 struct ArchiveSubject {
   Standing standing;
   std::map<std::string, CopiedArchive> copies;  // by destination
+  CountsByResource changes = {};
+  std::optional<MassDeletion> mass_deletion = {};
 };
 
 // Pure.

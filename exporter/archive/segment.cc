@@ -128,6 +128,13 @@ std::int64_t ArchivedRecord::lease() const {
   return 0;
 }
 
+mvcc::Record ArchivedRecord::Parse(std::int64_t revision) const {
+  mvcc::Record parsed{.revision = {revision, sub}, .is_tombstone = is_delete};
+  std::int64_t mod_revision = 0;
+  mvcc::ParseKeyValue(record, parsed, mod_revision).ok();
+  return parsed;
+}
+
 Status ForEachRecord(std::string_view content,
                      const std::function<void(const ArchivedRecord&)>& visitor) {
   if (!IsRevision(content)) return Damaged("a revision is malformed");
@@ -297,7 +304,9 @@ Result<std::string> Compress(std::string_view bytes) {
 }
 
 Result<std::string> Uncompress(std::string_view file) {
+  constexpr std::uint64_t kReservedBytesMax = 32 << 20;
   std::string bytes;
+  bytes.reserve(std::min(offsite::ContentBytes(file), kReservedBytesMax));
   offsite::Decompressor decompressor([&](std::span<const std::byte> piece) -> Status {
     if (piece.size() > kSegmentBytesMax - bytes.size()) return Damaged("it is too large");
     bytes += AsText(piece);

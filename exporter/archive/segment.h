@@ -31,6 +31,7 @@
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/result.h"
 #include "exporter/etcd/watch.h"
+#include "exporter/mvcc/record.h"
 
 namespace warden::archive {
 
@@ -69,6 +70,8 @@ struct ArchivedRecord {
 
   std::string_view key() const;
   std::int64_t lease() const;  // 0: none
+  // Fields that a damaged record lacks keep their defaults.
+  mvcc::Record Parse(std::int64_t revision) const;
 };
 // Calls the visitor for each change of a revision. kDataLoss: the content makes no sense.
 Status ForEachRecord(std::string_view content,

@@ -57,6 +57,11 @@ void StandingBoard::GrowSpan() {
   span.to = std::max(span.to, std::min(recorded.covered, growth.limit));
 }
 
+void StandingBoard::NoteMassDeletion(WallTime began) {
+  MutexLock lock(mutex_);
+  standing_.mass_deletion = began;
+}
+
 void StandingBoard::SetKept(const Kept& kept) {
   MutexLock lock(mutex_);
   standing_.kept = kept;

@@ -90,9 +90,23 @@ constexpr Field<ArchiveConfig> kArchiveFields[] = {
        if (*time < Seconds(1) || *time > Seconds(3600)) reading.Fail(node, "must be from 1s to 1h");
        archive.merge_after = *time;
      }},
+    {"mass_deletion", false,
+     [](Reading& reading, const TreeNode& node, ArchiveConfig& archive) {
+       const auto keys = ReadNumber(reading, node, 0, 1'000'000'000);
+       if (keys) archive.mass_deletion = static_cast<std::uint64_t>(*keys);
+     }},
 };
 
 // clusters[].backup
+
+void ReadNamedPrefixes(Reading& reading, const TreeNode& node, BackupConfig& backup) {
+  constexpr std::size_t kNamedPrefixesMax = 50;
+  if (IsEmptyList(node) || !Expect(reading, node, Kind::kList)) return;
+  if (node.children.size() > kNamedPrefixesMax) reading.Fail(node, "must have 50 prefixes at most");
+  for (const TreeNode& child : node.children) {
+    ReadTextInto(reading, child, backup.named_prefixes.emplace_back());
+  }
+}
 
 constexpr Field<BackupConfig> kBackupFields[] = {
     {"directory", true,
@@ -106,6 +120,7 @@ constexpr Field<BackupConfig> kBackupFields[] = {
          reading.Check(node, DigestKeys::Read(backup.manifest_key_file).status());
        }
      }},
+    {"named_prefixes", false, ReadNamedPrefixes},
     {"objective", false,
      [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
        backup.objective = ReadSeconds(reading, node);

@@ -74,6 +74,7 @@ struct DrillConfig {
 struct ArchiveConfig {
   Seconds keep_within{24L * 3600};  // every moment of this time can be restored
   Seconds merge_after{300};         // the shortest span whose segments are merged
+  std::uint64_t mass_deletion = 100;  // so many deleted keys raise an alert; 0: none do
 
   friend bool operator==(const ArchiveConfig&, const ArchiveConfig&) = default;
 };
@@ -90,6 +91,7 @@ struct BackupConfig {
   std::optional<LockConfig> lock;    // nullopt: this warden is alone
   std::optional<DrillConfig> drill;  // how restores are rehearsed
   std::optional<ArchiveConfig> archive;
+  std::vector<std::string> named_prefixes = {};  // that metrics may name
 
   friend bool operator==(const BackupConfig&, const BackupConfig&) = default;
 };

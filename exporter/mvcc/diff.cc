@@ -1,6 +1,5 @@
 #include "exporter/mvcc/diff.h"
 
-#include <limits>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -9,8 +8,6 @@
 
 namespace warden::mvcc {
 namespace {
-
-constexpr std::int64_t kNewest = std::numeric_limits<std::int64_t>::max();
 
 struct OldValue {
   std::uint64_t hash = 0;
@@ -25,7 +22,7 @@ std::uint64_t SizeOf(const Record& record) {
 class Side {
  public:
   Side(const KeySpace& keys, std::string_view name, const std::stop_token& stop,
-       std::int64_t revision = kNewest)
+       std::int64_t revision)
       : keys_(keys), name_(name), stop_(stop), revision_(revision) {}
 
   void Find(std::size_t keys_at_once) {
@@ -53,10 +50,16 @@ class Side {
 
 }  // namespace
 
+std::string_view ChangeName(Change change) {
+  if (change == Change::kAdded) return "added";
+  return change == Change::kChanged ? "changed" : "removed";
+}
+
 Status Diff(const KeySpace& before, const KeySpace& after, const ChangeVisitor& visitor,
-            const std::stop_token& stop, std::size_t keys_at_once, std::int64_t before_revision) {
+            const std::stop_token& stop, std::size_t keys_at_once, std::int64_t before_revision,
+            std::int64_t after_revision) {
   Side old_side(before, "the first snapshot", stop, before_revision);
-  Side new_side(after, "the second snapshot", stop);
+  Side new_side(after, "the second snapshot", stop, after_revision);
   {
     const std::jthread other([&] { new_side.Find(keys_at_once); });
     old_side.Find(keys_at_once);

@@ -22,8 +22,28 @@ std::int64_t BigEndian(std::string_view bytes) {
   return static_cast<std::int64_t>(value);
 }
 
-// The fields of mvccpb.KeyValue; kDataLoss if there are others.
-Status ParseFields(std::string_view bytes, Record& record, std::int64_t& mod_revision) {
+Status CheckTombstone(const Record& record, std::int64_t mod_revision) {
+  const bool bare = mod_revision == 0 && record.create_revision == 0 && record.version == 0 &&
+                    record.lease == 0 && record.value.empty();
+  if (record.key.empty() || !bare) return DamagedRecord("a tombstone has other data than a key");
+  return {};
+}
+
+// U+0080 to U+009F, which terminals obey like the controls below a blank, and U+2000 to U+206F,
+// among which are those that turn the direction of text round.
+bool HasHiddenControl(std::string_view utf8) {
+  for (std::size_t i = 0; i + 1 < utf8.size(); ++i) {
+    const auto byte = static_cast<std::uint8_t>(utf8[i]);
+    const auto next = static_cast<std::uint8_t>(utf8[i + 1]);
+    if (byte == 0xC2 && next < 0xA0) return true;
+    if (byte == 0xE2 && (next == 0x80 || next == 0x81)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Status ParseKeyValue(std::string_view bytes, Record& record, std::int64_t& mod_revision) {
   WireReader field(bytes);
   while (field.Next()) {
     if (field.is_bytes() && field.number() == 1) {
@@ -46,27 +66,6 @@ Status ParseFields(std::string_view bytes, Record& record, std::int64_t& mod_rev
   return field.complete() ? Status() : DamagedRecord("the record is not a KeyValue");
 }
 
-Status CheckTombstone(const Record& record, std::int64_t mod_revision) {
-  const bool bare = mod_revision == 0 && record.create_revision == 0 && record.version == 0 &&
-                    record.lease == 0 && record.value.empty();
-  if (record.key.empty() || !bare) return DamagedRecord("a tombstone has other data than a key");
-  return {};
-}
-
-// U+0080 to U+009F, which terminals obey like the controls below a blank, and U+2000 to U+206F,
-// among which are those that turn the direction of text round.
-bool HasHiddenControl(std::string_view utf8) {
-  for (std::size_t i = 0; i + 1 < utf8.size(); ++i) {
-    const auto byte = static_cast<std::uint8_t>(utf8[i]);
-    const auto next = static_cast<std::uint8_t>(utf8[i + 1]);
-    if (byte == 0xC2 && next < 0xA0) return true;
-    if (byte == 0xE2 && (next == 0x80 || next == 0x81)) return true;
-  }
-  return false;
-}
-
-}  // namespace
-
 Result<Revision> ParseRevision(std::string_view bytes) {
   if (bytes.size() != kRevisionBytes || bytes[kSeparatorAt] != '_') {
     return DamagedRecord("the revision is malformed");
@@ -86,7 +85,7 @@ Status ParseRecord(std::string_view key, std::string_view value, Record& record)
   if (revision->main == 0) return DamagedRecord("the revision is out of range");
   record.revision = *revision;
   std::int64_t mod_revision = 0;
-  WARDEN_RETURN_IF_ERROR(ParseFields(value, record, mod_revision));
+  WARDEN_RETURN_IF_ERROR(ParseKeyValue(value, record, mod_revision));
   if (record.is_tombstone) return CheckTombstone(record, mod_revision);
   if (value.empty()) return {};
   if (record.key.empty()) return DamagedRecord("the record has no key");

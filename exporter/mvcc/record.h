@@ -37,6 +37,9 @@ inline constexpr std::size_t kRevisionBytes = 17;
 // there.
 Result<Revision> ParseRevision(std::string_view bytes);
 
+// The fields of mvccpb.KeyValue; kDataLoss if there are others.
+Status ParseKeyValue(std::string_view bytes, Record& record, std::int64_t& mod_revision);
+
 // Takes an entry apart and checks it against what etcd writes: a key of 17 bytes, or 18 for a
 // tombstone, an mvccpb.KeyValue of known fields, its mod_revision that of the key, create_revision
 // not behind it, and at most as many versions as there were revisions since. A record that only

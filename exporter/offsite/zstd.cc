@@ -59,6 +59,11 @@ Result<std::span<const std::byte>> Compressor::Next() {
   return std::span<const std::byte>(buffer_).first(out.pos);
 }
 
+std::uint64_t ContentBytes(std::string_view file) {
+  const std::uint64_t bytes = ZSTD_getFrameContentSize(file.data(), file.size());
+  return bytes >= ZSTD_CONTENTSIZE_ERROR ? 0 : bytes;
+}
+
 void Decompressor::Free::operator()(ZSTD_DCtx_s* context) const {
   ZSTD_freeDCtx(context);
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/clock.h"
@@ -45,6 +46,9 @@ class Compressor {
   bool ended_ = false;
   Nanoseconds duration_{};
 };
+
+// The size that the first frame claims for its content; 0: unknown.
+std::uint64_t ContentBytes(std::string_view file);
 
 // Whole frames, as many as there are. Not thread-safe.
 class Decompressor {

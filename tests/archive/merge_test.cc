@@ -146,12 +146,13 @@ TEST(SegmentIndex, HasTheKeysAndTimesOfTheMergedSegment) {
     };
     return ForEachRecord(each.content, count).ok();
   });
-  EXPECT_EQ(*ReadIndexKeys(archive.store_, file, "", archive.keys_), expected);
-  EXPECT_TRUE(ReadIndexKeys(archive.store_, file, "no such key", archive.keys_)->empty());
+  const auto all = [](std::string_view /*key*/) { return true; };
+  EXPECT_EQ(*ReadIndexKeys(archive.store_, file, all, archive.keys_), expected);
+  EXPECT_TRUE(ReadIndexKeys(archive.store_, file, std::not_fn(all), archive.keys_)->empty());
   EXPECT_EQ(ReadIndexTimes(archive.store_, file)->last, TimesOf(segment).last);
   const std::vector<std::string> before = archive.ReadAll();
   archive.Damage(archive.store_.IndexPath(file));
-  EXPECT_EQ(ReadIndexKeys(archive.store_, file, "", archive.keys_).status().code(),
+  EXPECT_EQ(ReadIndexKeys(archive.store_, file, all, archive.keys_).status().code(),
             Code::kDataLoss);
   EXPECT_EQ(archive.ReadAll(), before);
 }

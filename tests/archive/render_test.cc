@@ -21,7 +21,9 @@ TEST(ArchivePage, TwoDestinationsAndOneOfThemDown) {
                                 .holes = {"a segment is damaged"},
                                 .spans = {{.to = backup::kNow}}}},
       .copies = {{"s3-eu", {.covered = backup::kNow, .holes = std::vector<std::string>()}},
-                 {"tape", {.pending = 3, .error = "no route"}}}};
+                 {"tape", {.pending = 3, .error = "no route"}}},
+      .changes = {{"pods", {.puts = 7, .deletions = 2, .bytes = 9'000}}},
+      .mass_deletion = MassDeletion{.time = backup::kNow}};
   metrics::Page page;
   Render(page, "prod", subject);
   testing::ExpectGoldenPage("archive", page.Text());

@@ -1,0 +1,61 @@
+// Counts the changes that the archive receives, since the start of the daemon. It keeps no value.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/archive/incidents.h"
+#include "exporter/base/mutex.h"
+#include "exporter/etcd/watch.h"
+
+namespace warden::archive {
+
+inline constexpr std::chrono::hours kActivitySpan{24};
+
+struct ChangeCounts {
+  std::uint64_t puts = 0;
+  std::uint64_t deletions = 0;
+  std::uint64_t bytes = 0;
+};
+using CountsByResource = std::map<std::string, ChangeCounts>;  // by kubernetes::PublicNameOf
+
+struct RecentChanges {
+  struct Minute {
+    WallTime begin{};
+    std::uint32_t puts = 0;
+    std::uint32_t deletions = 0;
+  };
+  WallTime since{};
+  std::deque<Minute> minutes = {};       // only those with changes, the oldest first
+  std::vector<Incident> incidents = {};  // the oldest first
+};
+
+// Thread-safe.
+class Activity {
+ public:
+  Activity(std::vector<std::string> named_prefixes, WallTime now);
+
+  // Leaves out the revisions up to `known`, which a new watch sends again.
+  void Add(const etcd::WatchMessage& message, std::int64_t known, WallTime now)
+      WARDEN_EXCLUDES(mutex_);
+
+  CountsByResource Totals() const WARDEN_EXCLUDES(mutex_);
+  RecentChanges Recent() const WARDEN_EXCLUDES(mutex_);
+  std::vector<Incident> Incidents() const WARDEN_EXCLUDES(mutex_);
+
+ private:
+  ChangeCounts& CountsOf(std::string_view key) WARDEN_REQUIRES(mutex_);
+
+  const std::vector<std::string> named_prefixes_;
+  const kubernetes::EncryptionKeys no_keys_;  // the daemon never decrypts
+  mutable Mutex mutex_;
+  CountsByResource totals_ WARDEN_GUARDED_BY(mutex_);
+  RecentChanges recent_ WARDEN_GUARDED_BY(mutex_);
+  mutable IncidentTracker tracker_ WARDEN_GUARDED_BY(mutex_);
+};
+
+}  // namespace warden::archive

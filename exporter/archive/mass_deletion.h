@@ -1,0 +1,39 @@
+// Notices an unusual mass deletion, and keeps the state before it as a pinned backup. The pin is
+// also the record of the deletion, so the alert survives a restart.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/archive/assemble.h"
+#include "exporter/archive/incidents.h"
+#include "exporter/backup/summary.h"
+
+namespace warden::archive {
+
+inline constexpr const char* kDeletionHold = "mass deletion";
+
+// Returns the incidents with at least `keys_min` keys; 0: none. An incident is usual if three
+// others in the day before it had half of its size. Pure.
+std::vector<Incident> FindMassDeletions(const std::vector<Incident>& incidents,
+                                        std::uint64_t keys_min, WallTime now);
+
+// Assembles and pins the state before the incident. Returns the id of the backup. Fails as
+// FindMoment and AssembleBackup.
+Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path& catalogue,
+                                    const ArchiveReader& archive,
+                                    const std::vector<backup::Manifest>& backups,
+                                    const AssembleTools& tools);
+
+struct MassDeletion {
+  WallTime time{};
+  std::string backup = {};  // has the state before it; empty: the state is not kept yet
+};
+// The newest mass deletion: the one that the daemon has `noticed`, or that of a pin. `backups` may
+// be null.
+std::optional<MassDeletion> NewestMassDeletion(std::optional<WallTime> noticed,
+                                               const backup::Summary* backups);
+
+}  // namespace warden::archive
