@@ -6,7 +6,7 @@
 #
 # With WARDEN_QUICK_BUILD only these modules, which compute, keep the preset's optimization. The others get -Og,
 # which halves their compile time. g++ compiles nothing faster than with -Og, not even with -O0.
-set(warden_busy_modules bbolt mvcc keys snapshot datadir archive)
+set(warden_busy_modules bbolt mvcc kubernetes keys history snapshot datadir archive)
 function(warden_module name)
   cmake_parse_arguments(ARG "" "LAYER" "USES;SOURCES;LIBRARIES" ${ARGN})
   list(TRANSFORM ARG_USES PREPEND warden_)
@@ -38,13 +38,13 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES act_as_owner.cc background.cc base64.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
+  SOURCES act_as_owner.cc aes.cc background.cc base64.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
           host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc
           memory_file.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc system_roots.cc
-          task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc version.cc visible.cc wording.cc
-          x509.cc x509_chain.cc
+          task_pool.cc tcp_probe.cc terminal.cc text.cc text_file.cc tree.cc unified_diff.cc version.cc visible.cc wording.cc
+          writable.cc x509.cc x509_chain.cc
   LIBRARIES spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::ISAL Threads::Threads)
 
 warden_module(config
@@ -69,6 +69,16 @@ warden_module(mvcc
   SOURCES census.cc contents.cc diff.cc hashes.cc inspect.cc key_space.cc key_table.cc leases.cc
           moment.cc record.cc visible.cc wire.cc
   LIBRARIES PkgConfig::XXHASH)
+
+warden_module(kubernetes
+  LAYER formats
+  USES base config mvcc
+  SOURCES decode.cc encryption.cc object.cc present.cc resource.cc schema.cc selector.cc yaml.cc)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kubernetes/schema/fields.txt)
+file(READ kubernetes/schema/fields.txt WARDEN_KUBERNETES_FIELDS)
+configure_file(kubernetes/fields.cc.in fields.cc @ONLY)
+target_sources(warden_kubernetes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/fields.cc)
+target_compile_options(warden_kubernetes PRIVATE -Wno-overlength-strings)
 
 warden_module(datadir
   LAYER formats
@@ -146,9 +156,9 @@ warden_module(snapshot
 
 warden_module(backup
   LAYER stores
-  USES base config diagnosis etcd metrics snapshot
+  USES base config diagnosis etcd kubernetes metrics snapshot
   SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc
-          manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc retention.cc
+          manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc resources.cc retention.cc
           revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           timeline.cc worker.cc)
 
@@ -161,10 +171,10 @@ warden_module(offsite
 
 warden_module(archive
   LAYER stores
-  USES backup base bbolt config datadir etcd metrics mvcc offsite snapshot
-  SOURCES archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_records.cc coverage.cc deleted.cc
+  USES backup base bbolt config datadir etcd kubernetes metrics mvcc offsite snapshot
+  SOURCES activity.cc archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_records.cc coverage.cc deleted.cc
           destination.cc destination_check.cc destination_merge.cc eras.cc folders.cc follower.cc history.cc
-          index.cc inspector.cc keeper.cc leases.cc merge.cc moment.cc
+          incidents.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc render.cc retention.cc
           segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
           write_moment.cc)
@@ -195,9 +205,14 @@ warden_module(drill
 
 warden_module(keys
   LAYER procedures
-  USES backup base etcd mvcc
-  SOURCES comparison.cc forecast.cc object.cc past.cc receipt.cc restore.cc restorer.cc room.cc selection.cc
-          transactions.cc undo.cc)
+  USES backup base etcd kubernetes mvcc
+  SOURCES comparison.cc forecast.cc living.cc losses.cc order.cc past.cc readability.cc receipt.cc related.cc
+          restore.cc restorer.cc room.cc selection.cc transactions.cc undo.cc)
+
+warden_module(history
+  LAYER procedures
+  USES archive base etcd kubernetes mvcc recovery_point snapshot
+  SOURCES archive_log.cc change_log.cc deletions.cc events.cc live.cc snapshot_log.cc usage.cc values.cc)
 
 warden_module(upkeep
   LAYER procedures
@@ -229,7 +244,7 @@ warden_module(webhook
 warden_module(page
   LAYER faces
   USES base diagnosis etcd health
-  SOURCES assets.cc backups.cc cluster.cc document.cc events.cc history.cc html.cc json.cc marks.cc
+  SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc json.cc marks.cc
           members.cc overview.cc page.cc timeline.cc)
 # Its files become one source.
 set(page_assets ${CMAKE_CURRENT_BINARY_DIR}/page_assets.cc)
@@ -307,13 +322,14 @@ add_dependencies(warden_app warden_revision)
 
 warden_module(cli
   LAYER faces
-  USES app backup base collector config diagnosis doctor drill etcd health http keys machine manual metrics
+  USES app backup base collector config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
        mvcc offsite recovery_point restore setup snapshot upkeep
   SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
           backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc
           backup_verify.cc check_config.cc complete.cc completion.cc config_flags.cc confirm.cc connection.cc
           defragment.cc doctor.cc drill.cc dry_run.cc endpoint.cc endpoint_flags.cc etcdctl_output.cc
-          health.cc help.cc help_text.cc init.cc keys_report.cc keys_restore.cc keys_undo.cc
+          health.cc help.cc help_text.cc init.cc key_flags.cc keys_diff.cc keys_history.cc keys_report.cc
+          keys_restore.cc keys_show.cc keys_top.cc keys_undo.cc
           man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
           plan_flags.cc program.cc progress.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc

@@ -91,7 +91,7 @@ warden_test(base_test
           base/files_test.cc base/finding_test.cc base/interruption_test.cc
           base/ip_address_test.cc base/json_test.cc base/keyed_digest_test.cc base/log_test.cc base/number_test.cc
           base/openssl_lifetime_test.cc base/process_test.cc base/prompt_test.cc base/record_store_test.cc base/record_test.cc
-          base/redact_test.cc base/task_pool_test.cc base/tree_test.cc
+          base/redact_test.cc base/task_pool_test.cc base/tree_test.cc base/unified_diff_test.cc
           base/resolver_test.cc base/service_manager_test.cc base/sha256_test.cc base/tcp_probe_test.cc
           base/text_file_test.cc base/text_test.cc base/visible_test.cc base/wording_test.cc base/x509_chain_test.cc
           base/x509_test.cc
@@ -136,8 +136,9 @@ warden_test(mvcc_test
   DEPENDS warden_mvcc)
 
 warden_test(keys_test
-  SOURCES keys/comparison_test.cc keys/forecast_test.cc keys/receipt_test.cc keys/restore_test.cc
-          keys/restorer_test.cc keys/room_test.cc
+  SOURCES keys/comparison_test.cc keys/forecast_test.cc keys/objects_test.cc keys/receipt_test.cc
+          keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc kubernetes/decode_test.cc
+          kubernetes/selector_test.cc
   DEPENDS warden_keys warden_test_databases)
 
 warden_test(http_test
@@ -181,7 +182,7 @@ warden_test(backup_test
 
 warden_test(archive_test
   SOURCES archive/copies_test.cc archive/deleted_test.cc archive/follower_test.cc
-          archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
+          archive/incidents_test.cc archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
           archive/recorder_test.cc archive/render_test.cc archive/retention_test.cc
           archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc
   DEPENDS warden_archive warden_test_databases)

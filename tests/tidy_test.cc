@@ -92,7 +92,7 @@ const std::vector<Ban> kProgramBans = {
     {.what = "OpenSSL",
      .pattern = R"(<openssl/)",
      .example = "#include <openssl/evp.h>",
-     .homes = {"exporter/base/base64.cc", "exporter/base/keyed_digest.cc",
+     .homes = {"exporter/base/aes.cc", "exporter/base/base64.cc", "exporter/base/keyed_digest.cc",
                "exporter/base/openssl_lifetime.h", "exporter/base/sha256.h",
                "exporter/base/sha256.cc", "exporter/base/x509.h", "exporter/base/x509.cc",
                "exporter/base/x509_chain.cc", "exporter/http/", "exporter/http_client/",

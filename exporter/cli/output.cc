@@ -140,4 +140,8 @@ int FailOnFlags(Console& console, const Status& status) {
   return Fail(console, status.code() == Code::kInvalidArgument ? kUsage : kFailed, status);
 }
 
+int ExitCode(Console& console, const Status& status) {
+  return status.ok() ? kSuccess : FailOnFlags(console, status);
+}
+
 }  // namespace warden::cli

@@ -53,5 +53,7 @@ std::string SeparateRemedy(std::string message);
 int Fail(Console& console, int exit_code, const Status& status);
 // The same; kInvalidArgument is about the flags, and so a wrong usage.
 int FailOnFlags(Console& console, const Status& status);
+// kSuccess, or as FailOnFlags.
+int ExitCode(Console& console, const Status& status);
 
 }  // namespace warden::cli

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/text.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/help_text.h"
 #include "exporter/cli/output.h"
@@ -19,13 +20,14 @@ namespace {
 
 constexpr std::string_view kBegin = "Commands to begin with";
 constexpr std::string_view kBackups = "Commands for backups";
+constexpr std::string_view kLook = "Commands that look into the past of keys";
 constexpr std::string_view kRestore = "Commands that bring data back";
 constexpr std::string_view kRepair = "Commands that repair members";
 constexpr std::string_view kFiles = "Commands for snapshot files";
 constexpr std::string_view kEtcdctl = "Commands with the flags and the output of etcdctl";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 54> kCommands = {{
+constexpr std::array<Command, 58> kCommands = {{
     {kBegin, "status", "Check every member and the backups, and name the cause of each fault",
      DeclareStatus},
     {kBegin, "init", "Set up backups for the cluster of this machine", DeclareInit},
@@ -57,6 +59,11 @@ constexpr std::array<Command, 54> kCommands = {{
      "Let the backups of a restored cluster continue in the same directory", DeclareBackupAdopt},
     {kBackups, "drill", "Rehearse a restore: start a real etcd on a backup and compare both",
      DeclareDrill},
+    {kLook, "keys history", "List when keys were created, changed and deleted", DeclareKeysHistory},
+    {kLook, "keys show", "Print a key or an object of Kubernetes as it was at any time",
+     DeclareKeysShow},
+    {kLook, "keys diff", "Show what has changed between two times", DeclareKeysDiff},
+    {kLook, "keys top", "Show what is written most, and what takes the space", DeclareKeysTop},
     {kRestore, "keys restore", "Bring deleted keys back into a living cluster", DeclareKeysRestore},
     {kRestore, "keys undo", "Take a restore of keys back", DeclareKeysUndo},
     {kRestore, "restore plan", "Plan the restore of a cluster: state, members, risks and steps",
@@ -139,6 +146,23 @@ std::string ListCommandsByTask() {
   return text;
 }
 
+// The value of an unknown flag can be a password, so it is never repeated.
+std::string DescribeUnknown(const std::vector<std::string>& unknown, bool wants_command) {
+  std::vector<std::string> shown;
+  bool can_be_value = false;
+  for (const std::string& word : unknown) {
+    const bool is_flag = word.starts_with('-');
+    if (!is_flag && !can_be_value && wants_command) return "unknown command: " + word;
+    const std::size_t name_end = word.starts_with("--") ? word.find('=') : 2;
+    if (is_flag || !can_be_value) shown.push_back(is_flag ? word.substr(0, name_end) : word);
+    can_be_value = is_flag && name_end >= word.size();
+  }
+  if (wants_command) return "a command must follow " + Join(shown, " ");
+  return (shown.size() == 1 ? "The following argument was not expected: "
+                            : "The following arguments were not expected: ") +
+         Join(shown, " ");
+}
+
 }  // namespace
 
 Program::Program() : root_(kDescription, "etcd-warden") {
@@ -167,9 +191,8 @@ Program::Program() : root_(kDescription, "etcd-warden") {
 }
 
 void Program::Parse(std::vector<std::string> words) {
-  const Result<config::TimeZone> zone = config::TimeZone::Load("Local");
-  Result<CommandLine> line = Normalize(root_, std::move(words), SystemClock().Now(),
-                                       zone.ok() ? *zone : config::TimeZone());
+  Result<CommandLine> line =
+      Normalize(root_, std::move(words), SystemClock().Now(), config::TimeZone::OfUser());
   if (!line.ok()) throw CLI::ValidationError(line.error().message());
   notes_ = line->notes;
   std::ranges::reverse(line->words);  // as CLI11 wants them
@@ -181,8 +204,10 @@ std::string Program::Complaint(const std::string& words) const {
   while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
   const bool is_group = !chosen->get_subcommands([](const CLI::App*) { return true; }).empty();
   const std::vector<std::string> unknown = root_.remaining(true);
-  const std::string complaint =
-      is_group && !unknown.empty() ? "unknown command: " + unknown.front() : words;
+  std::string complaint = words;
+  if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
+    complaint = DescribeUnknown(unknown, is_group);
+  }
   const bool has_remedy = SeparateRemedy(complaint) != complaint;
   return complaint + (has_remedy ? "" : "; run the command with --help for its flags");
 }

@@ -52,18 +52,6 @@ Counts One(Change change, std::uint64_t bytes) {
           .bytes = bytes};
 }
 
-std::string_view NameOf(Change change) {
-  switch (change) {
-    case Change::kAdded:
-      return "added";
-    case Change::kChanged:
-      return "changed";
-    case Change::kRemoved:
-      return "removed";
-  }
-  return "";
-}
-
 // What differs below each prefix; once there are too many, new ones count as none.
 class DiffSummary {
  public:
@@ -113,10 +101,11 @@ class KeyPrinter {
   }
   void Print(Change change, std::string_view key, std::uint64_t bytes) {
     if (!json_) {
-      console_.out << NameOf(change) << "\t" << mvcc::PrintableKey(key) << "\n";
+      console_.out << ChangeName(change) << "\t" << mvcc::PrintableKey(key) << "\n";
       return;
     }
-    const Json json{{"change", NameOf(change)}, {"key", mvcc::PrintableKey(key)}, {"bytes", bytes}};
+    const Json json{
+        {"change", ChangeName(change)}, {"key", mvcc::PrintableKey(key)}, {"bytes", bytes}};
     console_.out << separator_ << "  " << DumpJson(json);
     separator_ = ",\n";
   }

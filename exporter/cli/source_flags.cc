@@ -41,12 +41,26 @@ std::string DropLeadingZeros(std::string number) {
   return number;
 }
 
-void MomentFlags::Declare(CLI::App& app, const std::string& action) {
-  app.add_option("--at-revision", target_.revision,
-                 action + " the keys as they were at this revision")
+CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
+                             std::optional<std::int64_t>& revision, const std::string& help) {
+  return app.add_option(flag, revision, help)
       ->type_name("REVISION")
       ->transform(DropLeadingZeros)
       ->check(CheckIsRevision);
+}
+
+void DeclareDestination(CLI::App& app, std::string& destination, bool& unproven) {
+  app.add_option(
+         "--destination", destination,
+         "Destination from which to read what is missing or damaged in the backup directory")
+      ->type_name("NAME");
+  app.add_flag("--unproven", unproven,
+               "With --destination: also accept files without proof of origin");
+}
+
+void MomentFlags::Declare(CLI::App& app, const std::string& action) {
+  DeclareRevision(app, "--at-revision", target_.revision,
+                  action + " the keys as they were at this revision");
   app.add_option("--at-time", target_.time,
                  action +
                      " the keys as they were at this time, such as \"10m ago\", 10:15 or "
@@ -58,12 +72,7 @@ void MomentFlags::Declare(CLI::App& app, const std::string& action) {
 void ReadFlags::Declare(CLI::App& app, const std::string& action) {
   moment_.Declare(app, action);
   config_.Declare(app);
-  app.add_option(
-         "--destination", from_,
-         "Destination from which to read what is missing or damaged in the backup directory")
-      ->type_name("NAME");
-  app.add_flag("--unproven", unproven_,
-               "With --destination: also accept files without proof of origin");
+  DeclareDestination(app, from_, unproven_);
   identity_.Declare(app);
 }
 

@@ -65,6 +65,11 @@ class ReadFlags {
 Result<std::string> PreviewState(const recovery_point::Request& request,
                                  const recovery_point::Tools& tools);
 
+CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
+                             std::optional<std::int64_t>& revision, const std::string& help);
+// The flags --destination and --unproven of the commands that read.
+void DeclareDestination(CLI::App& app, std::string& destination, bool& unproven);
+
 // For the `transform` of an option with a number, because CLI11 reads "041" as an octal number.
 std::string DropLeadingZeros(std::string number);
 

@@ -184,7 +184,10 @@ int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
     collector::Checkup checkup(target.cluster, clock, deadline);
     const etcd::ClusterView view = etcd::SurveyMembers(
         target.options, clock, deadline, [&](const auto& endpoints) { checkup.Begin(endpoints); });
-    const diagnosis::Verdict verdict = checkup.Finish(view);
+    const diagnosis::Verdict verdict = checkup.Finish(view, [&] {
+      PosixFiles files;
+      return health::DescribeLargest(target.cluster, files, clock.Now());
+    });
     if (stop.stop_requested()) break;  // the answers were cut off
     if (flags.watches && is_terminal) console.bytes() << kClearScreen << std::flush;
     if (format == Format::kSummary) {

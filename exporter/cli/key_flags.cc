@@ -1,0 +1,128 @@
+#include "exporter/cli/key_flags.h"
+
+#include <CLI/Validators.hpp>
+#include <algorithm>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/cli/output.h"
+#include "exporter/recovery_point/lookup.h"
+
+namespace warden::cli {
+
+void SelectorFlags::Declare(CLI::App& app, const std::string& action) {
+  app.add_option("KEY", names_,
+                 action + " these keys, or these objects of Kubernetes, such as deployment/web")
+      ->type_name("KEY");
+  app.add_option("--prefix", prefixes_,
+                 action + " the keys that begin with this prefix; can be given several times")
+      ->allow_extra_args(false)  // keys can follow
+      ->type_name("PREFIX");
+  app.add_option("-n,--namespace", namespaces_,
+                 "Namespace of the named objects. Without such names: the namespace itself and "
+                 "all its objects. Can be given several times")
+      ->allow_extra_args(false)
+      ->type_name("NAME");
+}
+
+Result<kubernetes::Selector> SelectorFlags::Read() const {
+  if (std::ranges::count(prefixes_, "") > 0) {
+    return Status(Code::kInvalidArgument, "--prefix is empty (is a variable not set?)");
+  }
+  if (std::ranges::count(names_, "") + std::ranges::count(namespaces_, "") > 0) {
+    return Status(Code::kInvalidArgument, "the name of a key or a namespace is empty");
+  }
+  return kubernetes::Selector{
+      .names = {names_.begin(), names_.end()}, .prefixes = prefixes_, .namespaces = namespaces_};
+}
+
+void EncryptionFlag::Declare(CLI::App& app) {
+  app.add_option("--encryption-config", file_,
+                 "EncryptionConfiguration of the API server, which opens values that are "
+                 "encrypted with aescbc or aesgcm")
+      ->type_name("FILE");
+}
+
+Result<kubernetes::EncryptionKeys> EncryptionFlag::Read() const {
+  PosixFiles files;
+  return kubernetes::EncryptionKeys::Read(files, file_);
+}
+
+void ShowFlags::Declare(CLI::App& app) {
+  app.add_flag("--clean", options_.cleans,
+               "Leave out the status, the uid and the other fields that the cluster adds, so that "
+               "`kubectl apply` accepts the object");
+  app.add_flag("--show-secrets", options_.shows_secrets, "Print the values of Secrets");
+  app.add_flag("--show-managed-fields", options_.shows_managed_fields,
+               "Print metadata.managedFields");
+  encryption_.Declare(app);
+}
+
+Result<history::ShowOptions> ShowFlags::Read() const {
+  history::ShowOptions options = options_;
+  WARDEN_ASSIGN_OR_RETURN(options.encryption, encryption_.Read());
+  return options;
+}
+
+void DeclarePeriod(CLI::App& app, history::Period& period, const std::string& since_help) {
+  const auto declare = [&](const std::string& flag, recovery_point::RecoveryTarget& target,
+                           const std::string& help, const std::string& revision_help) {
+    CLI::Option* time = app.add_option(flag, target.time, help)->type_name("TIME");
+    DeclareRevision(app, flag + "-revision", target.revision, revision_help)->excludes(time);
+  };
+  declare("--since", period.since,
+          "Begin of the period, such as 2h, 10:15 or 2026-11-23T10:15:00Z. " + since_help,
+          "Begin the period after this revision");
+  declare("--until", period.until, "End of the period. Default: the newest state",
+          "End the period with this revision");
+}
+
+void DeclareLimit(CLI::App& app, std::size_t& limit, const std::string& help) {
+  constexpr std::size_t kRowsMax = 1'000'000;
+  app.add_option("--limit", limit, help)
+      ->transform(DropLeadingZeros)
+      ->check(CLI::Range(std::size_t{1}, kRowsMax).description(""))
+      ->type_name("N")
+      ->capture_default_str();
+}
+
+void DeclareBeforeDeletion(CLI::App& app, bool& given, const std::string& action) {
+  app.add_flag("--before-deletion", given,
+               action + " the keys as they were just before their last deletion began")
+      ->excludes("--at-time", "--at-revision");
+}
+
+Status PastSource::Finish(const history::ChangeLog& log) {
+  for (const std::string& remark : log.remarks()) Note(tools.console(), remark);
+  return log.damage();
+}
+
+void PastFlags::Declare(CLI::App& app) {
+  app.add_option("--from", from_, kStateHelp)
+      ->type_name("SNAPSHOT|BACKUP-ID")
+      ->capture_default_str();
+  DeclareDestination(app, destination_, unproven_);
+  identity_.Declare(app);
+}
+
+std::string PastFlags::Repeat() const {
+  return "--from " + ShellWord(from_) +
+         (destination_.empty() ? "" : " --destination " + ShellWord(destination_)) +
+         (unproven_ ? " --unproven" : "") +
+         (identity_.file().empty() ? "" : " --identity " + ShellWord(identity_.file()));
+}
+
+Result<std::unique_ptr<PastSource>> PastFlags::Open(Console& console,
+                                                    const ConfigFlags& config) const {
+  auto source = std::make_unique<PastSource>(console);
+  source->request = {.source = from_,
+                     .destination = destination_,
+                     .fetch = identity_.ForFetch(unproven_),
+                     .is_plain_file = !recovery_point::NamesBackup(from_)};
+  if (source->request.is_plain_file) return source;
+  WARDEN_ASSIGN_OR_RETURN(source->config, config.Load(console));
+  WARDEN_ASSIGN_OR_RETURN(source->request.cluster,
+                          BackupCluster(**source->config, config.cluster()));
+  return source;
+}
+
+}  // namespace warden::cli

@@ -1,0 +1,122 @@
+// `keys show`: prints the values that keys had, and objects of Kubernetes as kubectl does.
+#include <algorithm>
+#include <memory>
+#include <ostream>
+#include <utility>
+
+#include "exporter/base/base64.h"
+#include "exporter/base/text.h"
+#include "exporter/cli/key_flags.h"
+#include "exporter/cli/output.h"
+#include "exporter/history/deletions.h"
+#include "exporter/kubernetes/yaml.h"
+
+namespace warden::cli {
+namespace {
+
+struct KeysShowFlags {
+  SelectorFlags selector;
+  MomentFlags moment;
+  bool before_deletion = false;
+  ShowFlags show;
+  PastFlags past;
+  ConfigFlags config;
+  FormatFlag format;
+};
+
+ParsedJson ToDocument(const std::string& key, const history::Value& value, history::Shown shown) {
+  if (shown.object) return *std::move(shown.object);
+  ParsedJson document{{"key", mvcc::PrintableKey(key)}, {"mod_revision", value.mod_revision}};
+  const bool is_text = ToValidUtf8(shown.bytes) == shown.bytes;
+  document[is_text ? "value" : "value_base64"] = is_text ? shown.bytes : FormatBase64(shown.bytes);
+  return document;
+}
+
+// A key that cannot be shown does not hide the other keys.
+Status PrintShown(Console& console, Format format, const history::Values& values,
+                  const history::ShowOptions& options) {
+  ParsedJson documents = ParsedJson::array();
+  std::size_t failures = 0;
+  for (const auto& [key, value] : values) {
+    const std::string name = mvcc::PrintableKey(key);
+    Result<history::Shown> shown = history::Show(key, value, options).WithContext(name);
+    if (!shown.ok()) {
+      if (values.size() == 1) return shown.error();
+      ++failures;
+      Note(console, shown.error().message());
+      continue;
+    }
+    for (const std::string& remark : shown->remarks) Note(console, Join({name, remark}, ": "));
+    if (values.size() == 1 && !shown->object && format != Format::kJson) {
+      console.bytes() << shown->bytes;
+      return {};
+    }
+    documents.push_back(ToDocument(key, value, *std::move(shown)));
+  }
+  const ParsedJson all =
+      values.size() == 1
+          ? documents[0]
+          : ParsedJson{{"apiVersion", "v1"}, {"kind", "List"}, {"items", std::move(documents)}};
+  console.out << (format == Format::kJson ? DumpJson(all, 2) + "\n" : kubernetes::FormatYaml(all));
+  if (failures == 0) return {};
+  return {Code::kDataLoss, Count(failures, "key") + " could not be shown"};
+}
+
+Status CheckAllFound(const kubernetes::Selector& selector, const history::Values& values,
+                     const history::State& state) {
+  std::vector<std::string> missing;
+  for (const std::string& name : selector.names) {
+    const kubernetes::Selector one{.names = {name}, .namespaces = selector.namespaces};
+    const auto matches = [&](const auto& each) { return one.Matches(each.first); };
+    if (std::ranges::none_of(values, matches)) missing.push_back(mvcc::PrintableKey(name));
+  }
+  if (missing.empty() && !values.empty()) return {};
+  return {Code::kNotFound, state.Name() + " does not have " +
+                               (missing.empty() ? "such keys" : Join(missing, ", ")) +
+                               "; add --before-deletion for deleted keys, or -n for a namespace"};
+}
+
+Status RunKeysShow(Console& console, const KeysShowFlags& flags) {
+  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, flags.selector.Read());
+  if (selector.empty()) {
+    return {Code::kInvalidArgument,
+            "no keys are selected; name the keys, or add --prefix or --namespace"};
+  }
+  WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
+  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
+  const recovery_point::Tools tools = source->ForRecovery();
+  recovery_point::Request request = source->request;
+  request.target = flags.moment.target();
+  if (flags.before_deletion) {
+    WARDEN_ASSIGN_OR_RETURN(
+        request, history::BeforeLastDeletion(request, selector, options.encryption, tools));
+  }
+  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(request, tools));
+  Note(console, "reading " + state.Name());
+  WARDEN_ASSIGN_OR_RETURN(const history::Values values,
+                          history::ReadValues(state, selector, tools.stop));
+  if (!values.empty()) {
+    WARDEN_RETURN_IF_ERROR(PrintShown(console, flags.format.format(), values, options));
+  }
+  return CheckAllFound(selector, values, state);
+}
+
+}  // namespace
+
+Run DeclareKeysShow(CLI::App& app) {
+  auto flags = std::make_shared<KeysShowFlags>();
+  flags->selector.Declare(app, "Show");
+  flags->moment.Declare(app, "Show");
+  DeclareBeforeDeletion(app, flags->before_deletion, "Show");
+  flags->show.Declare(app);
+  flags->past.Declare(app);
+  flags->config.Declare(app);
+  flags->format.Declare(app, "yaml|json");
+  app.footer(
+      "Needs no running cluster. A single value that is not an object of Kubernetes is printed\n"
+      "unchanged. Several keys are printed as a List. The values of Secrets are hidden.\n"
+      "  etcd-warden keys show deployment/web -n shop --at-time \"10m ago\"");
+  return [flags](Console& console) { return ExitCode(console, RunKeysShow(console, *flags)); };
+}
+
+}  // namespace warden::cli

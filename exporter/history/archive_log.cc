@@ -1,0 +1,221 @@
+// The changes in the continuous archive. A segment is opened only if its index has a wanted key.
+#include <algorithm>
+#include <utility>
+
+#include "exporter/archive/time_search.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/history/change_log.h"
+#include "exporter/recovery_point/archived.h"
+#include "exporter/recovery_point/lookup.h"
+
+namespace warden::history {
+namespace {
+
+constexpr Seconds kFreshEnd{60};
+constexpr std::size_t kPrefetchedParts = 16;
+
+class ArchiveLog final : public ChangeLog {
+ public:
+  ArchiveLog(ActAsOwner acting, recovery_point::Tools tools)
+      : acting_(std::move(acting)), tools_(std::move(tools)) {}
+
+  // Returns false if there is no archive.
+  Result<bool> Open(const recovery_point::Request& request) {
+    if (!request.destination.empty()) {
+      WARDEN_ASSIGN_OR_RETURN(scratch_,
+                              TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+    }
+    WARDEN_ASSIGN_OR_RETURN(
+        states_, recovery_point::ArchivedStates::Open({.cluster = *request.cluster,
+                                                       .destination = request.destination,
+                                                       .fetch = request.fetch,
+                                                       .scratch = scratch_ ? scratch_->path() : ""},
+                                                      tools_));
+    WARDEN_ASSIGN_OR_RETURN(backups_, states_->Backups());
+    return !states_->empty();
+  }
+
+  Status Choose(const Period& period) {
+    WARDEN_ASSIGN_OR_RETURN(const archive::Moment since, period.since.Parse());
+    WARDEN_ASSIGN_OR_RETURN(const archive::Moment until, period.until.Parse());
+    WARDEN_RETURN_IF_ERROR(ChooseEra(since.time, until.time));
+    history_.emplace(reader(), era_);
+    files_ = history_->Parts();
+    for (const archive::History::Part& each : files_) parts_.push_back({each.first, each.last});
+    if (since.revision) wanted_.first = *since.revision + 1;
+    if (until.revision) wanted_.last = *until.revision;
+    if (since.time) WARDEN_RETURN_IF_ERROR(Limit(*since.time, true));
+    if (until.time) WARDEN_RETURN_IF_ERROR(Limit(*until.time, false));
+    RemarkOnGaps(period.since.given());
+    return {};
+  }
+
+  Status Visit(Revisions part, const KeyTest& keys, const ChangeVisitor& visitor) override {
+    const archive::History::Part& own = FileOf(part);
+    const auto indexed = reader().ReadKeys(*own.file, keys);
+    if (indexed && indexed->empty()) return {};
+    Prefetch(own);
+    Status parsed;
+    const auto visit = [&](const archive::ArchivedRevision& each) {
+      const auto take = [&](const archive::ArchivedRecord& record) {
+        if (!keys(record.key())) return;
+        visitor({record.Parse(each.revision), each.time, each.is_late, record.record.size()});
+      };
+      if (IsInTime(each)) parsed = archive::ForEachRecord(each.content, take);
+      return parsed.ok() && each.revision < part.last;
+    };
+    WARDEN_ASSIGN_OR_RETURN(
+        const archive::Reading reading,
+        history_->ForEachAfter({.cluster_id = era_.cluster_id, .revision = part.first - 1}, visit,
+                               tools_.stop));
+    WARDEN_RETURN_IF_ERROR(parsed);
+    if (reading.reached.revision >= part.last) return {};
+    if (!reading.obstacle.ok() && !archive::IsFaultOfFile(reading.obstacle))
+      return reading.obstacle;
+    damage_ = {Code::kDataLoss,
+               "the changes of revisions " + std::to_string(reading.reached.revision + 1) + " to " +
+                   std::to_string(part.last) + " are left out: " + reading.obstacle.message() +
+                   "; add --destination NAME, or repair the archive with `backup verify`"};
+    return {};
+  }
+
+  Status Count(Revisions part, const KeyTest& keys, const CountVisitor& visitor) override {
+    const archive::SegmentFile& file = *FileOf(part).file;
+    const bool is_whole = part.first == file.first && part.last == file.last && !from_ && !to_;
+    const auto indexed = is_whole ? reader().ReadKeys(file, keys) : std::nullopt;
+    if (!indexed) return ChangeLog::Count(part, keys, visitor);
+    for (const auto& [key, changes] : *indexed) visitor(key, changes);
+    return {};
+  }
+
+  std::int64_t BaseBefore(std::int64_t revision) override {
+    base_ = nullptr;
+    for (const backup::Manifest& each : *backups_) {
+      const bool fits = archive::CanBeBase(each) && *each.revision <= revision &&
+                        (base_ == nullptr || *each.revision > *base_->revision);
+      if (fits && reader().EraOf(each) == era_) base_ = &each;
+    }
+    return base_ == nullptr ? 0 : *base_->revision;
+  }
+
+  Status VisitBase(std::int64_t base, const KeyTest& keys, const ChangeVisitor& visitor) override {
+    if (BaseBefore(base) == 0) return {};
+    const Result<archive::Base> opened = states_->OpenBase(*base_);
+    if (opened.ok()) return VisitRecords(*opened->snapshot->keys, {}, keys, visitor, tools_.stop);
+    if (!archive::IsFaultOfFile(opened.error())) return opened.error();
+    remarks_.push_back("some earlier values are unknown: " + opened.error().message());
+    return {};
+  }
+
+ private:
+  const archive::ArchiveReader& reader() const { return states_->reader(); }
+
+  const archive::History::Part& FileOf(Revisions part) const {
+    return *std::ranges::lower_bound(files_, part.last, {}, &archive::History::Part::last);
+  }
+
+  // Downloads the neighbours too. The read of a segment reports a failure.
+  void Prefetch(const archive::History::Part& part) const {
+    if (part.file->is_here) return;
+    const auto place = static_cast<std::size_t>(&part - files_.data());
+    const std::size_t first = place - place % kPrefetchedParts;
+    const std::size_t last = std::min(first + kPrefetchedParts, files_.size()) - 1;
+    history_->Prefetch(files_[first].first - 1, files_[last].last).ok();
+  }
+
+  bool IsInTime(const archive::ArchivedRevision& each) const {
+    return (!from_ || each.time >= *from_) && (!to_ || each.time <= *to_ || each.is_late);
+  }
+
+  // After a restore, the same revisions mean other changes.
+  Status ChooseEra(std::optional<WallTime> since, std::optional<WallTime> until) {
+    std::vector<const archive::Chain*> chains;
+    for (const archive::Chain& chain : reader().listing().chains) {
+      if (chain.is_unreadable()) remarks_.push_back("chain " + chain.id + " cannot be read");
+      if (chain.cluster_id != 0 && (!until || chain.begun() <= *until)) chains.push_back(&chain);
+    }
+    WARDEN_RETURN_IF_ERROR(reader().refusal());
+    if (chains.empty()) return {Code::kNotFound, "the archive has no changes of this time"};
+    era_ = reader().eras().Of(*chains.back());
+    const archive::Chain* earlier = nullptr;
+    for (const archive::Chain* chain : chains) {
+      if (reader().eras().Of(*chain) != era_) {
+        earlier = chain;
+      } else if (!chain->quarantined.empty()) {
+        remarks_.push_back("the changes of chain " + chain->id + " after revision " +
+                           std::to_string(chain->proven) + " are in quarantine");
+      }
+    }
+    if (earlier != nullptr && (!since || *since < earlier->covered)) {
+      remarks_.push_back("the cluster was restored; for the history before that, add --until " +
+                         FormatTime(earlier->covered));
+    }
+    const WallTime end = chains.back()->covered;
+    if (until.value_or(tools_.clock.Now()) - end > kFreshEnd) {
+      remarks_.push_back("the archive has no changes after " + Absolute(end) + " UTC");
+    }
+    return {};
+  }
+
+  // If the revision of the time is uncertain, the times of the changes decide.
+  Status Limit(WallTime time, bool is_begin) {
+    const auto at = archive::FindRevisionAt(reader(), *backups_, time);
+    if (at.ok() && at->era == era_) {
+      (is_begin ? wanted_.first : wanted_.last) = at->revision + (is_begin ? 1 : 0);
+      return {};
+    }
+    if (at.status().code() == Code::kCancelled) return at.error();
+    (is_begin ? from_ : to_) = time;
+    for (const archive::Chain& chain : reader().listing().chains) {
+      if (reader().eras().Of(chain) != era_) continue;
+      for (const archive::Period& each : chain.periods) {
+        if (is_begin && each.to < time) wanted_.first = each.last_revision + 1;
+        if (!is_begin && each.from > time)
+          wanted_.last = std::min(wanted_.last, each.first_revision);
+      }
+    }
+    return {};
+  }
+
+  void RemarkOnGaps(bool has_begin) {
+    if (has_begin && !parts_.empty() && wanted_.first < parts_.front().first) {
+      remarks_.push_back("the archive begins later, with revision " +
+                         std::to_string(parts_.front().first));
+    }
+    for (std::size_t i = 1; i < parts_.size(); ++i) {
+      const Revisions gap{parts_[i - 1].last + 1, parts_[i].first - 1};
+      if (gap.first > gap.last || gap.last < wanted_.first || gap.first > wanted_.last) continue;
+      remarks_.push_back("the archive lacks the changes of revisions " + std::to_string(gap.first) +
+                         " to " + std::to_string(gap.last));
+    }
+  }
+
+  const ActAsOwner acting_;
+  const recovery_point::Tools tools_;
+  std::unique_ptr<TemporaryDirectory> scratch_;
+  std::unique_ptr<recovery_point::ArchivedStates> states_;
+  const std::vector<backup::Manifest>* backups_ = nullptr;
+  const backup::Manifest* base_ = nullptr;
+  archive::Era era_;
+  std::optional<archive::History> history_;
+  std::vector<archive::History::Part> files_;  // one for each part
+  std::optional<WallTime> from_;
+  std::optional<WallTime> to_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,
+                                                  const Period& period,
+                                                  const recovery_point::Tools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, recovery_point::EnterCatalogue(
+                                                 tools.files, request.cluster->backup->directory));
+  auto log = std::make_unique<ArchiveLog>(std::move(acting), tools);
+  WARDEN_ASSIGN_OR_RETURN(const bool has_archive, log->Open(request));
+  if (!has_archive) return std::unique_ptr<ChangeLog>();
+  WARDEN_RETURN_IF_ERROR(log->Choose(period));
+  return std::unique_ptr<ChangeLog>(std::move(log));
+}
+
+}  // namespace warden::history

@@ -1,0 +1,96 @@
+// The changes of a cluster in their order: from the continuous archive, or from the history that a
+// snapshot has since its last compaction.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/archive/index.h"
+#include "exporter/recovery_point/recovery_point.h"
+
+namespace warden::history {
+
+// The changes after one state, up to another state. An empty target leaves this side open.
+struct Period {
+  recovery_point::RecoveryTarget since = {};
+  recovery_point::RecoveryTarget until = {};
+};
+
+struct Revisions {
+  std::int64_t first = 1;
+  std::int64_t last = std::numeric_limits<std::int64_t>::max();
+
+  bool Contains(std::int64_t revision) const { return first <= revision && revision <= last; }
+};
+
+struct Change {
+  mvcc::Record record;                // valid until the visitor returns
+  std::optional<WallTime> time = {};  // snapshots have no times
+  bool is_late = false;               // the change was made before this time
+  std::uint64_t bytes = 0;            // of the record in the database
+};
+
+using KeyTest = std::function<bool(std::string_view key)>;
+using ChangeVisitor = std::function<void(const Change&)>;
+using CountVisitor = std::function<void(std::string_view key, const archive::KeyChanges&)>;
+
+// For one thread.
+class ChangeLog {
+ public:
+  virtual ~ChangeLog() = default;
+
+  // The revisions of the wanted period.
+  const Revisions& wanted() const { return wanted_; }
+  // All revisions that the log has, in ascending parts that can be read on their own.
+  const std::vector<Revisions>& parts() const { return parts_; }
+  // The parts of the wanted period, cut to it.
+  std::vector<Revisions> WantedParts() const;
+
+  // Visits the changes of these keys in a part, or in a piece of a part. If the part is damaged,
+  // sets damage() and succeeds, so that the other parts are still shown.
+  virtual Status Visit(Revisions part, const KeyTest& keys, const ChangeVisitor& visitor) = 0;
+  // The same with sums, which an index can give. A key can come several times.
+  virtual Status Count(Revisions part, const KeyTest& keys, const CountVisitor& visitor);
+
+  // The newest revision up to this one of which the log knows all keys; 0: there is none.
+  virtual std::int64_t BaseBefore(std::int64_t revision) = 0;
+  // Visits the records that such a revision has of these keys, the older records first.
+  virtual Status VisitBase(std::int64_t base, const KeyTest& keys,
+                           const ChangeVisitor& visitor) = 0;
+
+  // What the user must know about the limits of the log.
+  const std::vector<std::string>& remarks() const { return remarks_; }
+  const Status& damage() const { return damage_; }
+
+ protected:
+  Revisions wanted_;
+  std::vector<Revisions> parts_;
+  std::vector<std::string> remarks_;
+  Status damage_;
+};
+
+// "latest" is the archive, or the newest backup if there is no archive. The target of the request
+// is ignored. The request and the tools outlive the log. Fails as recovery_point::Open.
+Result<std::unique_ptr<ChangeLog>> OpenChangeLog(const recovery_point::Request& request,
+                                                 const Period& period,
+                                                 const recovery_point::Tools& tools);
+
+// The two kinds of logs. The first returns null if there is no archive.
+Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,
+                                                  const Period& period,
+                                                  const recovery_point::Tools& tools);
+Result<std::unique_ptr<ChangeLog>> OpenSnapshotLog(recovery_point::Request request,
+                                                   const Period& period,
+                                                   const recovery_point::Tools& tools);
+
+// Visits the records of a snapshot in these revisions.
+Status VisitRecords(const mvcc::KeySpace& snapshot, Revisions revisions, const KeyTest& keys,
+                    const ChangeVisitor& visitor, const std::stop_token& stop);
+
+}  // namespace warden::history

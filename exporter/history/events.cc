@@ -1,0 +1,147 @@
+#include "exporter/history/events.h"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
+
+namespace warden::history {
+namespace {
+
+// A write that waits for the write before it.
+struct Write {
+  std::size_t event = 0;
+  std::string value;
+  std::int64_t create_revision = 0;
+  std::int64_t version = 0;
+};
+
+class EventCollector {
+ public:
+  EventCollector(const kubernetes::EncryptionKeys& encryption, std::size_t limit)
+      : encryption_(encryption), limit_(limit) {}
+
+  bool is_full() const { return events_.size() >= limit_; }
+  bool is_waiting() const { return !waiting_.empty(); }
+  bool WaitsFor(std::string_view key) const { return waiting_.contains(key); }
+  std::int64_t oldest() const { return events_.back().revision; }
+
+  // Takes the newest changes of a part, which comes before all parts so far. `read` visits them.
+  Status AddPart(const std::function<Status(const ChangeVisitor&)>& read) {
+    std::deque<std::pair<Event, Write>> newest;
+    WARDEN_RETURN_IF_ERROR(read([&](const Change& change) {
+      const mvcc::Record& record = change.record;
+      newest.push_back(
+          {{.key = std::string(record.key),
+            .kind = record.is_tombstone ? Event::Kind::kDeleted : Event::Kind::kChanged,
+            .revision = record.revision.main,
+            .time = change.time,
+            .is_late = change.is_late,
+            .value_bytes = record.value.size()},
+           {0, Open(record), record.create_revision, record.version}});
+      if (newest.size() > limit_ - events_.size()) newest.pop_front();
+    }));
+    for (auto each = newest.rbegin(); each != newest.rend(); ++each) {
+      Add(std::move(each->first), std::move(each->second));
+    }
+    return {};
+  }
+
+  // Only the direct predecessor of a waiting write counts, so a gap gives no wrong fields.
+  void Precede(const mvcc::Record& record) {
+    if (record.is_tombstone) return;
+    Precede(record.key, {0, Open(record), record.create_revision, record.version});
+  }
+
+  std::vector<Event> Finish() {
+    std::ranges::reverse(events_);
+    return std::move(events_);
+  }
+
+ private:
+  std::string Open(const mvcc::Record& record) const {
+    std::string buffer;
+    return std::string(encryption_.Open(record.key, record.value, buffer));
+  }
+
+  void Add(Event event, Write write) {
+    write.event = events_.size();
+    event.is_encrypted = !kubernetes::EncryptionMark(write.value).empty();
+    Event& added = events_.emplace_back(std::move(event));
+    if (added.kind == Event::Kind::kDeleted) return;
+    Precede(added.key, write);
+    if (write.version > 1) {
+      waiting_[added.key] = std::move(write);
+      return;
+    }
+    added.kind = Event::Kind::kCreated;
+    const Result<kubernetes::Decoded> object = kubernetes::Decode(write.value);
+    if (object.ok()) added.manager = kubernetes::FindManager({}, object->json);
+  }
+
+  void Precede(std::string_view key, const Write& earlier) {
+    const auto found = waiting_.find(key);
+    if (found == waiting_.end()) return;
+    const Write& later = found->second;
+    if (earlier.create_revision != later.create_revision || earlier.version + 1 != later.version) {
+      return;
+    }
+    Event& event = events_[later.event];
+    const Result<kubernetes::Decoded> before = kubernetes::Decode(earlier.value);
+    const Result<kubernetes::Decoded> after = kubernetes::Decode(later.value);
+    if (before.ok() && after.ok()) {
+      event.fields = kubernetes::ListChangedFields(before->json, after->json);
+      event.manager = kubernetes::FindManager(before->json, after->json);
+      if (kubernetes::IsBeingDeleted(later.value) && !kubernetes::IsBeingDeleted(earlier.value)) {
+        event.kind = Event::Kind::kDeletionBegan;
+      }
+    }
+    waiting_.erase(found);
+  }
+
+  const kubernetes::EncryptionKeys& encryption_;
+  const std::size_t limit_;
+  std::vector<Event> events_;  // the newest first
+  std::map<std::string, Write, std::less<>> waiting_;
+};
+
+// Finds the values before the oldest events, between a base and these events, or in the base.
+Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
+  const KeyTest waits = [&](std::string_view key) { return collector.WaitsFor(key); };
+  const ChangeVisitor precede = [&](const Change& change) { collector.Precede(change.record); };
+  const std::int64_t base = log.BaseBefore(collector.oldest() - 1);
+  for (auto part = log.parts().rbegin(); part != log.parts().rend(); ++part) {
+    const Revisions own{std::max(part->first, base + 1), std::min(part->last, collector.oldest())};
+    if (own.first > own.last || !collector.is_waiting()) continue;
+    WARDEN_RETURN_IF_ERROR(log.Visit(own, waits, precede));
+  }
+  return collector.is_waiting() ? log.VisitBase(base, waits, precede) : Status();
+}
+
+}  // namespace
+
+std::string_view EventName(Event::Kind kind) {
+  constexpr std::array<std::string_view, 4> kNames = {"created", "changed", "deleting", "deleted"};
+  return kNames.at(static_cast<std::size_t>(kind));
+}
+
+Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
+                          const kubernetes::EncryptionKeys& encryption, std::size_t limit) {
+  const KeyTest matches = [&](std::string_view key) { return selector.Matches(key); };
+  EventCollector collector(encryption, limit);
+  const std::vector<Revisions> parts = log.WantedParts();
+  for (auto part = parts.rbegin(); part != parts.rend() && !collector.is_full(); ++part) {
+    WARDEN_RETURN_IF_ERROR(collector.AddPart(
+        [&](const ChangeVisitor& visitor) { return log.Visit(*part, matches, visitor); }));
+  }
+  if (collector.is_waiting()) WARDEN_RETURN_IF_ERROR(FindPredecessors(log, collector));
+  const bool may_have_more = collector.is_full();
+  return Events{.events = collector.Finish(), .may_have_more = may_have_more};
+}
+
+}  // namespace warden::history

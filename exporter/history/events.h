@@ -1,0 +1,41 @@
+// When keys were created, changed and deleted, with the changed fields. It returns no value.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/history/change_log.h"
+#include "exporter/kubernetes/encryption.h"
+#include "exporter/kubernetes/selector.h"
+
+namespace warden::history {
+
+struct Event {
+  enum class Kind { kCreated, kChanged, kDeletionBegan, kDeleted };
+
+  std::string key;
+  Kind kind = Kind::kCreated;
+  std::int64_t revision = 0;
+  std::optional<WallTime> time = {};
+  bool is_late = false;  // see Change
+  std::uint64_t value_bytes = 0;
+  // nullopt: the values are not objects, cannot be decrypted, or the earlier value is unknown.
+  std::optional<std::vector<std::string>> fields = {};
+  std::string manager = {};  // empty: the object does not tell
+  bool is_encrypted = false;
+};
+std::string_view EventName(Event::Kind kind);  // "created", "changed", "deleting", "deleted"
+
+struct Events {
+  std::vector<Event> events;  // the oldest first
+  bool may_have_more = false;
+};
+
+// Returns the newest `limit` events of the wanted period. It reads the log backwards, and so only
+// as far as necessary.
+Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
+                          const kubernetes::EncryptionKeys& encryption, std::size_t limit);
+
+}  // namespace warden::history

@@ -1,0 +1,49 @@
+// Counts the changes of a running cluster with a watch.
+#include <algorithm>
+
+#include "exporter/archive/segment.h"
+#include "exporter/etcd/watch.h"
+#include "exporter/history/usage.h"
+#include "exporter/snapshot/take.h"
+
+namespace warden::history {
+
+Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration,
+                        const recovery_point::Tools& tools, UsageTable& table) {
+  constexpr Seconds kAnswerTime{5};
+  constexpr Milliseconds kPoll{20};
+  const auto connection = etcd::MakeCluster(cluster, tools.clock);
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<snapshot::Source> members,
+                          snapshot::FindSources({*connection, tools.files, tools.clock, tools.log},
+                                                tools.After(kAnswerTime)));
+  // A member that does not work accepts a watch, and sends nothing.
+  const auto member = std::ranges::find_if(
+      members, [](const snapshot::Source& each) { return each.works && !each.status.is_learner; });
+  if (member == members.end()) {
+    return {Code::kUnavailable, "no voter works; run `etcd-warden status` for the cause"};
+  }
+  const auto watcher = etcd::MakeWatcher(cluster, tools.clock);
+  const auto stream = watcher->Watch(member->endpoint, {});
+  bool has_begun = false;
+  SteadyTime end = tools.clock.Steady() + kAnswerTime;
+  const auto count = [&](const etcd::WatchMessage& message) {
+    if (!std::exchange(has_begun, true)) end = tools.clock.Steady() + duration;
+    for (const etcd::KeyEvent& event : message.events) {
+      const std::string_view key = archive::ArchivedRecord{.record = event.record}.key();
+      const std::uint64_t deletions = event.is_delete ? 1 : 0;
+      if (!table.selector().Matches(key)) continue;
+      table.Add(key, {.puts = 1 - deletions, .deletions = deletions, .bytes = event.record.size()});
+    }
+    return Status();
+  };
+  while (tools.clock.Steady() < end && !tools.stop.stop_requested()) {
+    if (const auto ended = stream->Deliver(count, {})) {
+      return etcd::ToStatus(*ended).WithContext(member->endpoint.url);
+    }
+    Pause(kPoll, tools.stop);
+  }
+  return has_begun ? Status()
+                   : Status(Code::kUnavailable, member->endpoint.url + " did not accept the watch");
+}
+
+}  // namespace warden::history

@@ -1,0 +1,145 @@
+#include "exporter/history/values.h"
+
+#include <limits>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/base/unified_diff.h"
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/present.h"
+#include "exporter/kubernetes/yaml.h"
+
+namespace warden::history {
+namespace {
+
+constexpr std::size_t kShownBytesMax = 256'000'000;
+
+// OpenShift and others store their objects below another prefix, so the kind counts too.
+bool IsSecret(std::string_view key, const Shown& shown) {
+  return key.starts_with("/registry/secrets/") ||
+         (shown.object && kubernetes::TextAt(*shown.object, "kind") == "Secret");
+}
+
+void PrepareObject(const Value& value, const ShowOptions& options, Shown& shown) {
+  ParsedJson& object = *shown.object;
+  if (FindField(object, "metadata") != nullptr && object["metadata"].is_object()) {
+    object["metadata"].emplace("resourceVersion", std::to_string(value.mod_revision));
+  }
+  if (!options.shows_managed_fields) kubernetes::RemoveManagedFields(object);
+  if (options.cleans) kubernetes::Clean(object);
+}
+
+// Does not hide a Secret that is an object.
+Result<Shown> Reveal(const std::string& key, const Value& value, const ShowOptions& options) {
+  WARDEN_ASSIGN_OR_RETURN(std::string bytes, options.encryption.Decrypt(key, value.bytes));
+  Result<kubernetes::Decoded> decoded = kubernetes::Decode(bytes);
+  if (!decoded.ok() && decoded.error().code() != Code::kInvalidArgument) {
+    return Status(decoded.error().code(),
+                  decoded.error().message() + "; use `snapshot get` for the stored bytes");
+  }
+  const bool is_object = decoded.ok() && !kubernetes::TextAt(decoded->json, "apiVersion").empty() &&
+                         !kubernetes::TextAt(decoded->json, "kind").empty();
+  if (!is_object) {
+    if (!IsSecret(key, {}) || options.shows_secrets) return Shown{.bytes = std::move(bytes)};
+    return Status(Code::kFailedPrecondition,
+                  "the value of this Secret is not an object; add --show-secrets to print it");
+  }
+  Shown shown{.object = std::move(decoded->json)};
+  PrepareObject(value, options, shown);
+  if (!decoded->unknown_fields.empty()) {
+    shown.remarks.push_back("this version of etcd-warden does not know the fields " +
+                            Join(decoded->unknown_fields, ", ") + "; they are printed as stored");
+  }
+  return shown;
+}
+
+std::string TextOf(const Shown& shown) {
+  return shown.object ? kubernetes::FormatYaml(*shown.object) : shown.bytes;
+}
+
+}  // namespace
+
+Result<State> State::Open(recovery_point::Request request, const recovery_point::Tools& tools) {
+  request.opens_keys = true;
+  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
+                          recovery_point::Open(request, tools));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools));
+  WARDEN_RETURN_IF_ERROR(point.snapshot->CheckDigest());
+  return State{.point = std::move(point), .revision = revision};
+}
+
+std::string State::Name() const {
+  const recovery_point::Location& found = point.location;
+  std::string name = (found.is_backup && !found.assembled ? "backup " : "") + found.name;
+  if (revision == std::numeric_limits<std::int64_t>::max()) return name;
+  return "revision " + std::to_string(revision) + " of " + name;
+}
+
+Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
+                          const std::stop_token& stop) {
+  Values values;
+  std::size_t bytes = 0;
+  const auto take = [&](const mvcc::Entry& entry) {
+    const mvcc::Record& record = entry.record;
+    if (record.revision.main > state.revision) return false;
+    if (record.only_raises_revision() || !selector.Matches(record.key)) return true;
+    const std::string key(record.key);
+    bytes = bytes - values[key].bytes.size() + record.value.size();
+    values[key] = {std::string(record.value), record.revision.main};
+    if (record.is_tombstone) values.erase(key);
+    return bytes <= kShownBytesMax;
+  };
+  WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(take, stop));
+  if (bytes <= kShownBytesMax) return values;
+  return Status(Code::kResourceExhausted, "the selected values have more than " +
+                                              FormatBytes(kShownBytesMax) + "; choose fewer keys");
+}
+
+Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions& options) {
+  WARDEN_ASSIGN_OR_RETURN(Shown shown, Reveal(key, value, options));
+  if (options.shows_secrets || !IsSecret(key, shown)) return shown;
+  kubernetes::HideSecret(*shown.object);
+  shown.remarks.emplace_back("the values of the Secret are hidden; --show-secrets prints them");
+  return shown;
+}
+
+Result<std::string> DiffValues(const std::string& key, const Value* before, const Value* after,
+                               const ShowOptions& options) {
+  Shown old;
+  Shown now;
+  if (before != nullptr) {
+    WARDEN_ASSIGN_OR_RETURN(old, Reveal(key, *before, options));
+  }
+  if (after != nullptr) {
+    WARDEN_ASSIGN_OR_RETURN(now, Reveal(key, *after, options));
+  }
+  if (!options.shows_secrets && (IsSecret(key, old) || IsSecret(key, now))) {
+    if (now.object) kubernetes::HideSecret(*now.object, old.object ? &*old.object : nullptr);
+    if (old.object) kubernetes::HideSecret(*old.object);
+  }
+  const std::string old_text = TextOf(old);
+  const std::string new_text = TextOf(now);
+  const auto is_text = [](const std::string& text) {
+    return text.find('\0') == std::string::npos && ToValidUtf8(text) == text;
+  };
+  if (is_text(old_text) && is_text(new_text)) {
+    std::string hunks = UnifiedDiff(old_text, new_text);
+    if (!hunks.empty() || old_text == new_text) return hunks;
+  }
+  return "The bytes differ: " + FormatBytes(old_text.size()) + " before, " +
+         FormatBytes(new_text.size()) + " after.\n";
+}
+
+Result<std::map<std::string, mvcc::Change>> DiffStates(const State& before, const State& after,
+                                                       const kubernetes::Selector& selector,
+                                                       const std::stop_token& stop) {
+  std::map<std::string, mvcc::Change> changes;
+  const auto add = [&](mvcc::Change change, std::string_view key, std::uint64_t /*bytes*/) {
+    if (selector.Matches(key)) changes.emplace(key, change);
+  };
+  WARDEN_RETURN_IF_ERROR(mvcc::Diff(before.point.snapshot->keys(), after.point.snapshot->keys(),
+                                    add, stop, mvcc::kKeysAtOnce, before.revision, after.revision));
+  return changes;
+}
+
+}  // namespace warden::history

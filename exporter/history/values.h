@@ -1,0 +1,63 @@
+// Shows the values of a state, and how they differ between two states. Only this file turns
+// values into text, and it hides those of Secrets unless it is told otherwise.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/base/json.h"
+#include "exporter/kubernetes/encryption.h"
+#include "exporter/kubernetes/selector.h"
+#include "exporter/mvcc/diff.h"
+#include "exporter/recovery_point/recovery_point.h"
+
+namespace warden::history {
+
+// An opened and verified state.
+struct State {
+  recovery_point::RecoveryPoint point;
+  std::int64_t revision = 0;  // at which the snapshot is read
+
+  // Fails as recovery_point::Open.
+  static Result<State> Open(recovery_point::Request request, const recovery_point::Tools& tools);
+  std::string Name() const;
+};
+
+struct Value {
+  std::string bytes;
+  std::int64_t mod_revision = 0;
+};
+using Values = std::map<std::string, Value>;
+
+// kResourceExhausted: the values have more than 256 MB.
+Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
+                          const std::stop_token& stop);
+
+struct ShowOptions {
+  kubernetes::EncryptionKeys encryption = {};
+  bool shows_secrets = false;
+  bool shows_managed_fields = false;
+  bool cleans = false;
+};
+
+struct Shown {
+  std::optional<ParsedJson> object = {};  // of Kubernetes
+  std::string bytes = {};                 // of any other value
+  std::vector<std::string> remarks = {};
+};
+// Fails if the value cannot be decrypted or decoded, or is a hidden Secret without fields.
+Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions& options);
+
+// The hunks of a unified diff. A null pointer stands for a missing key. Fails as Show.
+Result<std::string> DiffValues(const std::string& key, const Value* before, const Value* after,
+                               const ShowOptions& options);
+
+// The selected keys that differ. Fails as mvcc::Diff.
+Result<std::map<std::string, mvcc::Change>> DiffStates(const State& before, const State& after,
+                                                       const kubernetes::Selector& selector,
+                                                       const std::stop_token& stop);
+
+}  // namespace warden::history

@@ -1,0 +1,169 @@
+#!/usr/bin/env -S python3 -B
+"""Do the commands that look into the past agree with what a client has written to a real etcd?"""
+
+import json
+import shutil
+import subprocess
+import time
+import unittest
+from typing import Any
+
+from harness.archived import FLAGS, ArchiveTest
+from harness.stages import put
+from harness.support import BINARY
+from harness.versions import for_every_minor
+
+from lab.keys import Gateway
+from lab.waiting import wait_until
+from lab.web import request
+
+WEB = "/registry/deployments/shop/web"
+SECRET = "/registry/secrets/shop/db"
+
+
+def deployment(replicas: int, manager: str) -> str:
+    metadata = {"uid": "u", "managedFields": [{"manager": manager}]}
+    spec = {"replicas": replicas}
+    return json.dumps({"apiVersion": "v1", "kind": "D", "metadata": metadata, "spec": spec})
+
+
+def secret(password: str) -> str:
+    applied = {"kubectl.kubernetes.io/last-applied-configuration": password}
+    metadata = {"uid": "s", "annotations": applied}
+    return json.dumps(
+        {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": {"p": password}}
+    )
+
+
+class History(ArchiveTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.etcd = self.start_cluster(
+            f"{self.directory.name}/etcd", 1, flags=FLAGS, release=self.release
+        )
+
+    def follow(self, **backup: Any) -> None:
+        self.config = self.configure(self.etcd, **backup)
+        self.warden = self.serve(self.config)
+        self.wait_for_base(self.warden)
+        self.wait_until_covered(self.warden, 0)
+
+    def write(self, *arguments: str) -> int:
+        return int(json.loads(self.etcd.etcdctl(*arguments, "-w", "json"))["header"]["revision"])
+
+    def keys(self, *arguments: str) -> str:
+        return self.command.output("keys", *arguments, f"--config.file={self.config}")
+
+    def rows(self, *arguments: str) -> Any:
+        return json.loads(self.keys(*arguments, "-w=json"))
+
+    def test_changes_are_read_without_the_cluster_and_from_a_destination(self) -> None:
+        far = self.directory / "far"
+        far.mkdir()
+        self.write("put", WEB, deployment(1, "helm"))
+        self.write("put", SECRET, secret("PRIVATE1"))
+        self.follow(destinations=[{"name": "far", "remote": str(far)}], archive={"merge_after": "1s"})
+        scaled = self.write("put", WEB, deployment(0, "kubectl"))
+        self.write("put", SECRET, secret("PRIVATE2"))
+        deleted = self.write("del", WEB)
+        moment = time.time()
+        copied = "archive_copy_covered_timestamp_seconds"
+        wait_until(lambda: (self.warden.page().value(copied) or 0) > moment, 90, "it is copied")
+        self.etcd.members[0].kill()
+        self.warden.stop()
+        name, since = ("deploy/web", "-n", "shop"), f"--since-revision={scaled - 1}"
+        for source in ((), ("--destination=far",)):
+            self.assertEqual(
+                [(scaled, "changed", ["spec.replicas"], "kubectl"), (deleted, "deleted", None, "")],
+                [
+                    (row["revision"], row["change"], row["fields"], row["manager"])
+                    for row in self.rows("history", *name, "--since=1h", *source)
+                ],
+            )
+            shown = self.rows("show", *name, "--before-deletion", *source)
+            self.assertEqual({"replicas": 0}, shown["spec"])
+            listed = self.keys("diff", since, *source)
+            self.assertEqual(f"removed\t{WEB}\nchanged\t{SECRET}\n", listed)
+            top = self.rows("top", "--by=namespace", *source)["top"]
+            self.assertEqual([("shop", 2, 1)], [(r["name"], r["puts"], r["deletions"]) for r in top])
+            if not source:
+                self.check_secret(since)
+                self.check_damage()
+                shutil.rmtree(self.directory / "backups")
+
+    def check_secret(self, since: str) -> None:
+        for command in (("show",), ("diff", since), ("diff", since, "-w=json")):
+            self.assertNotIn("PRIVATE", self.keys(*command, SECRET))
+            self.assertIn("PRIVATE2", self.keys(*command, SECRET, "--show-secrets"))
+        self.assertIn('+  p: "(hidden, changed)"', self.keys("diff", since, SECRET))
+
+    def check_damage(self) -> None:
+        shutil.rmtree(self.directory / "backups" / "archive" / "index", ignore_errors=True)
+        for segment in (self.directory / "backups" / "archive").glob("*.seg.zst"):
+            segment.write_bytes(segment.read_bytes()[:-5])
+        for command in ("history", "top"):
+            done = self.command.run("keys", command, f"--config.file={self.config}")
+            self.assertEqual(1, done.returncode, done.stdout)
+            self.assertIn("are left out", done.stderr)
+
+    def test_a_mass_deletion_is_reported_kept_and_undone(self) -> None:
+        self.follow(named_prefixes=["/app/"])
+        gateway = Gateway(self.etcd, self.etcd.members[0])
+        self.addCleanup(gateway.close)
+        gateway.txn([put(f"/app/{number}".encode(), b"old") for number in range(120)])
+        self.write("put", "/customer/PRIVATE", "PRIVATE")
+        before = self.write("put", "/app/7", "good")
+        expected = self.etcd.etcdctl("get", "--prefix", "/app/")
+        self.write("del", "--prefix", "/app/")
+
+        def find_kept() -> list[dict[str, Any]]:
+            return [each for each in self.command.backups(self.config) if "mass" in str(each)]
+
+        [kept] = wait_until(find_kept, 90, "the earlier state is pinned", [self.warden])
+        self.assertEqual(before, kept["revision"])
+        page = self.warden.page()
+        self.assertEqual(
+            120, page.value("archive_changes_total", operation="delete", resource="/app/")
+        )
+        self.assertEqual(1, page.value("archive_changes_total", operation="put", resource="other"))
+        for path in ("/metrics", "/", "/api/v1/status"):
+            self.assertNotIn("customer", request(self.warden.url + path).text)
+        self.warden.stop()
+        self.warden.start()
+        self.warden.wait_ready()
+        noticed = self.warden.page().value("archive_mass_deletion_timestamp_seconds")
+        self.assertAlmostEqual(page.value("archive_mass_deletion_timestamp_seconds"), noticed, 2)
+        self.assertGreater(noticed, 0)
+        [incident] = self.rows("history", "--deleted")
+        self.assertEqual(("/app/, 120 keys", before), (incident["description"], incident["revision_before"]))
+        receipt = f"--receipt={self.directory / 'receipt'}"
+        self.keys("restore", "--before-deletion", "--prefix=/app/", "--apply", receipt)
+        self.assertEqual(expected, self.etcd.etcdctl("get", "--prefix", "/app/"))
+
+    def test_a_snapshot_and_the_running_cluster_need_no_archive(self) -> None:
+        for value in ("1", "22", "333"):
+            self.write("put", "/app/key", value)
+        self.write("put", "/gone/key", "last")
+        self.write("del", "/gone/key")
+        file = self.directory / "snapshot.db"
+        self.etcd.etcdctl("snapshot", "save", str(file))
+        source = f"--from={file}"
+        rows = self.command.json("keys", "history", "/app/key", "--limit=2", source)
+        self.assertEqual([(3, 2), (4, 3)], [(row["revision"], row["value_bytes"]) for row in rows])
+        shown = self.command.output("keys", "show", "/gone/key", "--before-deletion", source)
+        self.assertEqual("last", shown)
+        [row] = self.command.json("keys", "top", "--space", "--prefix=/app/", source)["top"]
+        self.assertEqual((11, 19), (row["living_bytes"], row["history_bytes"]))
+        live = [BINARY, "keys", "top", "--live=2s", "-w=json", *self.etcd.client_flags()]
+        with subprocess.Popen(live, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as top:
+            while top.poll() is None:
+                self.write("put", "/busy/key", "x")
+            self.assertEqual("/busy/", json.loads(top.communicate()[0])["top"][0]["name"])
+
+
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    return for_every_minor(loader, [History])
+
+
+if __name__ == "__main__":
+    unittest.main()
