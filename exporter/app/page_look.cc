@@ -22,6 +22,7 @@ health::Cluster Assess(ClusterRuntime& cluster, const collector::Observed& obser
   health::Cluster assessed = health::AssessEtcd(facts);
   health::AddTimeline(assessed, cluster.monitor->timeline());
   if (backups) health::AddBackups(assessed, *backups);
+  if (cluster.archiver) assessed.changes = cluster.archiver->Recent();
   for (const upkeep::LocalMember& member : facts.local_members) {
     if (!member.founds_cluster) continue;
     assessed.findings.push_back({.severity = Severity::kWarning,

@@ -66,6 +66,9 @@ page::Reader MakeReader(const Runtime& runtime, const http::Request& request,
                       .user = request.user,
                       .message = MessageAbout(runtime, request),
                       .now = runtime.env().clock.Now()};
+  // Any authority that the machine trusts can have issued the certificate of a user who may not
+  // act.
+  reader.may_see_keys = !request.user.empty() && request.user_may_act;
   reader.may_act = MayAct(*runtime.config(), request).ok();
   if (reader.may_act) {
     reader.take_token = tools.guard.Token(reader.user, page::kTake);

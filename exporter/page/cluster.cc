@@ -74,7 +74,7 @@ Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone) {
   Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) + FindingList(cluster) +
               Facts(cluster, reader.now);
   if (!cluster.members.empty()) html += MembersTable(cluster, reader.now);
-  html += HistoryPart(cluster, reader.now);
+  html += HistoryPart(cluster, reader.now) + ChangesPart(cluster, reader);
   if (cluster.backups) {
     html += BackupsPart(cluster, reader, alone) + JobsPart(cluster, reader.now) +
             DrillsPart(cluster, reader.now);

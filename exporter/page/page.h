@@ -39,6 +39,7 @@ struct Reader {
   std::string unpin_token;
   std::string message;  // what became of a form, one line; empty: none was sent
   WallTime now{};
+  bool may_see_keys = false;  // their names, never their values
 };
 
 std::string Render(const Model& model, const Reader& reader);

@@ -67,10 +67,11 @@ std::string HeadlineOf(const Cluster& cluster);
 Html Overview(const Model& model, const Reader& reader);
 Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& reader);
 
-// cluster.cc, members.cc, history.cc, backups.cc, timeline.cc, events.cc: one cluster.
+// cluster.cc, members.cc, history.cc, changes.cc, backups.cc, timeline.cc, events.cc: one cluster.
 Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone);
 Html MembersTable(const Cluster& cluster, WallTime now);
 Html HistoryPart(const Cluster& cluster, WallTime now);
+Html ChangesPart(const Cluster& cluster, const Reader& reader);
 Html BackupsPart(const Cluster& cluster, const Reader& reader, bool alone);
 Html Timeline(const Cluster& cluster, WallTime now);
 Html TimelineSymbols();  // what timelines refer to; once in a page

@@ -171,6 +171,27 @@ class PageTest(LabTest):
 class States(PageTest):
     """What people see in the situations that there are."""
 
+    def test_deletions_after_a_login(self) -> None:
+        backup = {"directory": str(self.state / "archived"), "archive": {}}
+        warden = self.serve_clusters(cluster_section(self.prod, backup=backup), users=True)
+        login = basic_auth(USER, PASSWORD)
+
+        def has(path: str, text: str) -> bool:
+            return text in request(warden.url + path, headers=login).text
+
+        wait_until(lambda: has("/metrics", 'archive_following{etcd_cluster="lab"} 1'), 60, "following")
+        for name in ("<b>", *"abcd"):
+            self.prod.etcdctl("put", f"/registry/secrets/shop/{name}", "PRIVATE")
+        self.prod.etcdctl("del", "--prefix", "/registry/secrets/")
+        wait_until(lambda: has("/", "5 objects"), 60, "the page has the deletion")
+        self.assertFalse(has("/", "PRIVATE"))
+        page = self.open(warden.url.replace("//", f"//{USER}:{PASSWORD}@"))
+        page.click("#part-changes-lab > summary")
+        page.click(".incidents summary")
+        self.assertRegex(page.text(".incidents"), r"(?s)shop/<b>.*keys restore .* --namespace shop")
+        self.assertEqual(1, page.evaluate("document.querySelectorAll('rect.deletions').length"))
+        self.check_looks(page, "deletions")
+
     def test_empty(self) -> None:
         never = {"schedules": [{"cron": "0 0 1 1 *"}]}
         warden = self.serve_clusters(

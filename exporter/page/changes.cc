@@ -1,0 +1,149 @@
+// The changes and deletions of a cluster over time. Names of keys can be private, so only a user
+// who has logged in sees this part.
+#include <algorithm>
+#include <array>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/page/sections.h"
+
+namespace warden::page {
+namespace {
+
+using std::chrono::minutes;
+
+constexpr int kBarsMax = 120;
+constexpr int kBarLane = 64;  // the height of one chart with its title
+constexpr int kBarHeight = 44;
+constexpr std::size_t kIncidentsShown = 10;
+
+struct Bars {
+  WallTime begin{};
+  minutes step{1};
+  std::vector<std::array<std::uint64_t, 2>> counts = {};  // puts and deletions
+
+  std::size_t PlaceOf(WallTime time) const {
+    const auto place = std::max<std::int64_t>((time - begin) / step, 0);
+    return std::min(static_cast<std::size_t>(place), counts.size() - 1);
+  }
+  std::string Percent(double places) const {
+    return std::to_string(100 * places / static_cast<double>(counts.size())) + "%";
+  }
+};
+
+Bars SumBars(const archive::RecentChanges& changes, WallTime now) {
+  const WallTime end = std::chrono::floor<minutes>(now) + minutes(1);
+  const minutes span = std::clamp<minutes>(std::chrono::ceil<minutes>(end - changes.since),
+                                           minutes(30), archive::kActivitySpan);
+  Bars bars{.step = (span + minutes(kBarsMax - 1)) / kBarsMax};
+  bars.counts.resize(static_cast<std::size_t>((span + bars.step - minutes(1)) / bars.step));
+  bars.begin = end - bars.step * std::ssize(bars.counts);
+  for (const archive::RecentChanges::Minute& each : changes.minutes) {
+    if (each.begin < bars.begin) continue;
+    bars.counts[bars.PlaceOf(each.begin)][0] += each.puts;
+    bars.counts[bars.PlaceOf(each.begin)][1] += each.deletions;
+  }
+  return bars;
+}
+
+Html BarText(const std::string& x, int y, const char* anchor, const std::string& text) {
+  return Tag("text", {{"x", x}, {"y", std::to_string(y)}, {"text-anchor", anchor}}, text);
+}
+
+Html DrawBars(const Bars& bars, std::size_t lane) {
+  const std::string unit = lane == 0 ? "write" : "deletion";
+  const int foot = static_cast<int>(lane + 1) * kBarLane;
+  std::uint64_t highest = 0;
+  for (const auto& each : bars.counts) highest = std::max(highest, each.at(lane));
+  const std::string y = std::to_string(foot);
+  Html html =
+      BarText("0", foot - kBarHeight - 5, "start",
+              "at most " + Count(highest, unit) + " in " + Span(bars.step)) +
+      Tag("line", {{"class", "rule"}, {"x1", "0"}, {"x2", "100%"}, {"y1", y}, {"y2", y}}, {});
+  for (std::size_t i = 0; i < bars.counts.size(); ++i) {
+    const std::uint64_t count = bars.counts[i].at(lane);
+    if (count == 0) continue;
+    const auto height = static_cast<int>(std::max<std::uint64_t>(kBarHeight * count / highest, 2));
+    const WallTime time = bars.begin + bars.step * static_cast<std::int64_t>(i);
+    html += Tag("rect",
+                {{"class", unit + "s"},
+                 {"x", bars.Percent(static_cast<double>(i) + 0.1)},
+                 {"width", bars.Percent(0.8)},
+                 {"y", std::to_string(foot - height)},
+                 {"height", std::to_string(height)}},
+                Tag("title", Absolute(time) + " UTC: " + Count(count, unit)));
+  }
+  return html;
+}
+
+Html ChangesChart(const Cluster& cluster, const Bars& bars) {
+  const int axis = 2 * kBarLane + 14;
+  const Html svg = DrawBars(bars, 0) + DrawBars(bars, 1) +
+                   BarText("0", axis, "start", Absolute(bars.begin) + " UTC") +
+                   BarText("100%", axis, "end", "now");
+  return Tag("figure", {{"class", "timeline"}},
+             Tag("svg",
+                 {{"width", "100%"},
+                  {"height", std::to_string(axis + 4)},
+                  {"role", "img"},
+                  {"aria-label", "Writes and deletions of " + cluster.name +
+                                     " over time. The list below has the deletions."}},
+                 svg));
+}
+
+Html IncidentDetails(const Cluster& cluster, const archive::Incident& incident, WallTime now) {
+  Html keys;
+  for (const std::string& key : incident.examples) {
+    keys += Tag("li", Tag("code", mvcc::PrintableKey(key)));
+  }
+  if (incident.keys > incident.examples.size()) {
+    keys += Tag("li", "and " + std::to_string(incident.keys - incident.examples.size()) + " more");
+  }
+  std::vector<std::string> sums;
+  for (const auto& [prefix, count] : incident.prefixes) {
+    sums.push_back(std::to_string(count) +
+                   (prefix.empty() ? " others" : " in " + mvcc::PrintableKey(prefix)));
+  }
+  const std::string command =
+      incident.RestoreCommand("--from latest --cluster " + ShellWord(cluster.name));
+  return Details("incident-" + cluster.name + "-" + std::to_string(incident.first_revision),
+                 RelativeTime(incident.began, now) + ": " + incident.Describe(),
+                 Tag("p", "The deletion began at " + Absolute(incident.began) +
+                              " UTC. Deleted keys: " + Join(sums, ", ") + ".") +
+                     Tag("ul", keys) +
+                     Tag("p", "This command previews the restore. Add --apply to write the keys:") +
+                     Tag("pre", Tag("code", command)));
+}
+
+}  // namespace
+
+Html ChangesPart(const Cluster& cluster, const Reader& reader) {
+  if (!cluster.changes) return {};
+  const std::string id = "part-changes-" + cluster.name;
+  if (!reader.may_see_keys) {
+    return Tag("p", {{"class", "hint"}},
+               "Users who have logged in also see the changes and deletions of keys.");
+  }
+  std::vector<archive::Incident> incidents = cluster.changes->incidents;
+  std::ranges::reverse(incidents);
+  // Routine deletions give way first.
+  std::ranges::stable_partition(incidents, std::not_fn(&archive::Incident::is_routine));
+  incidents.resize(std::min(incidents.size(), kIncidentsShown));
+  std::ranges::stable_sort(incidents, std::greater(), &archive::Incident::first_revision);
+  Html list;
+  for (const archive::Incident& each : incidents)
+    list += IncidentDetails(cluster, each, reader.now);
+  const std::size_t count = cluster.changes->incidents.size();
+  return Details(id,
+                 Tag("h3", "Changes") + " " +
+                     Tag("span", count == 0 ? "no deletions" : Count(count, "deletion")),
+                 ChangesChart(cluster, SumBars(*cluster.changes, reader.now)) +
+                     Tag("div", {{"class", "incidents"}}, list) +
+                     Tag("p", {{"class", "hint"}},
+                         "The daemon counts since " + Absolute(cluster.changes->since) + " UTC. " +
+                             Tag("code", "etcd-warden keys history --deleted") +
+                             " lists all deletions in the archive."));
+}
+
+}  // namespace warden::page
