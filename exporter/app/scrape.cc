@@ -9,6 +9,7 @@
 #include "exporter/app/build.h"
 #include "exporter/archive/render.h"
 #include "exporter/backup/render.h"
+#include "exporter/backup/resources.h"
 #include "exporter/base/text.h"
 #include "exporter/collector/budget.h"
 #include "exporter/collector/render.h"
@@ -76,19 +77,21 @@ Milliseconds RequestBudget(Runtime& runtime, const http::Request& request) {
 }
 
 health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env) {
-  return {.config = cluster.config,
-          .files = env.files,
-          .clock = env.clock,
-          .log = env.log,
-          .certificates = *cluster.certificates,
-          .observer = cluster.observer.get(),
-          .monitor = cluster.monitor.get(),
-          .hash_checker = cluster.hash_checker.get(),
-          .worker = cluster.worker.get(),
-          .copier = cluster.copier.get(),
-          .archiver = cluster.archiver.get(),
-          .drills = cluster.drills.get(),
-          .drill_history = cluster.drill_history.get()};
+  return {
+      .config = cluster.config,
+      .files = env.files,
+      .clock = env.clock,
+      .log = env.log,
+      .certificates = *cluster.certificates,
+      .observer = cluster.observer.get(),
+      .monitor = cluster.monitor.get(),
+      .hash_checker = cluster.hash_checker.get(),
+      .worker = cluster.worker.get(),
+      .copier = cluster.copier.get(),
+      .archiver = cluster.archiver.get(),
+      .drills = cluster.drills.get(),
+      .drill_history = cluster.drill_history.get(),
+      .last_backups = [&cluster] { return cluster.disk ? cluster.disk->LastBackups() : nullptr; }};
 }
 
 std::unique_ptr<health::DiskReader> MakeDiskReader(const ClusterRuntime& cluster, const Env& env) {
@@ -156,6 +159,7 @@ std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
   if (!catalogue.listing) return std::nullopt;
   const std::optional<backup::Manifest>& newest = catalogue.listing->newest_good;
   if (!newest || !newest->revision) return std::nullopt;
+  backup::RenderResources(page, catalogue.cluster, *newest, cluster.config.backup->named_prefixes);
   return SavedState{.cluster_id = newest->cluster_id, .revision = *newest->revision};
 }
 

@@ -44,14 +44,15 @@ void Checkup::Begin(const std::vector<config::Endpoint>& endpoints) {
   }
 }
 
-diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
+diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view,
+                                   const std::function<std::string()>& describe_largest) {
   is_observed_ = true;
   for (const etcd::EndpointView& endpoint : view.endpoints) Begin({endpoint.endpoint});
   readers_.clear();
   // The first verdict decides which peer certificates are looked at.
   monitor_->Diagnose({.view = view});
   monitor_->AwaitReadings(std::min(deadline_.at, clock_.Steady() + kCheckupPause));
-  return monitor_->Diagnose({.view = view});
+  return monitor_->Diagnose({.view = view, .describe_largest = describe_largest});
 }
 
 }  // namespace warden::collector

@@ -22,7 +22,8 @@ class Checkup {
   // are observed, so that both happen at the same time.
   void Begin(const std::vector<config::Endpoint>& endpoints);
   // Waits for the readings of all endpoints of the view. Call it once.
-  diagnosis::Verdict Finish(const etcd::ClusterView& view);
+  diagnosis::Verdict Finish(const etcd::ClusterView& view,
+                            const std::function<std::string()>& describe_largest = {});
 
  private:
   void ReadRepeatedly(const config::Endpoint& endpoint);

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "exporter/diagnosis/history.h"
@@ -22,6 +24,9 @@ struct Evidence {
   std::optional<int> expected_members;
   // The members that the last consistency check found to have other data.
   std::vector<std::uint64_t> mismatched;
+  // Returns a sentence about the keys that fill the database, or an empty text. Is called only
+  // for a database near its quota.
+  std::function<std::string()> describe_largest = {};
 };
 
 Verdict Diagnose(const Evidence& evidence);

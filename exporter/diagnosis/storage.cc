@@ -80,9 +80,10 @@ Finding ExplainSize(const Subject& subject) {
                 "set --auto-compaction-retention of etcd, or check the compaction of the API "
                 "server; then run `etcd-warden defragment`"};
   }
-  return {.cause = Cause::kQuotaNear,
-          .text = ", with " + FormatCount(metrics->keys) + " keys",
-          .advice = "find the largest keys with `etcd-warden snapshot status`, or raise the quota"};
+  return {
+      .cause = Cause::kQuotaNear,
+      .text = ", with " + FormatCount(metrics->keys) + " keys",
+      .advice = "find the largest keys with `etcd-warden keys top --space`, or raise the quota"};
 }
 
 // The time until the data reaches the quota, if it grows as in the last hour.
@@ -136,6 +137,12 @@ void CheckQuota(const Context& context, const Subject& subject) {
     finding.alert = "EtcdMemberAtRisk";
   } else {
     return;
+  }
+  const auto& describe_largest = context.evidence.describe_largest;
+  if (finding.cause != Cause::kFreePages && describe_largest) {
+    if (const std::string largest = describe_largest(); !largest.empty()) {
+      finding.text += ". " + largest;
+    }
   }
   context.Add(subject, std::move(finding));
 }

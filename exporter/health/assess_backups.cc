@@ -132,6 +132,15 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
                    (standing.trouble.empty() ? "" : ": " + standing.trouble),
                "EtcdArchiveBehind");
   }
+  const std::optional<archive::MassDeletion>& deletion = facts.archive->mass_deletion;
+  if (deletion && now - deletion->time < kMassDeletionReported) {
+    AddFinding(
+        cluster, Severity::kWarning,
+        "unusually many keys were deleted " + Relative(deletion->time, now) + ", and " +
+            (deletion->backup.empty() ? "no backup keeps the earlier state yet"
+                                      : "backup " + deletion->backup + " has the earlier state"),
+        "EtcdMassDeletion");
+  }
   const auto add_holes = [&](const std::string& place, const std::vector<std::string>& holes) {
     if (holes.empty()) return;
     AddFinding(cluster, Severity::kError,

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/archive/activity.h"
 #include "exporter/archive/standing.h"
 #include "exporter/backup/jobs.h"
 #include "exporter/base/clock.h"
@@ -112,6 +113,7 @@ struct Cluster {
   std::deque<diagnosis::Event> events;     // of the last hour; only a daemon has them
   std::deque<diagnosis::Election> elections;
   std::optional<Backups> backups;          // nullopt: no section `backup`
+  std::optional<archive::RecentChanges> changes = {};  // only a daemon with an archive has them
 
   // Whether something is wrong with it that belongs to the subject.
   bool NeedsAttention(std::string_view subject) const;

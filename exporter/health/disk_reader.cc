@@ -16,6 +16,11 @@ std::uint64_t DiskReader::Request() {
   return requested_;
 }
 
+backup::SummaryPtr DiskReader::LastBackups() {
+  const MutexLock lock(mutex_);
+  return facts_.listing;
+}
+
 Nanoseconds DiskReader::Read() {
   {
     const MutexLock lock(mutex_);

@@ -19,6 +19,8 @@ class DiskReader {
   std::uint64_t Request() WARDEN_EXCLUDES(mutex_);
   // Returns unknown facts if the reading has not ended at this time of the machine's clock.
   DiskFacts Await(std::uint64_t reading, SteadyTime until) WARDEN_EXCLUDES(mutex_);
+  // The backups of the last reading; may be null.
+  backup::SummaryPtr LastBackups() WARDEN_EXCLUDES(mutex_);
 
  private:
   Nanoseconds Read() WARDEN_EXCLUDES(mutex_);

@@ -5,6 +5,7 @@
 
 #include "exporter/archive/stored_subject.h"
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/resources.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/etcd/membership.h"
 
@@ -89,6 +90,9 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
   }
   diagnosis::Evidence evidence = facts.subject.evidence();
   evidence.configured_quota = config.quota_backend_bytes;
+  evidence.describe_largest = [&] {
+    return DescribeLargest(config, sources.files, now, sources.last_backups);
+  };
   evidence.mismatched = facts.check.mismatched_ids;
   facts.subject.verdict = sources.monitor != nullptr ? sources.monitor->Diagnose(evidence)
                                                      : diagnosis::Diagnose(evidence);
@@ -96,6 +100,17 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
     facts.local_members = upkeep::FindLocalMembers(*members, installed);
   }
   return facts;
+}
+
+std::string DescribeLargest(const config::ClusterConfig& config, Files& files, WallTime now,
+                            const std::function<backup::SummaryPtr()>& last_backups) {
+  if (!config.backup) return "";
+  const Result<backup::SummaryPtr> backups =
+      last_backups ? last_backups()
+                   : backup::SummaryCache::Of(files, config.backup->directory)
+                         ->Read(backup::Freshness::kRecent);
+  if (!backups.ok() || *backups == nullptr || !(*backups)->newest_good) return "";
+  return backup::DescribeLargest(*(*backups)->newest_good, config.backup->named_prefixes, now);
 }
 
 DiskFacts DiskFacts::Unknown(const Status& cause) {
@@ -134,6 +149,8 @@ BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
     facts.archive = sources.archiver != nullptr
                         ? sources.archiver->Subject()
                         : archive::ReadStoredSubject(backup, sources.files, sources.clock);
+    facts.archive->mass_deletion = archive::NewestMassDeletion(
+        facts.archive->standing.mass_deletion, facts.catalogue.listing.get());
   }
   facts.drills = std::move(disk.drills);
   return facts;

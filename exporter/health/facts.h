@@ -2,7 +2,9 @@
 // them.
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "exporter/archive/archiver.h"
@@ -43,6 +45,7 @@ struct Sources {
   const archive::Archiver* archiver = nullptr;
   const drill::DrillWorker* drills = nullptr;
   drill::DrillHistory* drill_history = nullptr;
+  std::function<backup::SummaryPtr()> last_backups = {};  // does not wait for the disk
 };
 
 struct EtcdFacts {
@@ -55,6 +58,10 @@ struct EtcdFacts {
 // `view` outlives the facts. `installed` are the etcds of this machine.
 EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
                      const std::vector<machine::InstalledEtcd>& installed);
+
+// As backup::DescribeLargest, for the newest backup. Without `last_backups`, it reads the disk.
+std::string DescribeLargest(const config::ClusterConfig& config, Files& files, WallTime now,
+                            const std::function<backup::SummaryPtr()>& last_backups = {});
 
 struct BackupFacts {
   backup::Subject catalogue;

@@ -104,9 +104,19 @@ void InOrder(const std::vector<Series>& series, Append append) {
 
 void Page::Gauge(std::string_view name, std::string_view help, double value,
                  std::initializer_list<Label> labels) {
+  AddValue(name, help, MetricType::Gauge, value, labels);
+}
+
+void Page::Counter(std::string_view name, std::string_view help, double value,
+                   std::initializer_list<Label> labels) {
+  AddValue(name, help, MetricType::Counter, value, labels);
+}
+
+void Page::AddValue(std::string_view name, std::string_view help, MetricType type, double value,
+                    std::initializer_list<Label> labels) {
   std::string text;
   for (const auto& [label, content] : labels) AppendLabel(text, label, content);
-  FamilyOf(std::string(kPrefix).append(name), help, MetricType::Gauge)
+  FamilyOf(std::string(kPrefix).append(name), help, type)
       .values.push_back({std::move(text), value});
 }
 

@@ -26,6 +26,8 @@ class Page {
   // One sample of the family "etcdwarden_<name>".
   void Gauge(std::string_view name, std::string_view help, double value,
              std::initializer_list<Label> labels);
+  void Counter(std::string_view name, std::string_view help, double value,
+               std::initializer_list<Label> labels);
   // Counters, gauges and histograms with their full names, as a prometheus-cpp registry collects
   // them.
   void Add(const std::vector<prometheus::MetricFamily>& families);
@@ -51,6 +53,8 @@ class Page {
     std::vector<Histogram> histograms;
   };
 
+  void AddValue(std::string_view name, std::string_view help, prometheus::MetricType type,
+                double value, std::initializer_list<Label> labels);
   Family& FamilyOf(std::string name, std::string_view help, prometheus::MetricType type);
 
   std::map<std::string, Family> families_;  // by full name

@@ -66,6 +66,8 @@ TEST(SelfPage, IsAsRecorded) {
 
 // The names that dashboards and alerts rely on.
 constexpr std::string_view kCatalogue[] = {
+    "archive_change_bytes_total",
+    "archive_changes_total",
     "archive_copy_covered_timestamp_seconds",
     "archive_copy_holes",
     "archive_copy_pending",
@@ -74,6 +76,7 @@ constexpr std::string_view kCatalogue[] = {
     "archive_following",
     "archive_gaps",
     "archive_holes",
+    "archive_mass_deletion_timestamp_seconds",
     "archive_proven_revision",
     "archive_quarantined",
     "archive_revision",
@@ -103,6 +106,8 @@ constexpr std::string_view kCatalogue[] = {
     "backup_oldest_timestamp_seconds",
     "backup_pinned",
     "backup_quarantined",
+    "backup_resource_bytes",
+    "backup_resource_keys",
     "backup_revisions_at_risk",
     "backup_runs_skipped_total",
     "backup_source_info",
