@@ -61,6 +61,21 @@ function(c, w)
       |||,
     },
 
+    EtcdMassDeletion: {
+      group: 'archive',
+      severity: 'warning',
+      'for': '0s',
+      expr: 'time() - (%s > 0) < %d' % [
+        w.max('cluster', 'etcdwarden_archive_mass_deletion_timestamp_seconds'),
+        w.seconds(c.archive.massDeletion),
+      ],
+      summary: 'unusually many keys of %s were deleted {{ $value | humanizeDuration }} ago' % w.clusterName,
+      description: |||
+        `etcd-warden keys history --deleted --since 2h` shows what was deleted, and the command that
+        brings it back. etcd-warden pins the state before the deletion for seven days.
+      |||,
+    },
+
     EtcdArchiveCopyFailing: {
       group: 'archive',
       severity: 'warning',

@@ -71,6 +71,8 @@
       behind: '5m',
       // Largest number of segments that wait for a destination. A segment has the writes of 10 seconds.
       pending: 30,
+      // Time for which a mass deletion is reported.
+      massDeletion: '1h',
     },
 
     // Number of intervals of the drill schedule without a successful drill. The intervals of a cron

@@ -22,6 +22,10 @@ function(c, w)
   // Certificates from the files of etcd-warden have no endpoint.
   local certificateName =
     'the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }}';
+  // Continues a description. It is empty if the largest part has no public name.
+  local largest =
+    '{{ with %s }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}'
+    % w.ask('topk(1, max by (resource) (etcdwarden_backup_resource_bytes{%s}))');
 
   {
     EtcdAlarmNoSpace: {
@@ -33,8 +37,8 @@ function(c, w)
       summary: '%s refuses writes: alarm NOSPACE, raised by %s' % [w.clusterName, w.memberName],
       description: |||
         The database of this member reached its quota. All members refuse writes until you make
-        space and disarm the alarm. The alarm does not end by itself.
-      |||,
+        space and disarm the alarm. The alarm does not end by itself.%s
+      ||| % largest,
     },
 
     EtcdAlarmCorrupt: {
@@ -59,8 +63,8 @@ function(c, w)
                % [w.memberName, w.clusterName],
       description: |||
         When the quota is used up, the cluster refuses writes. Compact and defragment the database,
-        find the keys that grow, or raise --quota-backend-bytes.
-      |||,
+        find the keys that grow, or raise --quota-backend-bytes.%s
+      ||| % largest,
     },
 
     EtcdQuotaCritical: {
@@ -73,8 +77,8 @@ function(c, w)
                % [w.memberName, w.clusterName],
       description: |||
         When the quota is used up, the cluster refuses writes until you make space and disarm the
-        alarm NOSPACE.
-      |||,
+        alarm NOSPACE.%s
+      ||| % largest,
     },
 
     EtcdQuotaProjected: {
@@ -104,8 +108,8 @@ function(c, w)
       summary: '%s of %s will reach its database quota within %s'
                % [w.memberName, w.clusterName, c.quota.projectedAhead],
       description: |||
-        The forecast assumes that the data continues to grow as fast as in the last %s.
-      ||| % c.quota.projectedWindow,
+        The forecast assumes that the data continues to grow as fast as in the last %s.%s
+      ||| % [c.quota.projectedWindow, largest],
     },
 
     EtcdDefragmentationRecommended: {

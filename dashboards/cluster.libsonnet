@@ -296,6 +296,28 @@ function(c, b, p)
           empty='no TLS'
         ),
       ]),
+      p.row('What fills the database', [
+        p.lines(
+          'Largest resources',
+          'Keys and values in the newest backup, with old values. Keys that are not of Kubernetes count as other, unless backup.named_prefixes names them.',
+          [p.query('topk(10, max by (resource) (%s))' % q.of('backup_resource_bytes'), '{{resource}}')],
+          unit='bytes',
+          empty='no backup'
+        ),
+        p.lines(
+          'Written bytes by resource',
+          'Changes that the continuous archive receives. `etcd-warden keys top` names the namespaces and the keys.',
+          [p.query('topk(10, max by (resource) (rate(%s[$__rate_interval])))' % q.of('archive_change_bytes_total'), '{{resource}}')],
+          unit='Bps',
+          empty='no archive'
+        ),
+        p.lines(
+          'Deletions per second',
+          'Deleted keys by resource. `etcd-warden keys history --deleted` groups them into incidents.',
+          [p.query('topk(10, max by (resource) (rate(%s[$__rate_interval])))' % q.of('archive_changes_total', 'operation="delete"'), '{{resource}}')],
+          empty='no archive'
+        ),
+      ]),
       p.row('Watchers, leases and compaction', [
         p.lines(
           'Watchers',

@@ -186,3 +186,34 @@ tests:
                 Either the last copy to this destination failed, or more than 30 segments of the
                 archive wait for their copy. etcd-warden tries again by itself.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
+
+  - name: a mass deletion is reported for an hour, although only one replica has seen it
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_archive_mass_deletion_timestamp_seconds{etcd_cluster="prod", instance="a"}
+        values: '0x9 600x70'
+      - series: >-
+          etcdwarden_archive_mass_deletion_timestamp_seconds{etcd_cluster="prod", instance="b"}
+        values: '0x80'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: EtcdMassDeletion, exp_alerts: []}
+      - eval_time: 10m
+        alertname: EtcdMassDeletion
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations: &deleted
+              summary: unusually many keys of etcd cluster prod were deleted 0s ago
+              description: >-
+                `etcd-warden keys history --deleted --since 2h` shows what was deleted, and the
+                command that brings it back. etcd-warden pins the state before the deletion for
+                seven days.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
+      - eval_time: 69m
+        alertname: EtcdMassDeletion
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations:
+              <<: *deleted
+              summary: unusually many keys of etcd cluster prod were deleted 59m 0s ago
+      - {eval_time: 70m, alertname: EtcdMassDeletion, exp_alerts: []}

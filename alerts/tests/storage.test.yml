@@ -207,3 +207,36 @@ tests:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
         eval_time: 70m
         exp_samples: []
+
+  - name: the alarm names the largest resource of its own cluster, unless that has no public name
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_member_alarm{etcd_cluster="prod",member_id="a1",alarm="NOSPACE"}'
+        values: '1x5'
+      - series: 'etcdwarden_backup_resource_bytes{etcd_cluster="prod",resource="events"}'
+        values: '1500000000x5'
+      - series: 'etcdwarden_backup_resource_bytes{etcd_cluster="prod",resource="other"}'
+        values: '1000x2 1600000000x2'
+      - series: 'etcdwarden_backup_resource_bytes{etcd_cluster="test",resource="secrets"}'
+        values: '9000000000x5'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: EtcdAlarmNoSpace
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a1}
+            exp_annotations: &full
+              summary: 'etcd cluster prod refuses writes: alarm NOSPACE, raised by member (a1)'
+              description: >-
+                The database of this member reached its quota. All members refuse writes until you
+                make space and disarm the alarm. The alarm does not end by itself. The largest part
+                of the newest backup is events, with 1.5GB.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
+      - eval_time: 4m
+        alertname: EtcdAlarmNoSpace
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a1}
+            exp_annotations:
+              <<: *full
+              description: >-
+                The database of this member reached its quota. All members refuse writes until you
+                make space and disarm the alarm. The alarm does not end by itself.
