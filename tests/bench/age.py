@@ -55,9 +55,9 @@ class Installation:
         section = cluster_section(self.cluster, backup=backup)
         return write_config(self.directory / f"{name}.yaml", [section])
 
-    def age(self, originals: Path, hours: int, archived_hours: int) -> None:
+    def age(self, originals: Path, hours: int, archived_hours: int, *rate: int) -> None:
         tool = TOOLS / "age_history"
-        self.bases = _call(tool, self.config, originals, hours, archived_hours).split()
+        self.bases = _call(tool, self.config, originals, hours, archived_hours, *rate).split()
 
     def time_restore(self, base: int, *, from_far: bool) -> float:
         """Assembles the moment half an hour after the base. From far, the machine is new."""
@@ -147,12 +147,18 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
     ]  # fmt: skip
 
 
-def _measure_installations(lab: Laboratory) -> list[Row]:
+def back_up_cluster(lab: Laboratory) -> tuple[EtcdCluster, Path]:
+    """Returns a running cluster, and a directory with one backup of it."""
     cluster = lab.enter_context(EtcdCluster(lab.state / "etcd", Ports.pairs(ports.claim(2))))
     fill(cluster, 100 if lab.short else 8_000, 2_000)
     originals = lab.state / "originals"
     section = cluster_section(cluster, backup={"directory": str(originals)})
     _call(BINARY, "backup", "take", "--config.file", write_config(lab.state / "c.yaml", [section]))
+    return cluster, originals
+
+
+def _measure_installations(lab: Laboratory) -> list[Row]:
+    cluster, originals = back_up_cluster(lab)
     both = aged, young = [Installation(lab.state / name, cluster) for name in ("aged", "young")]
     for each in both:
         for name in ("backups", "far"):

@@ -1,11 +1,11 @@
 // Ages an installation with the writers of the product and a fast clock.
 //
-//   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS_OF_BACKUPS HOURS_OF_ARCHIVE
+//   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS_OF_BACKUPS HOURS_OF_ARCHIVE [CHANGES_A_SECOND]
 //
 // The catalogue has one real backup. The installation gets hourly backups with copies, and an
 // archive with a change every second. Both end now. Only the bases of the first and of the last
 // hour have their own snapshot; the other backups are hard links. Prints the times of these two
-// bases.
+// bases. With more changes a second, the archive has those of a busy cluster, and is not copied.
 #include <filesystem>
 #include <iostream>
 #include <random>
@@ -40,6 +40,39 @@ class FastClock final : public Clock {
   Seconds passed_{};
 };
 
+// Half of the changes renew the leases of 500 nodes, a fifth are new events, and the others change
+// 5,000 pods. One ConfigMap changes every four hours. Returns the key and the size of the value.
+std::pair<std::string, std::size_t> ChooseBusyKey(std::int64_t revision, std::minstd_rand& random) {
+  if (revision % (400 * kHour) == 100'000 + kFirstRevision) return {"configmaps/shop/rare", 500};
+  if (revision % 10 < 5)
+    return {"leases/kube-node-lease/node-" + std::to_string(random() % 500), 300};
+  const auto pod = random() % 5'000;
+  const std::string name = "team-" + std::to_string(pod % 50) + "/web-" + FormatId(pod * 7'919'993);
+  if (revision % 10 < 7) return {"events/" + name + "." + FormatId(random()), 500};
+  return {"pods/" + name, 1'500};
+}
+
+etcd::KeyEvent BusyChangeOf(std::int64_t revision) {
+  std::minstd_rand random(static_cast<std::uint32_t>(revision * 2'654'435'761));
+  const auto [key, bytes] = ChooseBusyKey(revision, random);
+  // A tenth of the text is new, so that it compresses as objects do.
+  std::string value = R"({"fields":")";
+  for (int field = 0; value.size() < bytes; ++field) {
+    value +=
+        "f:spec f:containers f:resources f:terminationMessagePolicy f:" + std::to_string(field) +
+        " " + FormatId(random());
+  }
+  const auto number = static_cast<std::uint64_t>(revision);
+  return {.revision = revision,
+          .record = datadir::MessageWriter()
+                        .Bytes(1, "/registry/" + key)
+                        .Varint(2, number)
+                        .Varint(3, number)
+                        .Varint(4, 1)
+                        .Bytes(5, value + "\"}")
+                        .bytes()};
+}
+
 // A node of Kubernetes renews its lease.
 etcd::KeyEvent ChangeOf(std::int64_t revision) {
   std::minstd_rand random(static_cast<std::uint32_t>(revision));
@@ -64,10 +97,33 @@ class Installation {
         originals_(std::move(originals)),
         clock_(std::chrono::floor<Seconds>(SystemClock().Now()) - Seconds(seconds)) {}
 
+  Status RecordBusyCluster(std::int64_t hours, std::int64_t per_second) {
+    WARDEN_RETURN_IF_ERROR(ReadOriginal());
+    WARDEN_RETURN_IF_ERROR(AddBase(0));
+    archive::Recorder recorder(store_, clock_, {.sync_time = Seconds(kHour)});
+    const std::uint64_t id = original_.cluster_id;
+    std::int64_t revision = kFirstRevision;
+    WARDEN_RETURN_IF_ERROR(
+        recorder.Accept({.cluster_id = id, .revision = revision, .is_first = true}));
+    for (std::int64_t second = 1; second <= hours * kHour; ++second) {
+      recorder.NotePulse({.revision = revision, .at = clock_.Now(), .steady = clock_.Steady()});
+      clock_.Set(second);
+      etcd::WatchMessage message{.cluster_id = id, .ends_a_revision = true};
+      for (std::int64_t i = 0; i < per_second; ++i)
+        message.events.push_back(BusyChangeOf(++revision));
+      WARDEN_RETURN_IF_ERROR(recorder.Accept(message));
+      if (second % 10 == 0) WARDEN_RETURN_IF_ERROR(recorder.Look());
+      if (second % kHour == 0) WARDEN_RETURN_IF_ERROR(MergeAll());
+    }
+    WARDEN_RETURN_IF_ERROR(recorder.Finish());
+    WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveListing listing, store_.List());
+    return archive::IndexSegments(store_, listing, std::bind_front(&Installation::FactsOf, this),
+                                  {}, clock_.Now() - 2 * cluster_.backup->archive->merge_after,
+                                  [] { return true; });
+  }
+
   Status Age(std::int64_t hours, std::int64_t archived_hours) {
-    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(files_, originals_));
-    original_ = listing.backups.at(0);
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory()));
+    WARDEN_RETURN_IF_ERROR(ReadOriginal());
     const std::int64_t first = hours - archived_hours;
     for (std::int64_t hour = 0; hour < hours; ++hour) {
       clock_.Set(hour * kHour);
@@ -81,6 +137,18 @@ class Installation {
  private:
   const Files::Path& directory() const { return cluster_.backup->directory; }
   const config::DestinationConfig& destination() const { return cluster_.backup->destinations[0]; }
+
+  Status ReadOriginal() {
+    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(files_, originals_));
+    original_ = listing.backups.at(0);
+    return files_.MakeDirectories(directory());
+  }
+
+  archive::SegmentFacts FactsOf(const archive::SegmentFile& file) {
+    if (!facts_.contains(file.name))
+      facts_[file.name] = archive::SegmentFacts::Of(*store_.Read(file));
+    return facts_[file.name];
+  }
 
   backup::Manifest Dated(backup::Manifest manifest, std::int64_t second) const {
     manifest.id = backup::MakeId(clock_.Now(), static_cast<std::uint32_t>(second));
@@ -166,16 +234,11 @@ class Installation {
 
   Status MergeAll() {
     WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveListing listing, store_.List());
-    const auto facts_of = [&](const archive::SegmentFile& file) {
-      if (!facts_.contains(file.name)) {
-        facts_[file.name] = archive::SegmentFacts::Of(*store_.Read(file));
-      }
-      return facts_[file.name];
-    };
+    const auto facts_of = std::bind_front(&Installation::FactsOf, this);
     const config::ArchiveConfig& rules = *cluster_.backup->archive;
     for (const archive::Merge& merge : archive::PlanMerges(
              listing, facts_of, {rules.merge_after, rules.keep_within}, clock_.Now())) {
-      WARDEN_RETURN_IF_ERROR(archive::ExecuteMerge(store_, merge, {}).status());
+      WARDEN_ASSIGN_OR_RETURN(facts_[merge.merged.name], archive::ExecuteMerge(store_, merge, {}));
     }
     return {};
   }
@@ -200,11 +263,15 @@ class Installation {
 };
 
 Status AgeInstallation(std::span<char*> arguments) {
-  if (arguments.size() != 5) return {Code::kInvalidArgument, "four arguments are required"};
+  if (arguments.size() < 5) return {Code::kInvalidArgument, "four arguments are required"};
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(arguments[1]));
   const std::int64_t hours = ParseNumber<std::int64_t>(arguments[3]).value_or(1);
-  return Installation(config->clusters[0], arguments[2], hours * kHour)
-      .Age(hours, ParseNumber<std::int64_t>(arguments[4]).value_or(1));
+  Installation installation(config->clusters[0], arguments[2], hours * kHour);
+  if (arguments.size() > 5) {
+    return installation.RecordBusyCluster(hours,
+                                          ParseNumber<std::int64_t>(arguments[5]).value_or(1));
+  }
+  return installation.Age(hours, ParseNumber<std::int64_t>(arguments[4]).value_or(1));
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ import archive  # noqa: E402
 import archive_deletion  # noqa: E402
 import burst  # noqa: E402
 import fleet  # noqa: E402
+import history  # noqa: E402
 import proof  # noqa: E402
 import puts  # noqa: E402
 import readings  # noqa: E402
@@ -47,6 +48,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "archive-restore": archive.restore,
     "defragment": upkeep.run,
     "age": age.run,
+    "history": history.run,
 }
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
 # No matter how busy the machine is.
