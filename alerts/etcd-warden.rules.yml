@@ -60,6 +60,14 @@ groups:
           summary: a backup contradicts the continuous archive of etcd cluster {{ $labels.etcd_cluster }}
           description: A backup and the archive have different data for the same revisions. The changes that no earlier backup has proven are in quarantine, and cannot be restored. Two members may have different data.
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
+      - alert: EtcdMassDeletion
+        expr: time() - (max by (etcd_cluster) (etcdwarden_archive_mass_deletion_timestamp_seconds) > 0) < 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: unusually many keys of etcd cluster {{ $labels.etcd_cluster }} were deleted {{ $value | humanizeDuration }} ago
+          description: '`etcd-warden keys history --deleted --since 2h` shows what was deleted, and the command that brings it back. etcd-warden pins the state before the deletion for seven days.'
+          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
   - name: etcd-warden-backups
     rules:
       - alert: EtcdBackupCopyFailing
@@ -742,7 +750,7 @@ groups:
           severity: critical
         annotations:
           summary: 'etcd cluster {{ $labels.etcd_cluster }} refuses writes: alarm NOSPACE, raised by member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }})'
-          description: The database of this member reached its quota. All members refuse writes until you make space and disarm the alarm. The alarm does not end by itself.
+          description: The database of this member reached its quota. All members refuse writes until you make space and disarm the alarm. The alarm does not end by itself.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
       - alert: EtcdDefragmentationRecommended
         expr: |-
@@ -764,7 +772,7 @@ groups:
           severity: critical
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota
-          description: When the quota is used up, the cluster refuses writes until you make space and disarm the alarm NOSPACE.
+          description: When the quota is used up, the cluster refuses writes until you make space and disarm the alarm NOSPACE.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md
       - alert: EtcdQuotaHigh
         expr: etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.8
@@ -773,7 +781,7 @@ groups:
           severity: warning
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota
-          description: When the quota is used up, the cluster refuses writes. Compact and defragment the database, find the keys that grow, or raise --quota-backend-bytes.
+          description: When the quota is used up, the cluster refuses writes. Compact and defragment the database, find the keys that grow, or raise --quota-backend-bytes.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
       - alert: EtcdQuotaProjected
         expr: |-
@@ -787,7 +795,7 @@ groups:
           severity: warning
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within 1d
-          description: The forecast assumes that the data continues to grow as fast as in the last 6h.
+          description: The forecast assumes that the data continues to grow as fast as in the last 6h.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
           runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
   - name: etcd-warden-webhook
     rules:
