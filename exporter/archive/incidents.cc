@@ -20,7 +20,7 @@ constexpr std::size_t kExamplesMax = 20;
 constexpr std::size_t kNamesMax = 200;
 constexpr std::size_t kScopesMax = 2'000;
 constexpr std::size_t kRememberedKeysMax = 50'000;
-constexpr std::size_t kFlagsMax = 10;
+constexpr std::size_t kFlagsMax = 50;
 
 std::string ListFirst(const std::vector<std::string>& names) {
   if (names.size() <= 2) return Join(names, " and ");
@@ -65,14 +65,23 @@ std::string Incident::RestoreCommand(const std::string& source) const {
   const auto add = [&](const char* flag, const std::string& value) {
     flags.append(" ").append(flag).append(ShellWord(value));
   };
+  const auto add_key = [&](const std::string& key) {
+    add(key.starts_with('/') ? "" : "--prefix=", key);
+  };
   if (keys == examples.size() && keys <= 3 && deleted_namespaces.empty()) {
     for (const std::string& key : examples) add(key.starts_with('-') ? "--prefix=" : "", key);
-  } else if (!has_other_keys && namespaces.size() <= kFlagsMax) {
-    for (const std::string& name : namespaces) add("--namespace ", name);
-  } else if (prefixes.size() <= kFlagsMax && !prefixes.contains("")) {
-    for (const auto& each : prefixes) add("--prefix ", each.first);
+    return flags;
+  }
+  const bool has_all_keys = other_keys.size() < kExamplesMax;
+  if (namespaces.size() > kFlagsMax ||
+      (!has_all_keys && (other_prefixes.size() > kFlagsMax || other_prefixes.contains("")))) {
+    return flags + " --all";
+  }
+  for (const std::string& name : namespaces) add("--namespace ", name);
+  if (has_all_keys) {
+    std::ranges::for_each(other_keys, add_key);
   } else {
-    flags += " --all";
+    for (const std::string& prefix : other_prefixes) add("--prefix ", prefix);
   }
   return flags;
 }
@@ -83,7 +92,8 @@ void Incident::Add(const Incident& part) {
   keys += part.keys;
   derived += part.derived;
   rewritten += part.rewritten;
-  has_other_keys = has_other_keys || part.has_other_keys;
+  AddSomeNames(part.other_prefixes, other_prefixes);
+  if (other_keys.size() < kExamplesMax) AddSomeNames(part.other_keys, other_keys);
   AddSomeNames(part.namespaces, namespaces);
   AddSomeNames(part.deleted_namespaces, deleted_namespaces);
   for (const auto& [prefix, count] : part.prefixes) {
@@ -161,7 +171,10 @@ void IncidentTracker::NoteDeletion(const mvcc::Record& change, const std::string
   if (key && key->is_derived()) ++part.derived;
   const Open* open = FindOpen(scope);
   if (open != nullptr && open->written.contains(mvcc::HashOf(change.key))) ++part.rewritten;
-  if (scope.starts_with('/')) part.has_other_keys = true;
+  if (scope.starts_with('/')) {
+    if (part.other_prefixes.size() < kNamesMax) part.other_prefixes.insert(scope.substr(1));
+    if (part.other_keys.size() < kExamplesMax) part.other_keys.emplace(change.key);
+  }
   if (!scope.starts_with('/') && part.namespaces.size() < kNamesMax) part.namespaces.insert(scope);
   ++part.prefixes[part.prefixes.size() < kNamesMax ? std::string(mvcc::PrefixOf(change.key)) : ""];
   if (part.examples.size() < kExamplesMax) part.examples.emplace_back(change.key);
@@ -196,9 +209,10 @@ bool IncidentTracker::Continues(const Open& open, const Scope& scope, const Inci
   if (scope.hidden_write) {
     const bool has_begun_here = scope.hidden_write->revision >= incident.first_revision;
     if (!part.deleted_namespaces.empty()) return has_begun_here;
-    if (scope.hidden_write->revision > incident.last_revision && pause > kCommandPause)
-      return false;
+    const bool is_later = scope.hidden_write->revision > incident.last_revision;
+    if (is_later && (pause > kCommandPause || incident.is_routine())) return false;
   }
+  if (!part.deleted_namespaces.empty() && incident.is_routine()) return false;
   if (part.is_routine() && part.deleted_namespaces.empty()) return true;
   if (incident.is_routine()) return part.began - incident.began <= kCommandPause;
   // A client has worked with these keys in between, so this is probably another accident.

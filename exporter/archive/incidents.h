@@ -38,7 +38,9 @@ struct Incident {
   std::set<std::string> deleted_namespaces = {};
   std::map<std::string, std::uint64_t> prefixes = {};  // with their numbers of keys
   std::vector<std::string> examples = {};              // the first keys
-  bool has_other_keys = false;                         // they are in no namespace
+  // The first of the keys that are in no namespace, and the prefixes of all of them.
+  std::set<std::string> other_keys = {};
+  std::set<std::string> other_prefixes = {};
 
   bool is_routine() const { return derived == keys; }
   // "namespace shop, 214 objects"

@@ -9,6 +9,7 @@
 #include "exporter/cli/output.h"
 #include "exporter/history/deletions.h"
 #include "exporter/history/events.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::cli {
 namespace {
@@ -79,6 +80,7 @@ void PrintIncidents(Console& console, Format format, const history::Incidents& i
   std::vector<Row> rows;
   Json json = Json::array();
   std::string command;
+  WallTime chosen_end{Seconds(-3600)};
   for (const archive::Incident& each : incidents.all) {
     const auto time = [&](WallTime at) {
       return TimeOrNull(incidents.has_times ? std::optional(at) : std::nullopt);
@@ -95,7 +97,13 @@ void PrintIncidents(Console& console, Format format, const history::Incidents& i
                     {"revision_before", each.first_revision - 1},
                     {"last_revision", each.last_revision},
                     {"command", each.RestoreCommand(source)}});
-    if (!each.is_routine()) command = each.RestoreCommand(source);
+    // A volume with the policy Delete follows its claim after some seconds.
+    const bool follows_claim = each.namespaces.empty() && each.prefixes.size() == 1 &&
+                               each.prefixes.contains(std::string(kubernetes::kVolumes)) &&
+                               each.began - chosen_end <= archive::kIncidentPause;
+    if (each.is_routine() || follows_claim) continue;
+    command = each.RestoreCommand(source);
+    chosen_end = each.ended;
   }
   Print(console, format, {"BEGAN (UTC)", "DELETED", "REVISION BEFORE"}, rows, json);
   if (format == Format::kJson || command.empty()) return;

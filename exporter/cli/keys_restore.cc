@@ -101,9 +101,14 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
                                   .prefers_backup = true,
                                   .opens_keys = true};
   if (flags.before_deletion) {
-    WARDEN_ASSIGN_OR_RETURN(request,
-                            history::BeforeLastDeletion(request, selector, options.encryption,
-                                                        tools.ForRecovery(interruption.token())));
+    // A user without the right to read this key gets no comparison with the archive.
+    const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
+    const auto page = edits->Read({.from = key.empty() ? "/" : key, .end = {}}, target.deadline);
+    WARDEN_ASSIGN_OR_RETURN(
+        request, history::BeforeLastDeletion(request, selector, options.encryption,
+                                             tools.ForRecovery(interruption.token()),
+                                             {.living_revision = page.ok() ? page->revision : 0,
+                                              .with_cascade = flags.with_related}));
   }
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
                           recovery_point::Open(request, tools.ForRecovery(interruption.token())));

@@ -49,6 +49,7 @@ class ChangeLog {
   const Revisions& wanted() const { return wanted_; }
   // All revisions that the log has, in ascending parts that can be read on their own.
   const std::vector<Revisions>& parts() const { return parts_; }
+  std::int64_t LastRevision() const { return parts_.empty() ? 0 : parts_.back().last; }
   // The parts of the wanted period, cut to it.
   std::vector<Revisions> WantedParts() const;
 

@@ -26,16 +26,45 @@ std::string DescribeIncident(const Incident& incident, bool has_times) {
 bool AddScopes(const Incident& incident, std::set<std::string>& seen) {
   const std::size_t before = seen.size();
   seen.insert(incident.namespaces.begin(), incident.namespaces.end());
-  for (const auto& each : incident.prefixes) {
-    if (incident.has_other_keys) seen.insert("/" + each.first);
-  }
+  for (const std::string& prefix : incident.other_prefixes) seen.insert("/" + prefix);
   return seen.size() > before;
+}
+
+// An owner or a definition is deleted before the objects that go with it.
+Status ExtendToCascade(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
+                       LastDeletion& last) {
+  constexpr std::int64_t kCascadeRevisions = 10'000;
+  const std::int64_t first = last.revision + 1;
+  WARDEN_ASSIGN_OR_RETURN(const Incidents near,
+                          ListIncidents(log, {}, encryption, {first - kCascadeRevisions, first}));
+  const auto cascade = std::ranges::find(near.all, first, &Incident::last_revision);
+  if (cascade == near.all.end() || cascade->first_revision == first) return {};
+  last.revision = cascade->first_revision - 1;
+  last.remarks.push_back("it began with: " + DescribeIncident(*cascade, near.has_times));
+  return {};
+}
+
+// Waits for an archive that is only a moment behind the cluster.
+Result<std::unique_ptr<ChangeLog>> OpenUpTo(const recovery_point::Request& request,
+                                            std::int64_t revision,
+                                            const recovery_point::Tools& tools) {
+  const bool has_daemon = request.cluster != nullptr && request.cluster->backup &&
+                          request.cluster->backup->archive && request.source == "latest";
+  const SteadyTime end = tools.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
+  while (true) {
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, tools));
+    if (!has_daemon || log->LastRevision() >= revision || tools.clock.Steady() >= end ||
+        tools.stop.stop_requested()) {
+      return log;
+    }
+    Pause(Milliseconds(300), tools.stop);
+  }
 }
 
 }  // namespace
 
 Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& selector,
-                                const kubernetes::EncryptionKeys& encryption) {
+                                const kubernetes::EncryptionKeys& encryption, Revisions window) {
   archive::IncidentTracker tracker(encryption, kListedIncidentsMax);
   Incidents incidents;
   const KeyTest matters = [&](std::string_view key) {
@@ -48,7 +77,8 @@ Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& sele
     tracker.Add(change.record, change.time.value_or(assumed), selector.Matches(change.record.key));
   };
   for (const Revisions& part : log.WantedParts()) {
-    WARDEN_RETURN_IF_ERROR(log.Visit(part, matters, add));
+    const Revisions cut{std::max(part.first, window.first), std::min(part.last, window.last)};
+    if (cut.first <= cut.last) WARDEN_RETURN_IF_ERROR(log.Visit(cut, matters, add));
   }
   incidents.all = tracker.List();
   return incidents;
@@ -97,12 +127,28 @@ Result<LastDeletion> ChooseLastDeletion(const Incidents& incidents) {
 Result<recovery_point::Request> BeforeLastDeletion(recovery_point::Request request,
                                                    const kubernetes::Selector& selector,
                                                    const kubernetes::EncryptionKeys& encryption,
-                                                   const recovery_point::Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, tools));
+                                                   const recovery_point::Tools& tools,
+                                                   const DeletionSearch& search) {
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ChangeLog> log,
+                          OpenUpTo(request, search.living_revision, tools));
   WARDEN_ASSIGN_OR_RETURN(const Incidents incidents, ListIncidents(*log, selector, encryption));
   for (const std::string& remark : log->remarks()) tools.progress.Note(remark);
   WARDEN_RETURN_IF_ERROR(log->damage());
-  WARDEN_ASSIGN_OR_RETURN(const LastDeletion last, ChooseLastDeletion(incidents));
+  Result<LastDeletion> chosen = ChooseLastDeletion(incidents);
+  const std::string end = std::to_string(log->LastRevision());
+  if (incidents.has_times && request.source == "latest" && !log->parts().empty() &&
+      log->LastRevision() < search.living_revision) {
+    std::string text = "the last deletion is unknown, because the archive ends at revision " + end +
+                       " and the cluster is at revision " + std::to_string(search.living_revision) +
+                       "; use --from latest --at-revision " + end + " for the end of the archive";
+    if (chosen.ok()) {
+      text += ", or --at-revision " + std::to_string(chosen->revision) +
+              " for the state before the last deletion in it";
+    }
+    return Status(Code::kFailedPrecondition, text);
+  }
+  WARDEN_ASSIGN_OR_RETURN(LastDeletion last, std::move(chosen));
+  if (search.with_cascade) WARDEN_RETURN_IF_ERROR(ExtendToCascade(*log, encryption, last));
   for (const std::string& remark : last.remarks) tools.progress.Note(remark);
   request.target = {.revision = last.revision};
   return request;

@@ -16,7 +16,8 @@ struct Incidents {
 };
 
 Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& selector,
-                                const kubernetes::EncryptionKeys& encryption);
+                                const kubernetes::EncryptionKeys& encryption,
+                                Revisions window = {});
 
 struct LastDeletion {
   std::int64_t revision = 0;         // of the state before it
@@ -28,11 +29,17 @@ struct LastDeletion {
 // Pure.
 Result<LastDeletion> ChooseLastDeletion(const Incidents& incidents);
 
+struct DeletionSearch {
+  std::int64_t living_revision = 0;  // an archive that ends before it can lack the last deletion
+  bool with_cascade = false;         // the deletion can begin with keys that are not selected
+};
+
 // Returns the request for the state before the last deletion of the selected keys, and notes the
 // remarks. Fails as OpenChangeLog and ChooseLastDeletion, and if the log is damaged.
 Result<recovery_point::Request> BeforeLastDeletion(recovery_point::Request request,
                                                    const kubernetes::Selector& selector,
                                                    const kubernetes::EncryptionKeys& encryption,
-                                                   const recovery_point::Tools& tools);
+                                                   const recovery_point::Tools& tools,
+                                                   const DeletionSearch& search = {});
 
 }  // namespace warden::history

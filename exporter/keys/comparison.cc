@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
 #include "exporter/mvcc/census.h"
 #include "exporter/mvcc/key_table.h"
@@ -23,6 +24,7 @@ struct Sought {
   std::int64_t mod_revision = 0;  // 0: the cluster lacks the key
   std::int64_t create_revision = 0;
   std::uint64_t value_hash = 0;
+  bool is_being_deleted = false;
 };
 
 std::int64_t NextLimit(const etcd::KeyPage& page) {
@@ -91,13 +93,17 @@ class LivingReader {
   }
 
   // Returns the number of the sought keys up to the last key of the page.
-  static std::size_t Match(const etcd::KeyPage& page, std::span<Sought> sought) {
+  std::size_t Match(const etcd::KeyPage& page, std::span<Sought> sought) const {
     std::size_t next = 0;
     for (const etcd::KeyEntry& entry : page.entries) {
       while (next < sought.size() && sought[next].key < entry.key) ++next;
       if (next == sought.size() || sought[next].key != entry.key) continue;
       sought[next].mod_revision = entry.mod_revision;
       sought[next].create_revision = entry.create_revision;
+      std::string buffer;
+      sought[next].is_being_deleted =
+          entry.key.starts_with(kubernetes::kObjectPrefix) &&
+          kubernetes::IsBeingDeleted(tools_.encryption.Open(entry.key, entry.value, buffer));
       sought[next++].value_hash = mvcc::HashOf(entry.value);
     }
     return next;
@@ -111,6 +117,7 @@ struct Living {
   std::int64_t mod_revision = 0;
   std::int64_t create_revision = 0;
   std::uint64_t value_hash = 0;
+  bool is_being_deleted = false;
 };
 
 // Returns one element for each selected key, in the order of the snapshot.
@@ -128,7 +135,8 @@ Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& select
   WARDEN_RETURN_IF_ERROR(LivingReader(tools, comparison).Read(selection, sought));
   std::vector<Living> living(sought.size());
   for (const Sought& each : sought) {
-    living[each.place] = {each.mod_revision, each.create_revision, each.value_hash};
+    living[each.place] = {each.mod_revision, each.create_revision, each.value_hash,
+                          each.is_being_deleted};
   }
   return living;
 }
@@ -176,7 +184,8 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
         AddTo(difference, is_to_write, comparison.total);
         if (is_to_write) {
           comparison.differences.push_back(std::move(difference));
-        } else if (found.create_revision != record.create_revision && IsObject(difference)) {
+        } else if (IsObject(difference) &&
+                   (found.create_revision != record.create_revision || found.is_being_deleted)) {
           comparison.recreated.push_back(std::move(difference));
         }
         return Status();

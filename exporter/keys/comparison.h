@@ -43,7 +43,7 @@ struct Counts {
 
 struct Comparison {
   std::vector<Difference> differences;  // only those to write, by `number`
-  // Objects that are not to write, although their keys were created again; by `number`.
+  // Objects that are not to write, although they were created again or are being deleted.
   std::vector<Difference> recreated;
   std::map<std::string, Counts> prefixes;
   Counts total;

@@ -31,6 +31,11 @@ Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Diffe
     const auto old = kubernetes::ParseObject(value);
     const auto current = kubernetes::ParseObject(*now);
     const bool is_hidden = !kubernetes::EncryptionMark(old ? *now : value).empty();
+    if (kubernetes::IsBeingDeleted(*now) && !kubernetes::IsBeingDeleted(value)) {
+      losses.push_back(
+          {own->key, "the object is still being deleted", after_deletion && !key->is_derived()});
+      return;
+    }
     if (old && current ? old->uid == current->uid : !is_hidden) return;
     losses.push_back(
         {.key = own->key,

@@ -90,6 +90,7 @@ class ReadabilityCheck {
     bool has_same = false;
     std::optional<std::string> other;  // the mark of a value that is encrypted in another way
     bool are_configured = true;
+    bool is_same_configured = false;  // the configuration reads the value with the same mark
     std::string doubt;
   };
 
@@ -100,18 +101,36 @@ class ReadabilityCheck {
       const std::string_view own = kubernetes::EncryptionMark(entry.value);
       found.has_same = own == mark;
       if (!found.has_same) found.other = own;
-      found.are_configured = found.are_configured && tools_.encryption.is_given() &&
-                             tools_.encryption.CanRead(entry.key, entry.value);
+      found.is_same_configured =
+          tools_.encryption.is_given() && tools_.encryption.CanRead(entry.key, entry.value);
+      found.are_configured = found.are_configured && found.is_same_configured;
       return !found.has_same;
     });
     found.doubt = living.doubt();
     return found;
   }
 
+  // For a resource without living values: those that were encrypted alike, or else the Secrets.
+  LivingMarks FindMarkElsewhere(const std::string& mark) const {
+    for (const auto& [kind, alike] : by_mark_) {
+      if (kind.second != mark) continue;
+      if (LivingMarks living = FindMark(kind.first, mark); living.has_same) return living;
+    }
+    return FindMark("/registry/secrets/", mark);
+  }
+
   void CheckEncryption(const std::string& folder, const std::string& mark, const Alike& alike) {
     LivingMarks living = FindMark(folder, mark);
     if (!living.has_same && !living.other && living.doubt.empty() && !mark.empty()) {
-      living = FindMark("/registry/secrets/", mark);
+      living = FindMarkElsewhere(mark);
+    }
+    if (living.has_same && !mark.empty() && alike.is_configured && !living.is_same_configured) {
+      return obstacles_.push_back(
+          {kEncryptionCheck, "the API server cannot read " + alike.Describe() +
+                                 ": the living values have another secret under the name of " +
+                                 kubernetes::DescribeMark(mark) +
+                                 "; take the objects from `keys show --clean --show-secrets`, and "
+                                 "create them with kubectl"});
     }
     // A configuration that reads the living values is the current one, so it decides.
     const bool has_living = living.has_same || living.other;

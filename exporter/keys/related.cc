@@ -56,6 +56,8 @@ class Surroundings {
                                               "spec.persistentVolumeReclaimPolicy") == "Delete"};
     }
     if (is_restored) return NoteRestored(name, *key, value);
+    // A definition takes its objects with it, as an owner does.
+    if (key->is_custom()) owned_.insert({key->Resource(), {name, name}});
     if (value.starts_with('{') && value.find("ownerReferences") == value.npos) return;
     const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
     for (const kubernetes::Owner& owner : object.owners)
@@ -97,6 +99,7 @@ class Surroundings {
                     std::string_view value) {
     const std::optional<kubernetes::Object> object = kubernetes::ParseObject(value);
     if (object) uids_.push_back(object->uid);
+    if (key.folder == kubernetes::kDefinitions) uids_.emplace_back(key.name);
     if (key.is_custom())
       definitions_.insert(std::string(kubernetes::kDefinitions) + key.Resource());
     if (!key.is_claim() && key.folder != kubernetes::kServices) return;

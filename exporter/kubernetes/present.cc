@@ -24,11 +24,12 @@ void HideValue(ParsedJson& value, const ParsedJson* old) {
   value = old != nullptr && *old != value ? "(hidden, changed)" : "(hidden)";
 }
 
-// kubectl, kapp and others keep a copy of the whole object in an annotation.
+// kubectl, kapp and others keep a copy of the object or of the command in an annotation.
 bool CanRepeatValues(const std::string& name, const ParsedJson& value) {
   return name == kLastApplied || name.ends_with("/token-secret.value") ||
-         name.ends_with("/applied") ||
-         (value.is_string() && value.get_ref<const std::string&>().find('{') != std::string::npos);
+         name.ends_with("/applied") || name.ends_with("/change-cause") ||
+         (value.is_string() &&
+          value.get_ref<const std::string&>().find_first_of("{\n") != std::string::npos);
 }
 
 void AddChangedFields(const ParsedJson& before, const ParsedJson& after, const std::string& path,
@@ -90,7 +91,17 @@ void Clean(ParsedJson& object) {
   EraseFields(&object, {"status"});
   ParsedJson* metadata = FindPart(&object, "metadata");
   EraseFields(metadata, {"uid", "resourceVersion", "generation", "creationTimestamp", "selfLink",
-                         "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields"});
+                         "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields",
+                         "ownerReferences"});
+  // The selector of a Job has its uid.
+  if (TextAt(object, "kind") == "Job" && FieldAt(object, "spec.manualSelector") != true) {
+    ParsedJson* spec = FindPart(&object, "spec");
+    EraseFields(spec, {"selector"});
+    for (ParsedJson* each : {metadata, FindPart(FindPart(spec, "template"), "metadata")}) {
+      EraseFields(FindPart(each, "labels"),
+                  {"controller-uid", "batch.kubernetes.io/controller-uid"});
+    }
+  }
   ParsedJson* annotations = FindPart(metadata, "annotations");
   EraseFields(annotations, {kLastApplied});
   if (annotations != nullptr && annotations->empty()) EraseFields(metadata, {"annotations"});

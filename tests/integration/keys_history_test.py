@@ -14,7 +14,7 @@ from harness.support import BINARY
 from harness.versions import for_every_minor
 
 from lab.keys import Gateway
-from lab.waiting import wait_until
+from lab.waiting import LabError, wait_until
 from lab.web import request
 
 WEB = "/registry/deployments/shop/web"
@@ -139,6 +139,10 @@ class History(ArchiveTest):
         receipt = f"--receipt={self.directory / 'receipt'}"
         self.keys("restore", "--before-deletion", "--prefix=/app/", "--apply", receipt)
         self.assertEqual(expected, self.etcd.etcdctl("get", "--prefix", "/app/"))
+        self.warden.stop()
+        self.write("del", "--prefix", "/app/")
+        with self.assertRaisesRegex(LabError, "the last deletion is unknown"):
+            self.keys("restore", "--before-deletion", "--prefix=/app/")
 
     def test_a_snapshot_and_the_running_cluster_need_no_archive(self) -> None:
         for value in ("1", "22", "333"):

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import time
 import unittest
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ import shop
 from control_plane import ControlPlane
 from harness.support import LabTest, cluster_section, etcd_release, write_config
 
-from lab.waiting import wait_until
+from lab.waiting import LabError, wait_until
 
 PROGRAMS = ROOT / "build" / "kubernetes" / "programs"
 ROUNDS = int(os.environ.get("WARDEN_ROUNDS", "20"))
@@ -104,6 +105,9 @@ class Clear(LabTest):
             self.assertEqual(number + 1, listed.count(f"namespace shop, {len(uids)} objects"), listed)
             self.restore("--namespace=shop", *self.opening[: number % 2])
             wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
+            # A controller that has not seen its pods yet creates more, and deletes them again.
+            with suppress(LabError):
+                wait_until(lambda: self.uids() == uids, 30, "the objects are the old ones")
             self.assertEqual(uids, self.uids(), f"round {number + 1}")
 
     def test_claims_win_against_their_controller_in_a_living_namespace(self) -> None:
@@ -136,7 +140,7 @@ class Clear(LabTest):
         wait_until(compare, 120, "no controller changes an object during the comparison")
 
     def test_kubectl_takes_the_cleaned_yaml_and_secrets_are_hidden(self) -> None:
-        for name in ("configmap/texts", "deployment/idle", "widget/w1", "secret/s1"):
+        for name in ("configmap/texts", "deployment/idle", "widget/w1", "secret/s1", "job/job"):
             [before] = self.kube.get(name, "-nshop")
             self.kube.kubectl("delete", name, "-nshop")
             self.wait_for_archive()
@@ -144,8 +148,25 @@ class Clear(LabTest):
             self.assertNotRegex(self.keys(*show), "PRIVATE|UFJJVkFURS")
             self.kube.kubectl("apply", "-f-", text=self.keys(*show, "--clean", "--show-secrets"))
             [after] = self.kube.get(name, "-nshop")
-            for part in ("spec", "data", "binaryData", "immutable"):
+            for part in ("spec", "data", "binaryData", "immutable") * (name != "job/job"):
                 self.assertEqual(before.get(part), after.get(part), name)
+
+    def test_related_objects_come_back_with_their_definition(self) -> None:
+        widgets = {each["metadata"]["uid"] for each in self.kube.get("widgets", "-nshop")}
+        for selection in (["crd/widgets.example.com"], ["widgets", "-nshop"]):
+            self.kube.kubectl("delete", "crd/widgets.example.com")
+            self.restore(*selection, "--with-related", *self.opening)
+            found = wait_until(lambda: self.kube.get("widgets", "-nshop"), 60, "widgets are served")
+            self.assertEqual(widgets, {each["metadata"]["uid"] for each in found})
+
+    def test_an_object_that_waits_for_its_finalizer_is_not_called_restored(self) -> None:
+        metadata = {"namespace": "default", "finalizers": ["example.com/hold"]}
+        self.kube.create(shop.make("v1", "ConfigMap", "held", metadata=metadata))
+        self.kube.kubectl("delete", "configmap/held", "--wait=false")
+        with self.assertRaisesRegex(LabError, "still being deleted"):
+            self.restore("cm/held", *self.opening)
+        self.restore("cm/held", "--changed", *self.opening)
+        self.assertNotIn("deletionTimestamp", self.kube.get("configmap/held")[0]["metadata"])
 
     def test_the_history_names_the_field_and_its_manager(self) -> None:
         patch = '--patch={"data": {"number": "0"}}'
