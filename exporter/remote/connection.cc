@@ -1,0 +1,102 @@
+#include "exporter/remote/connection.h"
+
+#include <utility>
+
+#include "exporter/base/sha256.h"
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+
+namespace warden::remote {
+namespace {
+
+constexpr std::size_t kProgramBytesMax = 1UL << 30;
+constexpr Seconds kGreetingMax{60};
+
+// The scripts are single lines without apostrophes, so that every login shell passes them on. They
+// never use exec: the kernel ends the first shell together with the command that has started it.
+constexpr const char* kAsRoot = R"sh(if [ "$(id -u)" = 0 ]; then sh -c "$0" sh "$@"; )sh"
+                                R"sh(else sudo -n sh -c "$0" sh "$@"; fi; exit $?)sh";
+constexpr const char* kRunOwn = R"sh(trap "" HUP PIPE; "$1" "$2"; exit $?)sh";
+// A disk can be full or forbid programs, so several places are tried. A copy for another processor
+// or other libraries gives way to the installed program.
+constexpr const char* kRunOrCopy =
+    R"sh(trap "" HUP PIPE; PATH=$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin; )sh"
+    R"sh(sum() { sha256sum 2>/dev/null <"$1" | cut -c1-64; }; )sh"
+    R"sh(own=$(command -v etcd-warden); program=$own; )sh"
+    R"sh(if [ -z "$own" ] || [ "$(sum "$own")" != "$1" ]; then )sh"
+    R"sh(for place in /var/lib /run /var/tmp /tmp /dev/shm ""; do )sh"
+    R"sh([ -n "$place" ] || { echo "no directory has room for the program" >&2; exit 1; }; )sh"
+    R"sh(copy=$(mktemp -d "$place/etcd-warden.XXXXXX" 2>/dev/null) || continue; )sh"
+    R"sh(program=$copy/etcd-warden; )sh"
+    R"sh(head -c "$2" /dev/zero 2>/dev/null >"$program" && chmod 700 "$program" && )sh"
+    R"sh([ -x "$program" ] && break; rm -r "$copy"; done; )sh"
+    R"sh(clean() { rm -r "$copy"; }; trap clean EXIT; )sh"
+    R"sh(echo "@etcd-warden {\"needs_program\":true}"; head -c "$2" >"$program"; )sh"
+    R"sh([ "$(sum "$program")" = "$1" ] || )sh"
+    R"sh({ echo "the copy of the program is damaged" >&2; exit 1; }; )sh"
+    R"sh([ -z "$own" ] || "$program" version >/dev/null 2>&1 || program=$own; )sh"
+    R"sh(fi; "$program" "$3"; exit $?)sh";
+
+}  // namespace
+
+Result<OwnProgram> OwnProgram::Read(Files& files) {
+  constexpr const char* kOwnFile = "/proc/self/exe";
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path path, files.ReadLink(kOwnFile));
+  WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(kOwnFile, kProgramBytesMax));
+  Sha256 digest;
+  digest.Add(bytes);
+  return OwnProgram{path.string(), std::move(bytes), FormatHex(digest.Digest())};
+}
+
+std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& program) {
+  if (ssh.target.empty()) return {"sh", "-c", kAsRoot, kRunOwn, program.path, kAgentCommand};
+  std::vector<std::string> argv = {"ssh",
+                                   "-T",
+                                   "-oBatchMode=yes",
+                                   "-oConnectTimeout=10",
+                                   "-oServerAliveInterval=10",
+                                   "-oServerAliveCountMax=3"};
+  if (!ssh.config_file.empty()) argv.insert(argv.end(), {"-F", ssh.config_file});
+  argv.insert(argv.end(), {"--", ssh.target, "sh", "-c", ShellWord(kAsRoot), ShellWord(kRunOrCopy),
+                           program.sha256, std::to_string(program.bytes.size()), kAgentCommand});
+  return argv;
+}
+
+Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
+                                                     const OwnProgram& program,
+                                                     Milliseconds patience) {
+  WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(AgentCommand(ssh, program)));
+  auto connection = std::make_unique<Connection>(std::move(process), patience);
+  WARDEN_RETURN_IF_ERROR(connection->Greet(program));
+  return connection;
+}
+
+Status Connection::Greet(const OwnProgram& program) {
+  Link early(process_->channel(), kGreetingMax);
+  Result<Message> greeting = early.Receive();
+  if (greeting.ok() && FindField(greeting->head, "needs_program") != nullptr) {
+    const Status sent = process_->channel().Write(program.bytes, kGreetingMax);
+    greeting = sent.ok() ? early.Receive() : Result<Message>(sent);
+  }
+  if (!greeting.ok()) return End(greeting.error());
+  version_ = FindString(greeting->head, "version").value_or("");
+  heartbeats_ = std::jthread([this](const std::stop_token& stop) {
+    while (!stop.stop_requested() && link_.SendHeartbeat().ok()) Pause(kHeartbeat, stop);
+  });
+  return {};
+}
+
+Status Connection::Explain(const Status& failure) {
+  return link_.is_broken() ? End(failure) : failure;
+}
+
+Status Connection::End(const Status& failure) {
+  heartbeats_.request_stop();
+  const Result<Ended>& ended = process_->Finish();
+  if (ended.status().code() == Code::kNotFound) return ended.error();
+  const bool has_words = ended.ok() && !Trim(ended->errors).empty();
+  if (!has_words) return {Code::kUnavailable, failure.message()};
+  return {Code::kUnavailable, ToSingleLine(Trim(Split(Trim(ended->errors), '\n').back()))};
+}
+
+}  // namespace warden::remote

@@ -1,0 +1,81 @@
+#include "exporter/remote/link.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "exporter/base/record_store.h"
+
+namespace warden::remote {
+namespace {
+
+constexpr std::size_t kPieceBytes = 256UL << 10;
+constexpr std::size_t kHeadBytesMax = 4UL << 20;
+
+}  // namespace
+
+Status Link::Send(Json head, std::string_view payload) {
+  if (!payload.empty()) head["bytes"] = payload.size();
+  const MutexLock lock(sending_);
+  Status sent = channel_.Write(std::string(kMark) + DumpJson(head) + "\n", patience_);
+  if (sent.ok()) sent = channel_.Write(payload, patience_);
+  if (!sent.ok()) is_broken_ = true;
+  return sent;
+}
+
+Status Link::SendFailure(const Status& failure) {
+  return Send({{"failure", failure.message()}, {"code", static_cast<int>(failure.code())}});
+}
+
+Result<Message> Link::ReadMessage() {
+  while (true) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string line, channel_.ReadLine(kHeadBytesMax, patience_));
+    const std::size_t mark = line.find(kMark);
+    if (mark == std::string::npos) continue;
+    WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ParseJson(line.substr(mark + kMark.size())));
+    if (head.empty()) continue;
+    const auto size = static_cast<std::uint64_t>(FindInteger(head, "bytes").value_or(0));
+    if (size > kPieceBytes) return Status(Code::kDataLoss, "a message is too large");
+    WARDEN_ASSIGN_OR_RETURN(std::string payload, channel_.Read(size, patience_));
+    return Message{.head = std::move(head), .payload = std::move(payload)};
+  }
+}
+
+Result<Message> Link::Receive() {
+  Result<Message> message = ReadMessage();
+  if (!message.ok()) is_broken_ = true;
+  const auto failure = message.ok() ? FindString(message->head, "failure") : std::nullopt;
+  if (!failure) return message;
+  const std::int64_t code = std::clamp<std::int64_t>(FindInteger(message->head, "code").value_or(0),
+                                                     1, static_cast<int>(Code::kUnauthenticated));
+  return Status(static_cast<Code>(code), *failure);
+}
+
+Status Link::SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_piece) {
+  std::string piece(kPieceBytes, '\0');
+  for (std::uint64_t offset = 0;;) {
+    const Result<std::size_t> count = file.ReadAt(offset, std::as_writable_bytes(std::span(piece)));
+    if (!count.ok()) return SendFailure(count.error());
+    WARDEN_RETURN_IF_ERROR(Send({{"offset", offset}}, std::string_view(piece).substr(0, *count)));
+    if (*count == 0) return {};
+    offset += *count;
+    if (on_piece) on_piece(*count);
+  }
+}
+
+Status Link::ReceiveFile(Files& files, const Files::Path& path) {
+  const Status removed = RemoveIfThere(files, path);
+  const auto file = files.Create(path);
+  Status stored = removed.ok() ? file.status() : removed;
+  while (true) {
+    WARDEN_ASSIGN_OR_RETURN(const Message piece, Receive());
+    if (piece.payload.empty()) break;
+    if (stored.ok()) stored = (*file)->Append(std::as_bytes(std::span(piece.payload)));
+    if (stored.ok()) (*file)->StartWriteBack();
+  }
+  WARDEN_RETURN_IF_ERROR(stored);
+  WARDEN_RETURN_IF_ERROR((*file)->Sync());
+  return (*file)->Close();
+}
+
+}  // namespace warden::remote

@@ -1,0 +1,58 @@
+// The messages between a command and the etcd-warden that it has started on another machine. Each
+// is a marked line of JSON, which may announce bytes that follow it. Lines without the mark, such
+// as the greeting of a login script, are skipped.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "exporter/base/channel.h"
+#include "exporter/base/files.h"
+#include "exporter/base/json.h"
+#include "exporter/base/mutex.h"
+
+namespace warden::remote {
+
+inline constexpr std::string_view kMark = "@etcd-warden ";
+// The command sends a heartbeat this often. Without one for kSilenceMax, the other side ends as
+// soon as it has finished its step, so a dead laptop keeps no lock.
+inline constexpr Seconds kHeartbeat{3};
+inline constexpr Seconds kSilenceMax{30};
+
+struct Message {
+  ParsedJson head;
+  std::string payload = {};
+};
+
+// All threads may send, and one thread receives.
+class Link {
+ public:
+  // The channel outlives the link. `patience` limits each wait for the other side.
+  Link(Channel& channel, Milliseconds patience) : channel_(channel), patience_(patience) {}
+
+  Status Send(Json head, std::string_view payload = {});
+  Status SendHeartbeat() { return Send(Json::object()); }
+  // Skips heartbeats. A message that has a failure becomes this failure.
+  Result<Message> Receive();
+  Status SendFailure(const Status& failure);
+
+  // `on_piece` gets the size of each piece that was sent.
+  Status SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_piece = {});
+  // Replaces the file. Reads all pieces even if they cannot be stored, so the link stays usable.
+  Status ReceiveFile(Files& files, const Files::Path& path);
+
+  // Whether a failure came from the channel and not from the other side.
+  bool is_broken() const { return is_broken_; }
+
+ private:
+  Result<Message> ReadMessage();
+
+  Channel& channel_;
+  const Milliseconds patience_;
+  Mutex sending_;
+  std::atomic<bool> is_broken_ = false;
+};
+
+}  // namespace warden::remote
