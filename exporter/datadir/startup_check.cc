@@ -7,7 +7,6 @@
 #include "exporter/base/crc32c.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/encode.h"
-#include "exporter/datadir/wal.h"
 #include "exporter/mvcc/wire.h"
 
 namespace warden::datadir {
@@ -81,29 +80,30 @@ Result<LogState> ReadLog(Files& files, const std::vector<NumberedFile>& parts) {
 
 }  // namespace
 
-Status CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
+Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
   const Files::Path directory = member.wal_dir.value_or(member.data_dir / "member" / "wal");
   const auto parts = ListNumbered(files, directory, ".wal");
   if (!parts.ok() && parts.error().code() != Code::kNotFound) return parts.error();
-  if (!parts.ok() || parts->empty()) return {Code::kDataLoss, "the log of its etcd is missing"};
-  WARDEN_ASSIGN_OR_RETURN(const LogState log, ReadLog(files, *parts));
+  if (!parts.ok() || parts->empty())
+    return Status(Code::kDataLoss, "the log of its etcd is missing");
+  WARDEN_ASSIGN_OR_RETURN(LogState log, ReadLog(files, *parts));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t snapshot, FindSnapshot(files, member, log));
   const std::string applied = std::to_string(member.consistent_index);
   if (parts->front().index > snapshot + 1 || (log.first_entry > snapshot + 1 && snapshot == 0)) {
-    return {Code::kDataLoss, "no whole .snap file leads to the beginning of its log"};
+    return Status(Code::kDataLoss, "no whole .snap file leads to the beginning of its log");
   }
   // A database that the leader has sent waits under this name until etcd uses it.
   const Files::Path received =
       member.data_dir / "member" / "snap" / (FormatHex(BigEndian64(snapshot)) + ".snap.db");
   if (snapshot > member.consistent_index && !files.Stat(received).ok()) {
-    return {Code::kDataLoss, "its database ends at raft entry " + applied +
-                                 ", before its snapshot at " + std::to_string(snapshot)};
+    return Status(Code::kDataLoss, "its database ends at raft entry " + applied +
+                                       ", before its snapshot at " + std::to_string(snapshot));
   }
   if (member.consistent_index > std::max(log.last_entry, snapshot)) {
-    return {Code::kDataLoss, "its log ends at raft entry " + std::to_string(log.last_entry) +
-                                 ", before its database at " + applied};
+    return Status(Code::kDataLoss, "its log ends at raft entry " + std::to_string(log.last_entry) +
+                                       ", before its database at " + applied);
   }
-  return {};
+  return log;
 }
 
 }  // namespace warden::datadir

@@ -6,6 +6,7 @@
 
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/datadir/wal.h"
 
 namespace warden::datadir {
 
@@ -18,6 +19,6 @@ struct StoppedMember {
 
 // kDataLoss names the fault with which etcd would end. A record that a crash has left incomplete at
 // the end of the log is no fault, because etcd cuts it off. Other failures are those of reading.
-Status CheckLogAndSnapshots(Files& files, const StoppedMember& member);
+Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member);
 
 }  // namespace warden::datadir

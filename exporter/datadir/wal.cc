@@ -17,6 +17,8 @@ constexpr std::uint64_t kPaddedFlag = 0x80;
 
 class WalWriter {
  public:
+  explicit WalWriter(std::uint32_t crc = 0) : crc_(crc) {}
+
   // Stands at the start of every file of a log and says the checksum of the files before.
   void AddCrc() { Frame(Head(RecordType::kCrc)); }
 
@@ -130,7 +132,12 @@ bool AddToLog(const Record& record, LogState& log) {
   if (!is_first && Crc32c(log.crc).Add(record.data).value() != record.crc) return false;
   log.crc = static_cast<std::uint32_t>(record.crc);
   if (record.type == RecordType::kEntry) log.last_entry = ReadNumber(record.data, 3);
+  if (record.type == RecordType::kState) log.term = ReadNumber(record.data, 1);
   if (record.type == RecordType::kState) log.commit = ReadNumber(record.data, 3);
+  if (record.type == RecordType::kEntry ||
+      (record.type == RecordType::kSnapshot && ReadNumber(record.data, 1) > log.last_entry)) {
+    log.last_term = ReadNumber(record.data, 2);
+  }
   if (record.type == RecordType::kSnapshot) log.snapshots.push_back(ReadNumber(record.data, 1));
   if (log.first_entry == 0) log.first_entry = log.last_entry;
   return true;
@@ -178,11 +185,32 @@ Status ReadWalFile(std::string_view bytes, bool is_last, LogState& log) {
   for (std::string_view rest = bytes; ReadFrameField(rest) != 0;) {
     const std::size_t offset = bytes.size() - rest.size();
     const std::optional<Record> record = TakeRecord(rest);
-    if (record && AddToLog(*record, log)) continue;
+    if (record && AddToLog(*record, log)) {
+      log.end = bytes.size() - rest.size();
+      continue;
+    }
     if (is_last && IsTorn(bytes, offset)) break;
     return {Code::kDataLoss, "the record at byte " + std::to_string(offset) + " is damaged"};
   }
   return {};
+}
+
+std::string CommitRecord(const LogState& log) {
+  WalWriter wal(log.crc);
+  const std::uint64_t term = std::max(log.term, log.last_term);
+  wal.Add(RecordType::kState, MessageWriter().Varint(1, term).Varint(3, log.last_index()));
+  return wal.bytes();
+}
+
+bool BeginsEmpty(std::string_view bytes) {
+  // A restore writes a snapshot behind the entries of the members; etcd writes its first much
+  // later.
+  constexpr std::uint64_t kRestoredIndexMax = 50;
+  LogState log;
+  ReadWalFile(bytes, true, log).ok();
+  return log.first_entry == 1 && std::ranges::none_of(log.snapshots, [](std::uint64_t index) {
+           return index > 0 && index <= kRestoredIndexMax;
+         });
 }
 
 std::vector<std::uint64_t> RequestsIn(std::string_view bytes) {

@@ -7,6 +7,7 @@
 // `snapshot restore` of the target's version writes it, which the tests compare.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -58,12 +59,24 @@ struct LogState {
   std::uint32_t crc = 0;  // of all records so far
   std::uint64_t first_entry = 0;
   std::uint64_t last_entry = 0;
+  std::uint64_t last_term = 0;  // of the last entry, or of a later snapshot
+  std::uint64_t term = 0;
   std::uint64_t commit = 0;
+  std::size_t end = 0;                   // of the whole records in the last file
   std::vector<std::uint64_t> snapshots;  // their raft indexes
+
+  std::uint64_t last_index() const { return std::max(last_entry, commit); }
 };
 // Adds the next file. kDataLoss: a record is damaged. The last file can end with a record that a
 // crash has left incomplete.
 Status ReadWalFile(std::string_view bytes, bool is_last, LogState& log);
+
+// The record that declares all entries of the log as committed; it belongs at `log.end`.
+std::string CommitRecord(const LogState& log);
+
+// Whether the cluster began without data, and not from a snapshot. `bytes` is the beginning of the
+// file kWalFileName.
+bool BeginsEmpty(std::string_view bytes);
 
 // Returns the raft indexes of the requests in a log file, up to its end or to the first damaged
 // record. Entries without a request, such as changes of members, are skipped.

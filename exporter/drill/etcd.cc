@@ -43,7 +43,11 @@ std::vector<std::string> Arguments(const EtcdStart& start) {
   const std::string client = "unix://" + std::string(kClientSocket);
   std::vector<std::string> argv = {"env", "-i", "--chdir=" + start.working_directory.string(),
                                    "GOMAXPROCS=1"};
-  for (std::string& word : LowPriority()) argv.push_back(std::move(word));
+  if (start.is_copy_of_member) {
+    argv.insert(argv.end(), {FindProgram("unshare").value_or("unshare").string(), "--net"});
+  } else {
+    for (std::string& word : LowPriority()) argv.push_back(std::move(word));
+  }
   const std::uint64_t quota = EtcdQuotaBytes(start.database_bytes);
   argv.insert(argv.end(), {start.program.path.string(), "--name=" + start.name,
                            "--data-dir=" + start.data_directory.string(),
@@ -53,6 +57,7 @@ std::vector<std::string> Arguments(const EtcdStart& start) {
                            "--initial-cluster=" + start.name + "=" + start.peer_url,
                            "--quota-backend-bytes=" + std::to_string(quota), "--logger=zap",
                            "--log-outputs=stdout", "--enable-grpc-gateway=false"});
+  if (start.is_copy_of_member) argv.emplace_back("--force-new-cluster");
   return argv;
 }
 
@@ -140,6 +145,7 @@ class StartedEtcd final : public RestoredEtcd {
               const Deadline& deadline)
       : directory_(std::move(directory)),
         endpoint_(std::move(endpoint)),
+        is_copy_(start.is_copy_of_member),
         process_(Arguments(start), deadline) {}
 
   Status WaitUntilReady(const Deadline& deadline) override {
@@ -149,7 +155,7 @@ class StartedEtcd final : public RestoredEtcd {
       const SteadyTime at = std::min(deadline.at, clock_.Steady() + kTryTime);
       const std::vector<etcd::EndpointHealth> health =
           cluster_->CheckHealth({.at = at, .stop = deadline.stop});
-      if (!health.empty() && !health.front().error) break;
+      if (!health.empty() && IsReady(health.front().error)) break;
       if (const auto ended = process_.ended()) return WhyItEnded(*ended);
       if (deadline.stop.stop_requested()) return {Code::kCancelled, "cancelled"};
       if (clock_.Steady() >= deadline.at) {
@@ -187,6 +193,13 @@ class StartedEtcd final : public RestoredEtcd {
   std::string Log() const override { return process_.Log(); }
 
  private:
+  // A copy of a member can have users or alarms. etcd refuses a request only once it serves.
+  bool IsReady(const std::optional<etcd::RpcError>& error) const {
+    if (!error || !is_copy_) return !error;
+    return error->code == Code::kInvalidArgument || error->code == Code::kDataLoss ||
+           error->reason == etcd::Reason::kUnauthenticated;
+  }
+
   etcd::ClusterOptions Options() const {
     return {
         .endpoints = {endpoint_}, .tls = {}, .auth = {}, .backup_auth = {}, .on_token_refresh = {}};
@@ -209,6 +222,7 @@ class StartedEtcd final : public RestoredEtcd {
   const SystemClock clock_;
   const OpenDirectory directory_;  // with the socket
   const config::Endpoint endpoint_;
+  const bool is_copy_;
   Process process_;
   std::unique_ptr<etcd::Cluster> cluster_;
   std::unique_ptr<etcd::Reads> reads_;

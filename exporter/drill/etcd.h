@@ -40,6 +40,9 @@ struct EtcdStart {
   std::string name;                         // of the member
   std::string peer_url;                     // as the data directory was made for
   std::uint64_t database_bytes = 0;         // see EtcdQuotaBytes
+  // The data is a copy of a member of a real cluster. etcd then drops the other members, and runs
+  // with its usual priority in an empty network, which needs root.
+  bool is_copy_of_member = false;
 };
 
 // Its calls block until the deadline at most; for one thread.

@@ -39,6 +39,7 @@ struct InstalledEtcd {
 
   EtcdSettings settings;
   Files::Path program;           // empty: unknown, or in a container
+  std::string image;             // of a static pod
   std::string image_version;     // of a container; empty: unknown
   bool is_in_container = false;  // its addresses are not those of the machine
   Files::Path peer_cert_file;    // on the machine; empty: none, or out of reach

@@ -49,6 +49,7 @@ Result<InstalledEtcd> DescribePod(const SettingsFiles& files, const Files::Path&
   WARDEN_ASSIGN_OR_RETURN(InstalledEtcd etcd, DescribeLaunch(files, launch, to_host));
   etcd.source = manifest.string();
   if (!etcd.settings.file) etcd.settings_files = {manifest};
+  etcd.image = pod.image;
   etcd.image_version = ImageVersion(pod.image).value_or("");
   etcd.is_in_container = !pod.host_network;
   if (!pod.run_as_user.empty()) {

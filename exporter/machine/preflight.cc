@@ -41,24 +41,6 @@ Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& c
       .advice = "remove --force-new-cluster or ETCD_FORCE_NEW_CLUSTER from the settings"};
 }
 
-Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools) {
-  if (!etcd.image_version.empty()) return etcd.image_version;
-  if (etcd.program.empty()) return NotUnderstood("the settings do not show the version of etcd");
-  const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
-  const Result<FileOwner> self = tools.files.Owner("/proc/self");
-  // Another user must not choose what runs with the rights of the caller.
-  for (const Files::Path& path : {program, program.parent_path()}) {
-    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, tools.files.Owner(path));
-    if (owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
-    return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked");
-  }
-  WARDEN_ASSIGN_OR_RETURN(const std::string output,
-                          ReadOutput({program.string(), "--version"}, kVersionTimeout, tools.stop));
-  constexpr std::string_view kLabel = "etcd Version: ";
-  if (!output.starts_with(kLabel)) return NotUnderstood(program.string() + " tells no version");
-  return output.substr(kLabel.size(), output.find('\n') - kLabel.size());
-}
-
 Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
                             const PreflightTools& tools) {
   Finding finding{.severity = Severity::kNotChecked, .subject = kVersionCheck};
@@ -87,6 +69,24 @@ Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& co
 }
 
 }  // namespace
+
+Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools) {
+  if (!etcd.image_version.empty()) return etcd.image_version;
+  if (etcd.program.empty()) return NotUnderstood("the settings do not show the version of etcd");
+  const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
+  const Result<FileOwner> self = tools.files.Owner("/proc/self");
+  // Another user must not choose what runs with the rights of the caller.
+  for (const Files::Path& path : {program, program.parent_path()}) {
+    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, tools.files.Owner(path));
+    if (owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
+    return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked");
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string output,
+                          ReadOutput({program.string(), "--version"}, kVersionTimeout, tools.stop));
+  constexpr std::string_view kLabel = "etcd Version: ";
+  if (!output.starts_with(kLabel)) return NotUnderstood(program.string() + " tells no version");
+  return output.substr(kLabel.size(), output.find('\n') - kLabel.size());
+}
 
 bool IsStartCheck(std::string_view name) {
   return name == kFlagsCheck || name == kForceNewClusterCheck || name == kVersionCheck ||

@@ -41,6 +41,9 @@ struct PreflightTools {
   std::stop_token stop;
 };
 
+// The version of the program or image that the settings name, such as "3.5.21".
+Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools);
+
 // Checks whether etcd would start with its settings, and whether the other members would reach it.
 // Changes nothing. A check without evidence has the severity kNotChecked.
 Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions,

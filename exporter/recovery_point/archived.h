@@ -46,6 +46,9 @@ class ArchivedStates {
   // the first call asks there. The result is valid until Find.
   Result<const std::vector<backup::Manifest>*> Backups();
 
+  // The whole manifest for an abridged one, if it can be read.
+  backup::Manifest Complete(const backup::Manifest& backup) const;
+
   // As archive::OpenBase. Fetches the backup if it is missing or damaged here.
   Result<archive::Base> OpenBase(const backup::Manifest& backup);
   // The directory that has the file of a base that was opened.
@@ -75,7 +78,6 @@ class ArchivedStates {
   // Whether the copies whose manifests were not read could give a better result.
   bool NeedsAllCopies(const archive::Moment& moment,
                       const Result<archive::FoundMoment>& found) const;
-  backup::Manifest Complete(const backup::Manifest& backup) const;
   Result<archive::Base> FetchBase(const backup::Manifest& backup);
 
   ArchiveAccess access_;

@@ -223,12 +223,16 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
                            "prove the origin of the snapshot"});
   }
   Result<ReadFacts> facts = GatherFacts(
-      tools.files, point.file.path(), source.manifest,
+      tools.files, point.file.path(), source.assembled ? std::nullopt : source.manifest,
       {.stop = tools.stop, .progress = tools.progress.Measure(source.path.filename().string())},
       source.path);
   if (!facts.ok()) {
     const Status fault = point.file.Named(facts.error());
     return fault.code() == Code::kDataLoss ? source.WithRemedy(fault) : fault;
+  }
+  if (source.assembled) {
+    facts->facts.cluster_id = source.manifest->cluster_id;
+    facts->facts.etcd_version = source.manifest->etcd_version;
   }
   if (point.file.is_packed()) facts->remarks.push_back(RemarkOnPacking(point.file));
   if (source.is_latest) {
@@ -247,7 +251,7 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
   const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
-  options.source.is_for_restore = true;
+  options.source.is_for_restore = !options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, tools));
   WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, tools));

@@ -15,6 +15,8 @@ struct PlanOptions {
   recovery_point::Request source;  // CreatePlan sets the fields in which commands differ
   // Without data directories, each run finds the directory of its own machine.
   PlanWishes cluster = {};
+  // Nothing is fetched or assembled into the catalogue, so the plan can be read but not run.
+  bool is_preview = false;
 };
 
 // Opens and verifies the snapshot, and makes the plan. It changes no cluster, but may fetch or

@@ -7,7 +7,6 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/datadir/startup_check.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/snapshot/verify.h"
 #include "exporter/upkeep/join.h"
 
 namespace warden::upkeep {
@@ -88,6 +87,32 @@ FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::Hash
   return {Fault::kNone, text};
 }
 
+Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& etcd,
+                                    const std::string& version, const std::stop_token& stop) {
+  const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
+  if (files.Stat(database).status().code() == Code::kNotFound) {
+    return MemberFiles{{Fault::kDataLost, database.string() + " is missing"}};
+  }
+  WARDEN_ASSIGN_OR_RETURN(
+      snapshot::Verification verified,
+      snapshot::VerifyFile(files, database, {.with_digests = false, .stop = stop, .progress = {}}));
+  const FoundFault no_log{Fault::kDataLost, "the log of its etcd is missing"};
+  if (!verified.ok() || !verified.inspection) {
+    if (!HasLog(etcd, files)) return MemberFiles{no_log};
+    return MemberFiles{
+        {Fault::kDamaged, database.string() + " is damaged: " + verified.FirstFinding()}};
+  }
+  if (!HasLog(etcd, files)) return MemberFiles{no_log, std::move(verified)};
+  const Result<datadir::LogState> log = datadir::CheckLogAndSnapshots(
+      files, {.data_dir = etcd.data_dir,
+              .wal_dir = etcd.wal_dir,
+              .consistent_index = verified.inspection->contents.consistent_index.value_or(0),
+              .reads_snap_files = !VersionAtLeast(version, 3, 7)});
+  if (log.ok()) return MemberFiles{{Fault::kStopped, ""}, std::move(verified), *log};
+  if (log.error().code() != Code::kDataLoss) return log.error();
+  return MemberFiles{{Fault::kDamaged, log.error().message()}, std::move(verified)};
+}
+
 Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
                               const machine::InstalledEtcd& etcd, const FaultTools& tools) {
   const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
@@ -102,28 +127,14 @@ Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
     return FoundFault{Fault::kSilent,
                       "its etcd runs and does not answer; look at the log of etcd, and restart it"};
   }
-  if (!HasLog(etcd, tools.files))
-    return FoundFault{Fault::kDataLost, "the log of its etcd is missing"};
-  WARDEN_ASSIGN_OR_RETURN(
-      const snapshot::Verification verified,
-      snapshot::VerifyFile(tools.files, database,
-                           {.with_digests = false, .stop = tools.stop, .progress = {}}));
-  if (!verified.ok() || !verified.inspection) {
-    return FoundFault{Fault::kDamaged,
-                      database.string() + " is damaged: " + verified.FirstFinding()};
-  }
-  if (IsBegunAnew(*verified.inspection, look, id)) {
+  WARDEN_ASSIGN_OR_RETURN(const MemberFiles read,
+                          ReadMemberFiles(tools.files, etcd, look.OldestVersion(), tools.stop));
+  if (read.database && IsBegunAnew(*read.database->inspection, look, id)) {
     return FoundFault{Fault::kDataLost,
                       "its data is lost, and its etcd has begun an empty database"};
   }
-  const Status starts = datadir::CheckLogAndSnapshots(
-      tools.files, {.data_dir = etcd.data_dir,
-                    .wal_dir = etcd.wal_dir,
-                    .consistent_index = verified.inspection->contents.consistent_index.value_or(0),
-                    .reads_snap_files = !VersionAtLeast(look.OldestVersion(), 3, 7)});
-  if (starts.code() == Code::kDataLoss) return FoundFault{Fault::kDamaged, starts.message()};
-  WARDEN_RETURN_IF_ERROR(starts);
-  return CompareStopped(database, verified, tools);
+  if (!read.database || read.found.fault != Fault::kStopped) return read.found;
+  return CompareStopped(database, *read.database, tools);
 }
 
 }  // namespace warden::upkeep

@@ -6,13 +6,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <stop_token>
 #include <string>
 
 #include "exporter/base/files.h"
 #include "exporter/collector/hashkv.h"
+#include "exporter/datadir/wal.h"
 #include "exporter/machine/installed.h"
 #include "exporter/snapshot/attest.h"
+#include "exporter/snapshot/verify.h"
 #include "exporter/upkeep/look.h"
 
 namespace warden::upkeep {
@@ -58,6 +61,16 @@ bool IsDisputed(const Look& look, const collector::HashCheck& check);
 
 // The fault of a voter that answers.
 FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::HashCheck& check);
+
+// The files of a member, without regard to its cluster.
+struct MemberFiles {
+  FoundFault found;                                     // kStopped, kDataLost or kDamaged
+  std::optional<snapshot::Verification> database = {};  // only if it is whole
+  datadir::LogState log = {};                           // only with kStopped
+};
+// `version` is that of the etcd. Fails if the files cannot be read, or if they change meanwhile.
+Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& etcd,
+                                    const std::string& version, const std::stop_token& stop);
 
 // The fault of a member of this machine that does not answer. Fails if its files cannot be read.
 Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,

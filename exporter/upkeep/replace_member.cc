@@ -9,6 +9,7 @@
 #include "exporter/backup/save.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/machine/manual_node.h"
 #include "exporter/machine/peer_checks.h"
 #include "exporter/restore/run/journal.h"
 #include "exporter/restore/run/place.h"
@@ -250,6 +251,45 @@ Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options
                          : " and the old data, which has \".replaced-\" in its name, in " +
                                journal.data_dir.string()));
   return {};
+}
+
+Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Clock& clock,
+                                                     ProgressSink& progress,
+                                                     const std::stop_token& stop) {
+  ReplaceOptions& options = command.options;
+  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+  const auto cluster = etcd::MakeCluster(command.cluster, clock);
+  const auto upkeep = etcd::MakeUpkeep(command.cluster, clock);
+  const auto probes = machine::MakeNodeProbes({}, "crictl", clock);
+  SystemResolver resolver(clock);
+  const auto search = machine::MachineOptions(command.manifests);
+  WARDEN_ASSIGN_OR_RETURN(const Look look,
+                          LookAtMembers(*cluster, clock, options.look_timeout, stop));
+  WARDEN_ASSIGN_OR_RETURN(
+      options.target,
+      FindReplaceTarget(command.request, look, machine::FindInstalled(files, search), files));
+  const ReplaceTarget& found = options.target;
+  const auto say = [&](const std::string& line) { progress.Step(line); };
+  const machine::NodeTools node_tools{files, clock, *probes, resolver, say, stop, options.timeout};
+  WARDEN_ASSIGN_OR_RETURN(const auto node, found.is_manual
+                                               ? machine::MakeManualNode(found.etcd.name, say)
+                                               : machine::OpenNode(found.etcd, search, node_tools));
+  const ReplaceContext context{.cluster = *cluster,
+                               .upkeep = *upkeep,
+                               .files = files,
+                               .clock = clock,
+                               .log = *log,
+                               .node = *node,
+                               .progress = progress,
+                               .resolver = resolver,
+                               .stop = stop};
+  WARDEN_ASSIGN_OR_RETURN(auto journal, PrepareReplacement(options, context));
+  if (!journal) return journal;
+  if (command.confirm) WARDEN_RETURN_IF_ERROR(command.confirm());
+  const auto lock = MakeMemberLock(command.cluster, clock);
+  WARDEN_RETURN_IF_ERROR(ExecuteReplacement(*journal, options, context, *lock));
+  return journal;
 }
 
 }  // namespace warden::upkeep

@@ -2,6 +2,7 @@
 // replace.h. A caller can ask the user between PrepareReplacement and ExecuteReplacement.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -54,5 +55,19 @@ Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& o
 // makes the remaining steps. `lock` comes from MakeMemberLock.
 Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options,
                           const ReplaceContext& context, etcd::WorkLock& lock);
+
+struct ReplaceCommand {
+  ReplaceRequest request;
+  ReplaceOptions options;  // its target is found by the request
+  etcd::ClusterOptions cluster;
+  Files::Path manifests = "/etc/kubernetes/manifests";
+  std::function<Status()> confirm = {};  // is called before the first change; may be empty
+};
+
+// Finds the member on this machine, and prepares and executes its replacement. Returns the receipt;
+// nullopt for a preview.
+Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Clock& clock,
+                                                     ProgressSink& progress,
+                                                     const std::stop_token& stop);
 
 }  // namespace warden::upkeep
