@@ -38,7 +38,7 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES act_as_owner.cc aes.cc background.cc base64.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
+  SOURCES act_as_owner.cc aes.cc background.cc base64.cc channel.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
           host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc
           memory_file.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
@@ -136,6 +136,11 @@ warden_module(machine
           pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
           services.cc settings_files.cc shell_command.cc static_pod.cc systemd.cc unit_files.cc unit_syntax.cc)
 
+warden_module(remote
+  LAYER observation
+  USES base
+  SOURCES connection.cc link.cc)
+
 warden_module(metrics
   LAYER observation
   USES base etcd
@@ -222,6 +227,12 @@ warden_module(upkeep
           render.cc replace.cc replace_journal.cc replace_member.cc replace_plan.cc replace_target.cc
           replace_text.cc rescue.cc space.cc
           space_plan.cc)
+
+warden_module(recover
+  LAYER procedures
+  USES archive backup base config datadir drill etcd machine recovery_point remote restore upkeep
+  SOURCES agent.cc assess.cc decide.cc facts.cc fleet.cc look.cc member_steps.cc planning.cc proposal.cc
+          recovery.cc request.cc salvage.cc stages.cc stored.cc survey.cc)
 
 warden_module(health
   LAYER findings
@@ -323,7 +334,7 @@ add_dependencies(warden_app warden_revision)
 warden_module(cli
   LAYER faces
   USES app backup base collector config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
-       mvcc offsite recovery_point restore setup snapshot upkeep
+       mvcc offsite recover recovery_point restore setup snapshot upkeep
   SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
           backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc
           backup_verify.cc check_config.cc complete.cc completion.cc config_flags.cc confirm.cc connection.cc
@@ -331,7 +342,7 @@ warden_module(cli
           health.cc help.cc help_text.cc init.cc key_flags.cc keys_diff.cc keys_history.cc keys_report.cc
           keys_restore.cc keys_show.cc keys_top.cc keys_undo.cc
           man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
-          plan_flags.cc program.cc progress.cc
+          plan_flags.cc program.cc progress.cc recover.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
           serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
           snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc

@@ -251,6 +251,10 @@ warden_test(upkeep_test
           upkeep/replace_plan_test.cc upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
   DEPENDS warden_upkeep warden_test_databases)
 
+warden_test(recover_test
+  SOURCES recover/decide_test.cc
+  DEPENDS warden_recover)
+
 warden_test(health_test
   SOURCES health/assess_backups_test.cc health/disk_reader_test.cc health/assess_test.cc health/thresholds_test.cc
   DEPENDS warden_health warden_test_databases)

@@ -66,6 +66,8 @@ Run DeclareMemberUpdate(CLI::App& app);
 Run DeclareMembers(CLI::App& app);
 Run DeclareMoveLeader(CLI::App& app);
 Run DeclarePing(CLI::App& app);
+Run DeclareRecover(CLI::App& app);
+Run DeclareRemoteAgent(CLI::App& app);
 Run DeclareRestoreCheck(CLI::App& app);
 Run DeclareRestorePlan(CLI::App& app);
 Run DeclareRestoreRun(CLI::App& app);
@@ -83,6 +85,8 @@ Run DeclareVersion(CLI::App& app);
 
 // The output of `version`, without the last line break.
 std::string VersionText();
+// The version and the commit.
+std::string ProgramIdentity();
 
 // The table, ready to parse arguments.
 class Program {

@@ -105,7 +105,8 @@ Result<ConnectionFlags::Target> ConnectionFlags::Resolve(const Clock& clock,
                 .deadline = {.at = clock.Steady() + timeout, .stop = {}},
                 .cluster = cluster,
                 .timeout = timeout,
-                .config_file = choice.config_file};
+                .config_file = choice.config_file,
+                .is_named = !choice.config_file.empty() || endpoints_.names_cluster()};
 }
 
 Result<Milliseconds> ConnectionFlags::Timeout() const {

@@ -40,6 +40,7 @@ class ConnectionFlags {
     config::ClusterConfig cluster;  // from the file, or as the flags describe it
     Milliseconds timeout{};         // the value of --command-timeout
     std::string config_file;        // empty: none
+    bool is_named = false;          // by flags or a file, and not found on this machine
   };
   Result<Target> Resolve(const Clock& clock, Console& console) const;
 

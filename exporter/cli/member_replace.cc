@@ -8,15 +8,14 @@
 
 #include "exporter/base/files.h"
 #include "exporter/base/interruption.h"
-#include "exporter/base/log.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/backup_target.h"
 #include "exporter/cli/confirm.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
-#include "exporter/machine/manual_node.h"
-#include "exporter/machine/probes.h"
-#include "exporter/upkeep/claim.h"
+#include "exporter/cli/recover.h"
+#include "exporter/recover/recovery.h"
 #include "exporter/upkeep/replace_member.h"
 
 namespace warden::cli {
@@ -27,6 +26,7 @@ constexpr int kJsonIndent = 2;
 struct ReplaceFlags {
   ConnectionFlags connection;
   FormatFlag format;
+  SshFlags ssh;
   std::string name;
   std::string manifests = "/etc/kubernetes/manifests";
   std::string timeout = "10m";
@@ -37,67 +37,49 @@ struct ReplaceFlags {
   bool plan = false;
   bool yes = false;
   bool force = false;
+  bool remote = false;
 };
-
-Result<upkeep::ReplaceTarget> FindTarget(const ReplaceFlags& flags, const upkeep::Look& look,
-                                         const machine::InstalledOptions& search, Files& files) {
-  const upkeep::ReplaceRequest request{
-      .member = flags.name,
-      .is_manual = flags.manual || !flags.peer_urls.empty(),
-      .is_preview = flags.plan,
-      .trusts_machine = std::ranges::count(flags.ignored, upkeep::kClusterCheck) > 0,
-      .peer_urls = flags.peer_urls,
-      .directory = std::filesystem::absolute(flags.snapshot_dir.empty() ? "." : flags.snapshot_dir)
-                       .lexically_normal()};
-  return upkeep::FindReplaceTarget(request, look, machine::FindInstalled(files, search), files);
-}
 
 Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& clock,
                      const ConnectionFlags::Target& target, Milliseconds timeout) {
   const Interruption interruption;  // before all threads
   const bool is_json = flags.format.format() == Format::kJson;
   ConsoleProgress progress(console, is_json ? console.err : console.out, "etcd-warden: ");
-  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
-  const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
-  const auto cluster = etcd::MakeCluster(target.options, clock);
-  const auto upkeep = etcd::MakeUpkeep(target.options, clock);
-  const auto probes = machine::MakeNodeProbes({}, "crictl", clock);
-  SystemResolver resolver(clock);
-  const auto search = machine::MachineOptions(std::filesystem::absolute(flags.manifests));
-  WARDEN_ASSIGN_OR_RETURN(
-      const upkeep::Look look,
-      upkeep::LookAtMembers(*cluster, clock, target.timeout, interruption.token()));
-  WARDEN_ASSIGN_OR_RETURN(const upkeep::ReplaceTarget found,
-                          FindTarget(flags, look, search, files));
-  const auto say = [&](const std::string& line) { progress.Step(line); };
-  const machine::NodeTools node_tools{files,  clock, *probes, resolver, say, interruption.token(),
-                                      timeout};
-  WARDEN_ASSIGN_OR_RETURN(const auto node, found.is_manual
-                                               ? machine::MakeManualNode(found.etcd.name, say)
-                                               : machine::OpenNode(found.etcd, search, node_tools));
-  upkeep::ReplaceOptions options{.target = found,
-                                 .is_preview = flags.plan,
-                                 .replaces_good_data = flags.force,
-                                 .look_timeout = target.timeout,
-                                 .timeout = timeout,
-                                 .ignored = flags.ignored};
-  if (!flags.snapshot_dir.empty())
-    options.snapshot_dir = std::filesystem::absolute(flags.snapshot_dir);
-  const upkeep::ReplaceContext context{.cluster = *cluster,
-                                       .upkeep = *upkeep,
-                                       .files = files,
-                                       .clock = clock,
-                                       .log = *log,
-                                       .node = *node,
-                                       .progress = progress,
-                                       .resolver = resolver,
-                                       .stop = interruption.token()};
-  WARDEN_ASSIGN_OR_RETURN(auto journal, upkeep::PrepareReplacement(options, context));
-  if (!journal) return {};
-  if (!flags.yes) WARDEN_RETURN_IF_ERROR(Confirm(console, interruption.token()));
-  const auto lock = upkeep::MakeMemberLock(target.options, clock);
-  WARDEN_RETURN_IF_ERROR(upkeep::ExecuteReplacement(*journal, options, context, *lock));
-  if (is_json) console.out << DumpJson(upkeep::ToJson(*journal), kJsonIndent) << "\n";
+  std::function<Status()> confirm;
+  if (!flags.yes) confirm = [&] { return Confirm(console, interruption.token()); };
+  if (flags.remote) {
+    WARDEN_ASSIGN_OR_RETURN(recover::Options options, flags.ssh.Read(target));
+    options.ignored = flags.ignored;
+    options.timeout = timeout;
+    options.is_preview = flags.plan;
+    BackupTools tools(console);
+    WARDEN_RETURN_IF_ERROR(recover::ReplaceRemotely(
+        flags.name, flags.force, confirm, options, ProgramIdentity(),
+        {tools.files(), clock, tools.log(), progress, interruption.token()}));
+    if (is_json) console.out << DumpJson({{"member", flags.name}, {"dry_run", flags.plan}}) << "\n";
+    return {};
+  }
+  const Files::Path directory =
+      std::filesystem::absolute(flags.snapshot_dir.empty() ? "." : flags.snapshot_dir);
+  const upkeep::ReplaceCommand command{
+      .request = {.member = flags.name,
+                  .is_manual = flags.manual || !flags.peer_urls.empty(),
+                  .is_preview = flags.plan,
+                  .trusts_machine = std::ranges::count(flags.ignored, upkeep::kClusterCheck) > 0,
+                  .peer_urls = flags.peer_urls,
+                  .directory = directory.lexically_normal()},
+      .options = {.is_preview = flags.plan,
+                  .replaces_good_data = flags.force,
+                  .look_timeout = target.timeout,
+                  .timeout = timeout,
+                  .snapshot_dir = flags.snapshot_dir.empty() ? "" : directory,
+                  .ignored = flags.ignored},
+      .cluster = target.options,
+      .manifests = std::filesystem::absolute(flags.manifests),
+      .confirm = confirm};
+  WARDEN_ASSIGN_OR_RETURN(const auto journal,
+                          upkeep::RunReplacement(command, clock, progress, interruption.token()));
+  if (is_json && journal) console.out << DumpJson(upkeep::ToJson(*journal), kJsonIndent) << "\n";
   return {};
 }
 
@@ -152,6 +134,9 @@ Run DeclareMemberReplace(CLI::App& app) {
          "Time limit for each step that waits, such as for the new member to fetch its data")
       ->type_name("DURATION")
       ->capture_default_str();
+  flags->ssh.Declare(
+      app, app.add_flag("--remote", flags->remote, "Work on the machine of the member, through ssh")
+               ->excludes("--manual", "--peer-urls", "--snapshot-dir", "--manifests-dir"));
   flags->format.Declare(app);
   app.footer(
       "Run the command as root on the machine of the member, or on a new machine that takes its\n"

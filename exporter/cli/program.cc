@@ -27,7 +27,7 @@ constexpr std::string_view kFiles = "Commands for snapshot files";
 constexpr std::string_view kEtcdctl = "Commands with the flags and the output of etcdctl";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 58> kCommands = {{
+constexpr std::array<Command, 60> kCommands = {{
     {kBegin, "status", "Check every member and the backups, and name the cause of each fault",
      DeclareStatus},
     {kBegin, "init", "Set up backups for the cluster of this machine", DeclareInit},
@@ -64,6 +64,8 @@ constexpr std::array<Command, 58> kCommands = {{
      DeclareKeysShow},
     {kLook, "keys diff", "Show what has changed between two times", DeclareKeysDiff},
     {kLook, "keys top", "Show what is written most, and what takes the space", DeclareKeysTop},
+    {kRestore, "recover",
+     "Find what has happened to the cluster, and bring it back on all machines", DeclareRecover},
     {kRestore, "keys restore", "Bring deleted keys back into a living cluster", DeclareKeysRestore},
     {kRestore, "keys undo", "Take a restore of keys back", DeclareKeysUndo},
     {kRestore, "restore plan", "Plan the restore of a cluster: state, members, risks and steps",
@@ -118,6 +120,7 @@ constexpr std::array<Command, 58> kCommands = {{
     {"", "health", "Test each endpoint, as `endpoint health -w table` does", DeclareHealth},
     {"", "complete-words", "Print suggestions for the scripts of `completion`",
      DeclareCompleteWords},
+    {"", "remote-agent", "Run the steps of `recover` on this machine", DeclareRemoteAgent},
     {"", "man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
 }};
 

@@ -41,7 +41,7 @@ void KubeadmFlags::Declare(CLI::App& app) {
                  "Directory in which the kubelet finds its static pods")
       ->type_name("DIR")
       ->capture_default_str();
-  app.add_flag("--yes", yes_, "Do not ask; only a run with --kubeadm asks, before each step");
+  app.add_flag("--yes", yes_, "Do not ask; only a run with --kubeadm or --all-members asks");
   app.add_flag(
       "--dry-run", dry_run_,
       "Check this machine and change nothing; with --kubeadm, also print the steps for every node");

@@ -27,6 +27,7 @@ class KubeadmFlags {
   bool chosen() const { return kubeadm_; }
   const std::string& manifests_dir() const { return manifests_; }
   // Whether the steps are only to be printed, on whatever machine.
+  bool yes() const { return yes_; }
   bool dry_run() const { return dry_run_; }
   // kInvalidArgument for a flag without --kubeadm, or one whose value is none.
   Status Check() const;

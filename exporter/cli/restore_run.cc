@@ -12,6 +12,7 @@
 #include "exporter/cli/output.h"
 #include "exporter/cli/plan_flags.h"
 #include "exporter/cli/progress.h"
+#include "exporter/cli/recover.h"
 #include "exporter/cli/restore_kubeadm.h"
 #include "exporter/restore/member_restore.h"
 #include "exporter/restore/run/preflight.h"
@@ -27,6 +28,7 @@ struct RestoreRunFlags {
   PlanFlags make;
   KubeadmFlags kubeadm;
   FormatFlag format;
+  AllMembersFlags all;
   std::string plan;
   std::string member;
   std::string snapshot;
@@ -109,7 +111,25 @@ int Report(Console& console, const RestoreRunFlags& flags, const restore::Journa
   return kSuccess;
 }
 
+Status CompleteForAll(const RestoreRunFlags& flags, recover::Options& options) {
+  if (flags.plan.empty())
+    return BadFlags("--all-members needs --plan FILE; or use `recover --from`");
+  WARDEN_RETURN_IF_ERROR(flags.make.CheckUnused());
+  WARDEN_ASSIGN_OR_RETURN(const restore::KubeadmOptions kubeadm, flags.kubeadm.Options());
+  PosixFiles files;
+  WARDEN_ASSIGN_OR_RETURN(options.plan, restore::LoadPlan(files, flags.plan));
+  options.source = {.source = flags.snapshot, .fetch = flags.make.identity().ForFetch()};
+  options.ignored = flags.ignored;
+  options.timeout = kubeadm.timeout;
+  options.is_preview = flags.kubeadm.dry_run();
+  return {};
+}
+
 int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
+  if (flags.all.given()) {
+    return flags.all.Run(console, {.format = flags.format.format(), .asks = !flags.kubeadm.yes()},
+                         [&](recover::Options& options) { return CompleteForAll(flags, options); });
+  }
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const SystemClock clock;
@@ -170,6 +190,9 @@ Run DeclareRestoreRun(CLI::App& app) {
       ->delimiter(',')
       ->type_name("CHECK");
   flags->kubeadm.Declare(app);
+  flags->all.Declare(
+      app, {"SNAPSHOT", "--member", "--again", "--with-tool", "--owner", "--data-dir", "--wal-dir",
+            "--until", "--peers-stopped", "--manifests-dir", "--cacert", "--cert", "--key"});
   flags->format.Declare(app);
   app.footer(
       "Writes the new data next to the data directory DIR, and verifies it. Then it renames the\n"

@@ -6,6 +6,7 @@
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/progress.h"
+#include "exporter/cli/recover.h"
 #include "exporter/cli/restore_kubeadm.h"
 #include "exporter/restore/run/place.h"
 #include "exporter/restore/undo.h"
@@ -18,11 +19,23 @@ struct RestoreUndoFlags {
   KubeadmFlags kubeadm;
   DryRunFlag dry_run;
   FormatFlag format;
+  AllMembersFlags all;
+  bool yes = false;
   std::string data_dir{restore::kUsualDataDir};
   std::string id;
 };
 
 int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
+  if (flags.all.given()) {
+    return flags.all.Run(console,
+                         {.format = flags.format.format(), .is_undo = true, .asks = !flags.yes},
+                         [&](recover::Options& options) {
+                           options.is_preview = flags.dry_run.given();
+                           WARDEN_ASSIGN_OR_RETURN(const auto kubeadm, flags.kubeadm.Options());
+                           options.timeout = kubeadm.timeout;
+                           return Status();
+                         });
+  }
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const SystemClock clock;
@@ -59,6 +72,8 @@ Run DeclareRestoreUndo(CLI::App& app) {
                  "Id of the restore, as in the name of its journal; default: the last restore")
       ->type_name("ID");
   flags->kubeadm.DeclareForUndo(app);
+  flags->all.Declare(app, {"--data-dir", "--id"});
+  app.add_flag("--yes", flags->yes, "Do not ask; only an undo with --all-members asks");
   flags->dry_run.Declare(app, "Find the restore that would be undone");
   flags->format.Declare(app, kTextFormats);
   app.footer(

@@ -62,6 +62,11 @@ std::string VersionText() {
          "\n  civetweb: " + std::string(app::CivetwebVersion()) + " (built in)";
 }
 
+std::string ProgramIdentity() {
+  const metrics::BuildInfo build = app::CurrentBuild();
+  return build.version + " " + build.revision;
+}
+
 Run DeclareVersion(CLI::App& app) {
   auto sbom = std::make_shared<bool>(false);
   app.add_flag(

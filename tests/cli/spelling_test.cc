@@ -50,7 +50,8 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
     EXPECT_NE(help.find("\n  " + name + " "), std::string::npos);
     EXPECT_EQ(has("--write-out"), prints);
     EXPECT_EQ(has("--dry-run"), prints && !only_reading.contains(name));
-    EXPECT_EQ(has("--from"), name.starts_with("keys ") && name != "keys undo");
+    EXPECT_EQ(has("--from"),
+              name == "recover" || (name.starts_with("keys ") && name != "keys undo"));
     EXPECT_EQ(has("--plan"), name == "restore run" || name == "restore check");
     EXPECT_FALSE(has("--identity-file") || has("--for") || has("--wait"));
     EXPECT_FALSE(has("--config.file") && app->get_option("--config.file")->get_required());

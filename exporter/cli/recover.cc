@@ -1,0 +1,275 @@
+// `recover`: finds what has happened to a cluster, and brings it back on all machines.
+#include "exporter/cli/recover.h"
+
+#include <memory>
+#include <ostream>
+#include <utility>
+
+#include "exporter/backup/client.h"
+#include "exporter/base/interruption.h"
+#include "exporter/base/text.h"
+#include "exporter/cli/backup_target.h"
+#include "exporter/cli/confirm.h"
+#include "exporter/cli/source_flags.h"
+#include "exporter/recover/agent.h"
+#include "exporter/recover/recovery.h"
+#include "exporter/restore/run/preflight.h"
+
+namespace warden::cli {
+namespace {
+
+struct RecoverFlags {
+  ConnectionFlags connection;
+  SshFlags ssh;
+  MomentFlags moment;
+  IdentityFlag identity;
+  FormatFlag format;
+  std::string from;
+  std::string from_member;
+  std::string destination;
+  std::string timeout = "10m";
+  std::string report;
+  std::vector<std::string> gone;
+  std::vector<std::string> ignored;
+  bool unproven = false;
+  bool dry_run = false;
+  bool yes = false;
+  bool undo = false;
+};
+
+Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags& config,
+                                            Milliseconds timeout) {
+  BackupTools tools(console);
+  WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(config, console));
+  ConsoleProgress progress(console, console.err, "etcd-warden: ");
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::Job job,
+      backup::RunJob(
+          {.trigger = {.kind = backup::TriggerKind::kManual},
+           .order = {.backup_class = std::string(config::kManualClass)}},
+          {.cluster_name = target.cluster->name,
+           .settings = {.cluster = etcd::MakeCluster(target.connection, tools.clock()),
+                        .config = target.backup()},
+           .timeout = timeout},
+          {tools.files(), tools.clock(), tools.log(), tools.instruments(), Milliseconds(1000)},
+          progress));
+  if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
+  return Status(Code::kUnknown, job.error);
+}
+
+std::string FormatProposal(const recover::Proposal& proposal) {
+  std::string text =
+      FormatTable(proposal.table.front(), {proposal.table.begin() + 1, proposal.table.end()});
+  for (const std::string& line : recover::Describe(proposal)) text += line + "\n";
+  for (const std::string& obstacle : proposal.obstacles) {
+    if (proposal.changes() || proposal.obstacles.size() > 1) text += "FAULT  " + obstacle + "\n";
+  }
+  return text;
+}
+
+// Returns the file. Without a named file, a directory that is not writable does not lose the
+// report.
+Result<Files::Path> WriteReport(const std::string& named, const std::string& text, WallTime now) {
+  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  const std::string name = "recover-" + backup::MakeId(now, 0).substr(0, 15) + "Z.txt";
+  Files::Path path = named.empty() ? name : named;
+  Status written = WriteAtomically(files, path, text);
+  if (!written.ok() && named.empty()) {
+    path = ScratchDirectory() / name;
+    written = WriteAtomically(files, path, text);
+  }
+  if (!written.ok()) return written.WithContext("write the report");
+  return path;
+}
+
+Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std::string& plan,
+                       const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
+  Status done = recovery.Execute();
+  const std::string outcome = !done.ok()         ? "FAILED: " + done.message()
+                              : dialogue.is_undo ? "The restore is undone."
+                                                 : "The cluster works.";
+  const Result<Files::Path> report = WriteReport(
+      dialogue.report, plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + outcome + "\n",
+      SystemClock().Now());
+  json = recovery.ProposalJson();
+  json["report"] = report.ok() ? Json(report->string()) : Json();
+  if (done.ok()) progress.Step(outcome);
+  if (report.ok()) Note(console, "the report is in " + report->string());
+  return done.ok() ? report.status() : done;
+}
+
+int RunRecover(Console& console, const RecoverFlags& flags, const Clock& /*clock*/,
+               const ConnectionFlags::Target& target) {
+  Result<recover::Options> options = flags.ssh.Read(target);
+  if (!options.ok()) return FailOnFlags(console, options.error());
+  const Result<Milliseconds> timeout = ParseDuration(flags.timeout).WithContext("--timeout");
+  for (const Status& each : {timeout.status(), flags.moment.Check()}) {
+    if (!each.ok()) return Fail(console, kUsage, each);
+  }
+  options->gone = flags.gone;
+  options->source = {.source = flags.from,
+                     .target = flags.moment.target(),
+                     .destination = flags.destination,
+                     .fetch = flags.identity.ForFetch(flags.unproven)};
+  options->from_member = flags.from_member;
+  options->ignored = flags.ignored;
+  options->timeout = *timeout;
+  options->is_preview = flags.dry_run;
+  return RunRecovery(console, *std::move(options), target,
+                     {flags.format.format(), flags.undo, !flags.yes, flags.report});
+}
+
+void DeclareRecoverSource(CLI::App& app, RecoverFlags& flags) {
+  flags.moment.Declare(app, "Restore");
+  CLI::Option* from =
+      app.add_option("--from", flags.from,
+                     "Restore this snapshot file, the backup with this id, or \"latest\"")
+          ->type_name("SNAPSHOT|BACKUP-ID");
+  CLI::Option* member = app.add_option("--from-member", flags.from_member,
+                                       "Rebuild the cluster from the data of this member")
+                            ->type_name("NAME")
+                            ->excludes(from, "--at-time", "--at-revision");
+  DeclareDestination(app, flags.destination, flags.unproven);
+  flags.identity.Declare(app);
+  app.add_flag("--undo", flags.undo, "Put the old data back on all machines")
+      ->excludes(from, member, "--at-time", "--at-revision");
+}
+
+}  // namespace
+
+void SshFlags::Declare(CLI::App& app, CLI::Option* needed) {
+  CLI::Option* host =
+      app.add_option("--host", hosts_,
+                     "Target of ssh for a member, such as etcd-1=admin@node-1; default: the host "
+                     "of its peer URL")
+          ->allow_extra_args(false)
+          ->type_name("NAME=SSH-TARGET");
+  CLI::Option* config =
+      app.add_option("--ssh-config", config_, "Configuration for ssh instead of ~/.ssh/config")
+          ->type_name("FILE");
+  if (needed == nullptr) return;
+  host->needs(needed);
+  config->needs(needed);
+}
+
+Result<recover::Options> SshFlags::Read(const ConnectionFlags::Target& target) const {
+  recover::Options options{
+      .cluster = target.cluster, .is_cluster_named = target.is_named, .ssh_config = config_};
+  for (const std::string& each : hosts_) {
+    const std::size_t equals = each.find('=');
+    const std::string host = equals == std::string::npos ? "" : each.substr(equals + 1);
+    if (equals == 0 || host.empty() || host.starts_with('-') ||
+        !options.hosts.emplace(each.substr(0, equals), host).second) {
+      return Status(Code::kInvalidArgument,
+                    "--host " + each + " cannot be used; give NAME=SSH-TARGET, once for a member");
+    }
+  }
+  if (config_.empty()) return options;
+  if (const Status opened = PosixFiles().Open(config_).status(); !opened.ok()) {
+    return Status(Code::kInvalidArgument, "--ssh-config: " + opened.message());
+  }
+  return options;
+}
+
+int RunRecovery(Console& console, recover::Options options, const ConnectionFlags::Target& target,
+                const RecoverDialogue& dialogue) {
+  const Interruption interruption;  // before all threads
+  const bool is_json = dialogue.format == Format::kJson;
+  std::ostream& text = is_json ? console.err : console.out;
+  ConsoleProgress progress(console, text, "etcd-warden: ");
+  BackupTools machine(console);
+  const recover::Tools tools{machine.files(), machine.clock(), machine.log(), progress,
+                             interruption.token()};
+  if (options.cluster.backup) {
+    options.take_backup = [&] {
+      return TakeBackupAfterRecovery(console, {target.config_file, target.cluster.name},
+                                     options.timeout);
+    };
+  }
+  const auto opened = recover::Recovery::Open(options, ProgramIdentity(), tools);
+  if (!opened.ok()) return FailOnFlags(console, opened.error());
+  recover::Recovery& recovery = **opened;
+  dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
+  const std::string plan = FormatProposal(recovery.proposal());
+  text << plan << std::flush;
+  Json json = recovery.ProposalJson();
+  Status done = recovery.Remaining();
+  if (recovery.proposal().changes() && !options.is_preview) {
+    done = dialogue.asks ? Confirm(console, interruption.token()) : Status();
+    if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
+    if (done.ok()) done = ExecuteRecovery(console, recovery, plan, dialogue, progress, json);
+  }
+  json["dry_run"] = options.is_preview;
+  json["error"] = done.ok() ? Json() : Json(done.message());
+  if (is_json) console.out << DumpJson(json, 2) << "\n";
+  return done.ok() ? kSuccess : Fail(console, kFailed, done);
+}
+
+void AllMembersFlags::Declare(CLI::App& app, const std::vector<std::string>& excluded) {
+  CLI::Option* all =
+      app.add_flag("--all-members", given_,
+                   "Work on all members through ssh, and also stop and start their etcd");
+  for (const std::string& name : excluded) all->excludes(name);
+  ssh_.Declare(app, all);
+}
+
+int AllMembersFlags::Run(Console& console, const RecoverDialogue& dialogue,
+                         const std::function<Status(recover::Options&)>& complete) const {
+  CLI::App without_flags;
+  ConnectionFlags connection;
+  connection.Declare(without_flags, "5s");
+  without_flags.parse(std::vector<std::string>());  // reads the variables of etcdctl
+  const Result<ConnectionFlags::Target> target = connection.Resolve(SystemClock(), console);
+  if (!target.ok()) return Fail(console, kUsage, target.error());
+  Result<recover::Options> options = ssh_.Read(*target);
+  const Status completed = options.ok() ? complete(*options) : options.error();
+  if (!completed.ok()) return FailOnFlags(console, completed);
+  return RunRecovery(console, *std::move(options), *target, dialogue);
+}
+
+Run DeclareRecover(CLI::App& app) {
+  auto flags = std::make_shared<RecoverFlags>();
+  app.add_flag("--dry-run", flags->dry_run,
+               "Look at all machines and print the plan; change nothing");
+  app.add_flag("--yes", flags->yes, "Do not ask before the work begins");
+  DeclareRecoverSource(app, *flags);
+  app.add_option("--gone", flags->gone, "Member whose machine is lost and stays off")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->type_name("NAME");
+  flags->ssh.Declare(app);
+  app.add_option("--ignore", flags->ignored,
+                 "Continue although this check of `restore run` or `member replace` fails")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check([](const std::string& name) {
+        return restore::CanBeIgnored(name) ? "" : name + ": this check cannot be ignored";
+      })
+      ->type_name("CHECK");
+  app.add_option("--timeout", flags->timeout, "Time limit for each step that waits")
+      ->type_name("DURATION")
+      ->capture_default_str();
+  app.add_option("--report", flags->report,
+                 "File for the report. Default: a new file in the current directory")
+      ->type_name("FILE");
+  flags->connection.Declare(app, "5s", {.limits_requests = true});
+  flags->format.Declare(app);
+  app.footer(
+      "Looks at every machine through ssh, and at the backups. Then it chooses the gentlest way:\n"
+      "it starts etcd, replaces members, rebuilds the cluster from a member, or restores backups.\n"
+      "It says what will be lost, and asks. Nothing is deleted. After an interruption, the same\n"
+      "command continues, also on another machine. The user of ssh must be root or have sudo\n"
+      "without a password.\n"
+      "  etcd-warden recover\n"
+      "  etcd-warden recover --at-time \"10m ago\"");
+  return OnTarget(std::move(flags), RunRecover);
+}
+
+Run DeclareRemoteAgent(CLI::App& /*app*/) {
+  return [](Console& console) {
+    const Interruption interruption;
+    return ExitCode(console, recover::ServeAgent(ProgramIdentity(), interruption.token()));
+  };
+}
+
+}  // namespace warden::cli

@@ -1,0 +1,247 @@
+#include "exporter/recover/agent.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/backup/manifest.h"
+#include "exporter/backup/save.h"
+#include "exporter/base/host.h"
+#include "exporter/base/record_store.h"
+#include "exporter/base/sha256.h"
+#include "exporter/base/text.h"
+#include "exporter/machine/client_access.h"
+#include "exporter/recover/look.h"
+#include "exporter/recover/member_steps.h"
+#include "exporter/recover/salvage.h"
+#include "exporter/remote/link.h"
+#include "exporter/upkeep/replace_member.h"
+
+namespace warden::recover {
+namespace {
+
+constexpr const char* kStateDirectory = "/var/lib/etcd-warden-recover";
+// The lock must work on a full disk, too.
+constexpr const char* kLockDirectory = "/run/etcd-warden-recover";
+
+// A step continues when its lines cannot be sent.
+class LinkProgress final : public ProgressSink {
+ public:
+  explicit LinkProgress(remote::Link& link) : link_(link) {}
+  void Step(const std::string& line) override { Send("step", line); }
+  void Note(const std::string& line) override { Send("note", line); }
+  ByteProgress Measure(const std::string& /*task*/) override { return {}; }
+
+ private:
+  void Send(const char* kind, const std::string& line) {
+    if (!link_.is_broken()) link_.Send({{kind, line}}).ok();
+  }
+
+  remote::Link& link_;
+};
+
+class Agent {
+ public:
+  Agent(remote::Link& link, std::stop_token stop)
+      : link_(link), stop_(std::move(stop)), progress_(link) {}
+  ~Agent() { RemoveWork(); }
+  Agent(const Agent&) = delete;
+  Agent& operator=(const Agent&) = delete;
+
+  Result<Json> Run(const Request& request) {
+    if (request.step == Step::kOpen) return Open(request);
+    if (lock_ == nullptr) return Status(Code::kFailedPrecondition, "no member is open");
+    const etcd::ClusterOptions access = AccessTo(request.members);
+    if (request.step == Step::kCompare) return WriteRecord(CompareHashes(access, clock_, stop_));
+    if (request.step == Step::kSave) return SaveCluster(access);
+    if (request.step == Step::kAsk) {
+      LiveView view = AskCluster(own_, clock_, stop_);
+      if (!request.members.empty()) AddPreflight(etcd_, request.members, Preflight(), view);
+      return WriteRecord(view);
+    }
+    WARDEN_RETURN_IF_ERROR(Change(request, access));
+    return Json::object();
+  }
+
+ private:
+  machine::PreflightTools Preflight() { return {files_, clock_, resolver_, stop_}; }
+  Files::Path JournalFile() const { return directory_ / "journal.json"; }
+  Files::Path Work() const { return directory_ / "work"; }
+
+  Status Change(const Request& request, const etcd::ClusterOptions& access) {
+    const MemberSteps steps{.etcd = etcd_,
+                            .access = access,
+                            .tools = {files_, clock_, resolver_, progress_, stop_},
+                            .snapshot = Work() / "snapshot.db",
+                            .timeout = timeout_};
+    switch (request.step) {
+      case Step::kStart:
+        return steps.Start();
+      case Step::kShowLog:
+        steps.ShowLog();
+        return {};
+      case Step::kReplace:
+      case Step::kPreviewReplace:
+        return Replace(request, access);
+      case Step::kSalvage:
+        return SendSalvaged(!request.is_forced);
+      case Step::kReceive:
+        ClearWork().ok();  // a failure shows when the file is created
+        WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, steps.snapshot));
+        return steps.Preview(request);
+      case Step::kRecord:
+        return Record(request.journal.value_or(Journal()));
+      case Step::kCheck:
+        return steps.Check(request);
+      case Step::kUndo:
+        return steps.Undo(request);
+      default:
+        return steps.Advance(request);
+    }
+  }
+
+  Result<Json> Open(const Request& request) {
+    timeout_ = std::chrono::ceil<Milliseconds>(request.timeout);
+    const auto find = [&] {
+      return FindOwnEtcd(request.member, machine::FindInstalled(files_, machine::ThisMachine()));
+    };
+    WARDEN_ASSIGN_OR_RETURN(etcd_, find());
+    Sha256 digest;
+    digest.Add(etcd_.data_dir.string());
+    const std::string name = FormatHex(digest.Digest().substr(0, 8));
+    directory_ = Files::Path(kStateDirectory) / name;
+    WARDEN_RETURN_IF_ERROR(TakeLock(Files::Path(kLockDirectory) / name));
+    WARDEN_ASSIGN_OR_RETURN(etcd_, find());  // an earlier agent can have changed the settings
+    for (const auto& each : machine::FindClientAccess(files_, {etcd_}, HostName())) {
+      if (each.source == etcd_.source) own_ = {.endpoints = {each.endpoint}, .tls = each.tls};
+    }
+    WARDEN_ASSIGN_OR_RETURN(copies_, request.credentials.value_or(Credentials()).Apply(own_));
+    MachineFacts facts = LookAtMachine(etcd_, own_, Preflight());
+    is_running_ = facts.is_running;
+    const Result<Journal> journal = LoadRecord<Journal>(files_, JournalFile());
+    if (!journal.ok() && journal.error().code() != Code::kNotFound) return journal.error();
+    if (journal.ok()) facts.journal = journal_ = *journal;
+    return WriteRecord(facts);
+  }
+
+  // Waits for an agent that has lost its connection and does not know it yet.
+  Status TakeLock(const Files::Path& path) {
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(path.parent_path()));
+    const SteadyTime end = clock_.Steady() + remote::kSilenceMax + Seconds(10);
+    for (int tries = 0;; ++tries) {
+      auto lock = files_.Lock(path);
+      if (lock.ok()) lock_ = *std::move(lock);
+      if (lock_ != nullptr) return {};
+      if (lock.error().code() != Code::kFailedPrecondition) return lock.error();
+      if (tries == 0) progress_.Note("another recovery uses this machine; waiting for its end");
+      if (clock_.Steady() >= end || stop_.stop_requested()) {
+        return {Code::kAlreadyExists,
+                "another recovery uses this machine; run the command again when it has ended"};
+      }
+      Pause(Milliseconds(200), stop_);
+    }
+  }
+
+  etcd::ClusterOptions AccessTo(const Members& members) const {
+    etcd::ClusterOptions access = own_;
+    std::vector<config::Endpoint> endpoints;
+    for (const Member& member : members) {
+      if (member.client_urls.empty()) continue;
+      const auto endpoint = config::ParseEndpoint(member.client_urls.front());
+      if (endpoint.ok()) endpoints.push_back(*endpoint);
+    }
+    if (!endpoints.empty()) access.endpoints = std::move(endpoints);
+    return access;
+  }
+
+  Status Replace(const Request& request, const etcd::ClusterOptions& access) {
+    const bool is_preview = request.step == Step::kPreviewReplace;
+    const bool trusts_machine = std::ranges::count(request.ignored, upkeep::kClusterCheck) > 0;
+    return upkeep::RunReplacement({.request = {.member = request.member.name,
+                                               .is_preview = is_preview,
+                                               .trusts_machine = trusts_machine},
+                                   .options = {.is_preview = is_preview,
+                                               .replaces_good_data = request.is_forced,
+                                               .timeout = timeout_,
+                                               .ignored = request.ignored},
+                                   .cluster = access},
+                                  clock_, progress_, stop_)
+        .status();
+  }
+
+  Status SendSalvaged(bool uses_log) {
+    WARDEN_RETURN_IF_ERROR(ClearWork());
+    WARDEN_ASSIGN_OR_RETURN(const Files::Path snapshot,
+                            Salvage(etcd_, uses_log, Work(), timeout_, Preflight()));
+    WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Open(snapshot));
+    return link_.SendFile(*file);
+  }
+
+  Result<Json> SaveCluster(const etcd::ClusterOptions& access) {
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(kStateDirectory));
+    const Files::Path path =
+        Files::Path(kStateDirectory) / (backup::MakeId(clock_.Now(), 0) + ".db");
+    const auto cluster = etcd::MakeCluster(access, clock_);
+    const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+    WARDEN_RETURN_IF_ERROR(
+        backup::SaveSnapshot({.path = path},
+                             {.cluster = *cluster, .files = files_, .clock = clock_, .log = *log},
+                             {.at = clock_.Steady() + timeout_, .stop = stop_})
+            .status);
+    return Json{{"path", path.string()}};
+  }
+
+  Status Record(Journal journal) {
+    journal.was_running = journal.id == journal_.id ? journal_.was_running : is_running_;
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory_));
+    WARDEN_RETURN_IF_ERROR(SaveRecord(files_, JournalFile(), journal));
+    journal_ = std::move(journal);
+    return {};
+  }
+
+  Status ClearWork() {
+    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(Work()));
+    return files_.MakeDirectories(Work());
+  }
+
+  // Another machine can be in the next stage already, so a prepared restore keeps its snapshot.
+  void RemoveWork() {
+    const bool may_continue =
+        journal_.is_unfinished() || (!journal_.id.empty() && journal_.stage == Stage::kPrepared);
+    if (lock_ != nullptr && !may_continue) files_.RemoveTree(Work()).ok();
+  }
+
+  remote::Link& link_;
+  const std::stop_token stop_;
+  LinkProgress progress_;
+  PosixFiles files_{PosixFiles::NewFiles::kOfCaller};
+  SystemClock clock_;
+  SystemResolver resolver_{clock_};
+  Milliseconds timeout_{};
+  machine::InstalledEtcd etcd_;
+  etcd::ClusterOptions own_;
+  std::vector<std::unique_ptr<MemoryFile>> copies_;
+  Files::Path directory_;
+  std::unique_ptr<FileLock> lock_;
+  Journal journal_;
+  bool is_running_ = false;
+};
+
+}  // namespace
+
+Status ServeAgent(const std::string& version, const std::stop_token& stop) {
+  Channel channel = Channel::OfStandardStreams();
+  remote::Link link(channel, remote::kSilenceMax);
+  Agent agent(link, stop);
+  WARDEN_RETURN_IF_ERROR(link.Send({{"version", version}}));
+  while (!stop.stop_requested() && !link.is_broken()) {
+    const Result<remote::Message> message = link.Receive();
+    if (!message.ok()) break;
+    WARDEN_ASSIGN_OR_RETURN(const Request request, ReadRecord<Request>(message->head));
+    const Result<Json> result = agent.Run(request);
+    if (link.is_broken()) break;
+    (result.ok() ? link.Send({{"result", *result}}) : link.SendFailure(result.error())).ok();
+  }
+  return {};
+}
+
+}  // namespace warden::recover

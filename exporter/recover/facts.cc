@@ -1,0 +1,145 @@
+#include "exporter/recover/facts.h"
+
+#include <algorithm>
+#include <array>
+
+#include "exporter/base/text.h"
+
+namespace warden::recover {
+
+Members MembersOf(const etcd::MemberList& list) {
+  Members members;
+  for (const etcd::Member& each : list) {
+    members.push_back({each.id, each.name, each.peer_urls, each.client_urls, each.is_learner});
+  }
+  return members;
+}
+
+Members ParseMembers(std::string_view initial_cluster) {
+  Members members;
+  for (const std::string_view entry : Split(initial_cluster, ',')) {
+    const std::size_t equals = entry.find('=');
+    if (equals == std::string_view::npos) continue;
+    const std::string name(Trim(entry.substr(0, equals)));
+    const auto known = std::ranges::find(members, name, &Member::name);
+    Member& member = known == members.end() ? members.emplace_back() : *known;
+    member.name = name;
+    member.peer_urls.emplace_back(Trim(entry.substr(equals + 1)));
+  }
+  return members;
+}
+
+bool IsSameMember(const Member& one, const Member& other) {
+  if (one.peer_urls.empty() || other.peer_urls.empty()) {
+    return !one.name.empty() && one.name == other.name;
+  }
+  return std::ranges::find_first_of(one.peer_urls, other.peer_urls) != one.peer_urls.end();
+}
+
+std::string_view StageName(Stage stage) {
+  constexpr std::array<std::string_view, 9> kNames = {"prepared", "stopping", "swapping",
+                                                      "starting", "checking", "resuming",
+                                                      "done",     "undoing",  "undone"};
+  return kNames.at(static_cast<std::size_t>(stage));
+}
+
+std::string_view DataStateName(DataState state) {
+  constexpr std::array<std::string_view, 4> kNames = {"unknown", "whole", "lost", "damaged"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+void Journal::ListFields(RecordFields& fields) {
+  fields("id", id);
+  fields("stage", Named{stage, StageName, Stage::kUndone});
+  fields("updated", updated);
+  fields("plan", plan);
+  fields("choice", choice);
+  fields("was_running", was_running);
+}
+
+void MemberData::ListFields(RecordFields& fields) {
+  fields("state", Named{state, DataStateName, DataState::kDamaged});
+  fields("fault", fault);
+  fields("cluster_id", HexId{cluster_id});
+  fields("began_empty", began_empty);
+  fields("revision", revision);
+  fields("later_entries", later_entries);
+  fields("last_term", last_term);
+  fields("last_index", last_index);
+  fields("members", members);
+}
+
+void MachineFacts::ListFields(RecordFields& fields) {
+  fields("member", member);
+  fields("source", source);
+  fields("version", version);
+  fields("initial_cluster", initial_cluster);
+  fields("data_dir", data_dir);
+  fields("wal_dir", wal_dir);
+  fields("is_pod", is_pod);
+  fields("is_running", is_running);
+  fields("is_being_replaced", is_being_replaced);
+  fields("free_bytes", free_bytes);
+  fields("data", data);
+  fields("journal", journal);
+}
+
+void LiveMember::ListFields(RecordFields& fields) {
+  fields("member", member);
+  fields("answers", answers);
+  fields("works", works);
+  fields("revision", revision);
+  fields("fault", fault);
+}
+
+const LiveMember* LiveView::Find(const Member& member) const {
+  const auto found = std::ranges::find_if(
+      members, [&](const LiveMember& each) { return IsSameMember(each.member, member); });
+  return found == members.end() ? nullptr : &*found;
+}
+
+Members LiveView::Listed() const {
+  Members listed;
+  for (const LiveMember& each : members) listed.push_back(each.member);
+  return listed;
+}
+
+void LiveView::ListFields(RecordFields& fields) {
+  fields("cluster_id", HexId{cluster_id});
+  fields("members", members);
+  fields("failure", failure);
+  fields("listening", listening);
+  fields("obstacles", obstacles);
+  fields("certificate", certificate);
+}
+
+void HashVerdict::ListFields(RecordFields& fields) {
+  fields("mismatched", mismatched);
+  fields("is_disputed", is_disputed);
+  fields("failure", failure);
+}
+
+std::string MemberFacts::Label() const {
+  if (!member.name.empty()) return ToSingleLine(member.name, 64);
+  return member.id != 0 ? FormatId(member.id) : host;
+}
+
+const LiveView* Situation::ViewOf(const MemberFacts& member) const {
+  // A member that has founded a cluster of its own tells its list only to its own machine.
+  std::vector<const LiveView*> views = {&member.view, &own_view};
+  for (const MemberFacts& each : members) views.push_back(&each.view);
+  const LiveView* answered = nullptr;
+  for (const LiveView* view : views) {
+    const LiveMember* live = view->Find(member.member);
+    if (live != nullptr && live->works) return view;
+    if (live != nullptr && live->answers && answered == nullptr) answered = view;
+  }
+  return answered;
+}
+
+const LiveMember* Situation::LiveOf(const MemberFacts& member) const {
+  const LiveView* view = ViewOf(member);
+  return view == nullptr ? nullptr : view->Find(member.member);
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,160 @@
+// What a recovery knows about machines, members and backups. Plain values; the records travel
+// between the machines.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/base/record.h"
+#include "exporter/restore/run/plan.h"
+
+namespace warden::recover {
+
+using Member = restore::OldMember;
+using Members = std::vector<Member>;
+
+Members MembersOf(const etcd::MemberList& list);
+// Reads the value of etcd's --initial-cluster.
+Members ParseMembers(std::string_view initial_cluster);
+// By the peer URLs; by the names if one of the members has no URL.
+bool IsSameMember(const Member& one, const Member& other);
+
+// The stage that all machines have reached. A stage is recorded on all before it begins on any.
+enum class Stage : std::uint8_t {
+  kPrepared,  // nothing has changed yet
+  kStopping,
+  kSwapping,
+  kStarting,
+  kChecking,
+  kResuming,
+  kDone,
+  kUndoing,
+  kUndone,
+};
+std::string_view StageName(Stage stage);
+
+// The restore of all members. Each machine keeps a copy, so any machine can continue or undo it.
+struct Journal {
+  std::string id;  // of the plan
+  Stage stage = Stage::kPrepared;
+  WallTime updated{};
+  std::string plan;          // the text of its file
+  std::string choice;        // the flags that have chosen the state; may be empty
+  bool was_running = false;  // the etcd of this machine, before the restore
+
+  bool is_unfinished() const {
+    return stage != Stage::kPrepared && stage != Stage::kDone && stage != Stage::kUndone;
+  }
+  void ListFields(RecordFields& fields);
+};
+
+enum class DataState : std::uint8_t { kUnknown, kWhole, kLost, kDamaged };
+std::string_view DataStateName(DataState state);
+
+struct MemberData {
+  DataState state = DataState::kUnknown;
+  std::string fault;             // why the data is not whole
+  std::uint64_t cluster_id = 0;  // 0: unknown
+  bool began_empty = false;      // the cluster was founded without data, and not restored
+  std::int64_t revision = 0;     // of the database; 0 unless the database is whole
+  // The entries of the log that the database lacks. Each makes one revision at most.
+  std::int64_t later_entries = 0;
+  std::uint64_t last_term = 0;
+  std::uint64_t last_index = 0;
+  Members members;
+
+  void ListFields(RecordFields& fields);
+};
+
+struct MachineFacts {
+  Member member;  // as the settings name it
+  std::string source;
+  std::string version;  // of etcd; empty: unknown
+  std::string initial_cluster;
+  Files::Path data_dir;
+  std::optional<Files::Path> wal_dir;
+  bool is_pod = false;
+  bool is_running = false;
+  bool is_being_replaced = false;
+  std::optional<std::uint64_t> free_bytes;
+  MemberData data;
+  std::optional<Journal> journal;
+
+  void ListFields(RecordFields& fields);
+};
+
+struct LiveMember {
+  Member member;
+  bool answers = false;
+  bool works = false;  // as diagnosis::MemberVerdict
+  std::int64_t revision = 0;
+  std::string fault;  // with its remedy
+
+  void ListFields(RecordFields& fields);
+};
+
+// The running cluster and the network, as one machine sees them.
+struct LiveView {
+  std::uint64_t cluster_id = 0;
+  std::vector<LiveMember> members;  // empty: no endpoint has answered
+  std::string failure;              // then says why
+  // The peer URLs of other members that accept a connection.
+  std::vector<std::string> listening;
+  // Why the etcd of this machine would not start, each with its remedy.
+  std::vector<std::string> obstacles;
+  std::string certificate;  // the verdict of the preflight about its peer certificate
+
+  const LiveMember* Find(const Member& member) const;
+  Members Listed() const;
+  void ListFields(RecordFields& fields);
+};
+
+struct HashVerdict {
+  Members mismatched;
+  bool is_disputed = false;  // no majority has the same data
+  std::string failure;       // why not all members were compared
+
+  void ListFields(RecordFields& fields);
+};
+
+// The newest state of one history in the backup directory or at a destination.
+struct StoredState {
+  std::string destination;   // empty: the backup directory
+  std::string failure = {};  // the place has no state; the other fields are empty then
+  std::uint64_t cluster_id = 0;
+  std::int64_t revision = 0;
+  WallTime time{};
+  std::string backup_id = {};  // of the newest backup of this history
+  bool has_archive = false;    // the archive leads beyond this backup
+  bool is_latest = false;      // no later history is at this place
+  Members members = {};
+};
+
+struct MemberFacts {
+  Member member;
+  std::string host = {};  // the target of ssh; empty: this machine
+  bool is_named = false;  // by --host
+  bool is_gone = false;
+  std::string failure = {};  // why there are no facts
+  std::optional<MachineFacts> machine = {};
+  LiveView view = {};
+
+  std::string Label() const;
+};
+
+struct Situation {
+  std::vector<MemberFacts> members;
+  LiveView own_view = {};  // from the machine of the operator
+  std::optional<HashVerdict> hashes = {};
+  std::vector<StoredState> states = {};  // of each place the newest history first
+  WallTime now{};
+
+  // The view with the best evidence about the member; nullptr if it has answered in none.
+  const LiveView* ViewOf(const MemberFacts& member) const;
+  const LiveMember* LiveOf(const MemberFacts& member) const;
+};
+
+}  // namespace warden::recover

@@ -1,0 +1,70 @@
+// The connections to the machines of the members, and requests to several of them at once.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/options.h"
+#include "exporter/recover/request.h"
+#include "exporter/remote/connection.h"
+
+namespace warden::recover {
+
+// The index of a member in the situation.
+using Indexes = std::vector<std::size_t>;
+
+// Each machine is used by one thread at a time.
+class Fleet {
+ public:
+  // `version` is that of this program; each agent must have the same. The tools outlive the fleet.
+  static Result<std::unique_ptr<Fleet>> Create(const Options& options, std::string version,
+                                               const Tools& tools);
+  Fleet(const Options& options, std::string version, const Tools& tools)
+      : options_(options), version_(std::move(version)), tools_(tools) {}
+
+  Situation& situation() { return situation_; }
+  const MemberFacts& member(std::size_t index) const { return situation_.members[index]; }
+  // The lines of all machines, also those that were not shown.
+  std::vector<std::string> Transcript() const WARDEN_EXCLUDES(mutex_);
+
+  // Connects to these members, and stores their facts or their failures. Fails if another
+  // recovery holds a machine.
+  Status Open(const Indexes& members);
+
+  struct Call {
+    bool shows_steps = false;  // notes are always shown
+    // Runs after the request is sent, to send a file.
+    std::function<Status(remote::Link&)> send = {};
+    Files::Path receive = {};  // for a file that comes before the result
+  };
+  // Sets the member of the request. The error begins with the name of the member.
+  Result<ParsedJson> Ask(std::size_t index, Request request, const Call& call);
+  Result<ParsedJson> Ask(std::size_t index, Request request) {
+    return Ask(index, std::move(request), Call());
+  }
+
+  // Runs the action for all members at once, and waits for all. The error has each failure.
+  static Status ForAll(const Indexes& members, const std::function<Status(std::size_t)>& action);
+  void Say(const std::string& line) WARDEN_EXCLUDES(mutex_);
+
+ private:
+  Status Connect(std::size_t index);
+  Result<ParsedJson> Exchange(std::size_t index, const Request& request, const Call& call);
+  void Relay(std::size_t index, const ParsedJson& head, bool shows_steps) WARDEN_EXCLUDES(mutex_);
+
+  const Options& options_;
+  const std::string version_;
+  const Tools tools_;
+  remote::OwnProgram program_;
+  Credentials credentials_;
+  Situation situation_;
+  std::vector<std::unique_ptr<remote::Connection>> connections_;
+  mutable Mutex mutex_;
+  std::vector<std::string> transcript_ WARDEN_GUARDED_BY(mutex_);
+};
+
+}  // namespace warden::recover

@@ -1,0 +1,61 @@
+// One command for all machines: looks, proposes the gentlest way, and acts. The ways are the
+// procedures of restore/ and upkeep/, which an agent runs on each machine.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/fleet.h"
+#include "exporter/recover/proposal.h"
+
+namespace warden::recover {
+
+// Holds the locks of the machines while it lives. The options and the tools outlive it.
+class Recovery {
+ public:
+  // Looks, and changes no member. `version` is that of this program.
+  static Result<std::unique_ptr<Recovery>> Open(const Options& options, const std::string& version,
+                                                const Tools& tools);
+  Recovery(const Options& options, const Tools& tools, std::unique_ptr<Fleet> fleet);
+
+  // Each fills the proposal; call one of them once. A refusal is an obstacle of the proposal.
+  void ProposeRecovery();
+  void ProposeUndo();
+  const Proposal& proposal() const { return proposal_; }
+  Json ProposalJson() { return ToJson(proposal_, fleet_->situation(), decision_); }
+
+  // Does what was proposed. Fails with the obstacles that are left.
+  Status Execute();
+  // The obstacles as a failure.
+  Status Remaining() const;
+  std::vector<std::string> Transcript() const { return fleet_->Transcript(); }
+
+ private:
+  // Finds the newest journal, with the highest stage that a machine has recorded.
+  void FindJournal();
+  Status FindParticipants(bool is_undo);
+  Status ProposeContinuation();
+  void Refuse(const Status& cause);
+  Status Rebuild(const Files::Path& scratch);
+  Status CheckNothingHasChanged();
+  Status RestoreAll();
+
+  const Options& options_;
+  const Tools& tools_;
+  std::unique_ptr<Fleet> fleet_;
+  Decision decision_;
+  Proposal proposal_;
+  Journal journal_;
+  bool is_journal_behind_ = false;  // a machine has not recorded the last stage
+  std::optional<restore::Plan> plan_;
+  Indexes participants_;
+};
+
+// `member replace` on the machine of the member. `confirm` is called after the preview.
+Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
+                       const std::function<Status()>& confirm, const Options& options,
+                       const std::string& version, const Tools& tools);
+
+}  // namespace warden::recover

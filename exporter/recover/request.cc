@@ -1,0 +1,73 @@
+#include "exporter/recover/request.h"
+
+#include <array>
+#include <utility>
+
+namespace warden::recover {
+
+std::string_view StepName(Step step) {
+  constexpr std::array<std::string_view, 17> kNames = {
+      "open",    "ask",     "compare", "start", "show-log", "replace",        "preview-replace",
+      "salvage", "receive", "record",  "stop",  "swap",     "start-restored", "check",
+      "resume",  "undo",    "save"};
+  return kNames.at(static_cast<std::size_t>(step));
+}
+
+Result<Credentials> Credentials::Read(Files& files, const etcd::ClusterOptions& options) {
+  constexpr std::size_t kBytesMax = 1 << 20;
+  const config::TlsConfig& tls = options.tls;
+  Credentials read;
+  read.server_name = tls.server_name;
+  read.skips_verification = tls.insecure_skip_verify;
+  for (const auto& [path, text] :
+       {std::pair(&tls.ca_file, &read.ca), std::pair(&tls.cert_file, &read.certificate),
+        std::pair(&tls.key_file, &read.key)}) {
+    if (path->empty()) continue;
+    WARDEN_ASSIGN_OR_RETURN(*text, files.ReadAll(*path, kBytesMax));
+  }
+  if (const auto& auth = options.backup_auth ? options.backup_auth : options.auth) {
+    read.user = auth->username;
+    WARDEN_ASSIGN_OR_RETURN(read.password, auth->password.Read());
+  }
+  return read;
+}
+
+Result<std::vector<std::unique_ptr<MemoryFile>>> Credentials::Apply(
+    etcd::ClusterOptions& options) const {
+  config::TlsConfig& tls = options.tls;
+  std::vector<std::unique_ptr<MemoryFile>> copies;
+  for (const auto& [path, text] :
+       {std::pair(&tls.ca_file, &ca), std::pair(&tls.cert_file, &certificate),
+        std::pair(&tls.key_file, &key)}) {
+    if (text->empty()) continue;
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<MemoryFile> copy, MemoryFile::Create(*text));
+    *path = copies.emplace_back(std::move(copy))->path();
+  }
+  tls.server_name = server_name;
+  tls.insecure_skip_verify = skips_verification;
+  if (!user.empty()) options.auth = {.username = user, .password = Secret::Literal(password)};
+  return copies;
+}
+
+void Credentials::ListFields(RecordFields& fields) {
+  fields("ca", ca);
+  fields("certificate", certificate);
+  fields("key", key);
+  fields("server_name", server_name);
+  fields("skips_verification", skips_verification);
+  fields("user", user);
+  fields("password", password);
+}
+
+void Request::ListFields(RecordFields& fields) {
+  fields("step", Named{step, StepName, Step::kSave});
+  fields("member", member);
+  fields("credentials", credentials);
+  fields("timeout", timeout);
+  fields("members", members);
+  fields("journal", journal);
+  fields("ignored", ignored);
+  fields("is_forced", is_forced);
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,17 @@
+// Makes a snapshot of the data of a member without a quorum, with the writes that are only in its
+// log. The member's own etcd applies the log, on a copy and without a network.
+#pragma once
+
+#include "exporter/base/files.h"
+#include "exporter/machine/preflight.h"
+
+namespace warden::recover {
+
+// Returns the snapshot, which is in the empty directory `scratch`. Without `uses_log`, it has only
+// what the database has. Entries of the log that no quorum has confirmed are applied, too, because
+// the member may have missed the confirmation.
+Result<Files::Path> Salvage(const machine::InstalledEtcd& etcd, bool uses_log,
+                            const Files::Path& scratch, Milliseconds timeout,
+                            const machine::PreflightTools& tools);
+
+}  // namespace warden::recover

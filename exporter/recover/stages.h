@@ -1,0 +1,48 @@
+// Acts on the machines in step: no machine begins a stage before all have finished the stage
+// before. An interruption takes effect between two stages.
+#pragma once
+
+#include <string>
+
+#include "exporter/recover/decide.h"
+#include "exporter/recover/fleet.h"
+
+namespace warden::recover {
+
+// The references outlive the object.
+class Stages {
+ public:
+  Stages(Fleet& fleet, const Options& options, const Tools& tools)
+      : fleet_(fleet), options_(options), tools_(tools) {}
+
+  // Starts the members, and waits until each works.
+  Status Start(const Indexes& members);
+  // Replaces one member after the other.
+  Status Replace(const Decision& decision);
+
+  // Copies the snapshot to the members and runs their preflights. Changes no data.
+  Status Distribute(const Indexes& members, const Decision& decision, const Files::Path& snapshot,
+                    Journal& journal);
+  // Runs the stages of a restore from that of the journal to the end.
+  Status Restore(const Indexes& members, const Decision& decision, Journal journal);
+  Status Undo(const Indexes& members, Journal journal);
+
+  // Waits until each of these members works.
+  Status AwaitMembers(const Indexes& members);
+  Status TakeBackup(std::size_t member);
+
+ private:
+  Status Begin(const std::string& title);
+  Status RunOnAll(const std::string& title, const Indexes& members,
+                  const std::function<Status(std::size_t)>& action);
+  Status Record(const Indexes& members, Stage stage, Journal& journal);
+  Request RequestFor(Step step, std::size_t member, const Decision& decision,
+                     const Journal& journal) const;
+  Members MembersAt(const Indexes& members) const;
+
+  Fleet& fleet_;
+  const Options& options_;
+  const Tools& tools_;
+};
+
+}  // namespace warden::recover
