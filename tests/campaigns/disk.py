@@ -22,7 +22,7 @@ class Disk:
         run("mount", "-t", "tmpfs", "-o", options, path.name, path)
 
     def fill(self) -> None:
-        self._resize(shutil.disk_usage(self.path).used + MARGIN)
+        self.resize(shutil.disk_usage(self.path).used + MARGIN)
         with self._filler.open("wb", buffering=0) as filler:
             try:
                 while True:
@@ -32,10 +32,10 @@ class Disk:
                     raise
 
     def free(self) -> None:
-        self._resize(SIZE)
+        self.resize(SIZE)
         self._filler.unlink(missing_ok=True)
 
-    def _resize(self, size: int) -> None:
+    def resize(self, size: int) -> None:
         run("mount", "--options-mode=ignore", "-o", f"remount,size={size}", self.path)
 
 

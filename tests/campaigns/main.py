@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from campaigns import known, programs, runner, sandbox
+from campaigns.disaster import Disaster
 from campaigns.plan import Plan
 
 
@@ -23,12 +24,17 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("--seed", type=int, action="append", default=[], help="play this seed; can be repeated")
     add("--minutes", type=float, default=0, help="begin new random seeds for so many minutes")
+    add("--recover", action="store_true", help="damage the cluster, and call only `recover --yes`")
     add("--jobs", type=int, default=1, help="play so many seeds at once (default: 1)")
     add("--binary", type=Path, help="default: $WARDEN_BINARY, or build/dev/etcd-warden")
     add("--strict", action="store_true", help="count known faults as failures and print them")
     add("--keep", action="store_true", help="also keep the logs of seeds that pass")
     add("--show", action="store_true", help="print the plan of each --seed without playing it")
     return parser
+
+
+def _choose(options: argparse.Namespace, seed: int) -> Plan | Disaster:
+    return Disaster.choose(seed) if options.recover else Plan.choose(seed)
 
 
 def main() -> int:
@@ -38,13 +44,13 @@ def main() -> int:
         parser.error("--jobs must be 1 or more, and --minutes must not be negative")
     binary = options.binary or runner.default_binary()
     if not options.seed and (options.show or not options.minutes):
-        if options.show or options.strict or options.keep or options.jobs != 1:
+        if options.show or options.strict or options.keep or options.recover or options.jobs != 1:
             parser.error("add --seed N, or --minutes N to play new seeds")
         os.environ["WARDEN_BINARY"] = str(binary)
         tests = unittest.main("campaigns.seeds_test", argv=[parser.prog, "--verbose"], exit=False)
         return 0 if tests.result.wasSuccessful() else 1
     if options.show:
-        print("\n".join(f"seed {seed}\n{Plan.choose(seed)}" for seed in options.seed))
+        print("\n".join(f"seed {seed}\n{_choose(options, seed)}" for seed in options.seed))
         return 0
     if not sandbox.is_possible():
         parser.error(f"{sandbox.NEEDS_ROOT}; run the campaign with sudo")
@@ -67,7 +73,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
 
     def work(_: int) -> None:
         while (seed := next_seed()) is not None:
-            plan = Plan.choose(seed)
+            plan = _choose(options, seed)
             if missing := programs.missing_server(plan.installation):
                 print(f"seed {seed} not played: {missing}", flush=True)
                 failed.extend([seed] * (seed in options.seed))

@@ -50,6 +50,9 @@ class Plan:
     installation: Installation
     steps: tuple[Step, ...]
 
+    player = "campaigns.play"
+    flag = ""  # of tests/campaign
+
     @classmethod
     def choose(cls, seed: int) -> "Plan":
         installation = Installation.choose(seed)

@@ -9,7 +9,7 @@ from campaigns.installation import Installation
 S3_SERVER = ROOT / "build" / "s3-server" / "versitygw"
 TOOLS = (
     *("age", "age-keygen", "cc", "etcd", "etcdctl", "ip", "nft", "nsenter", "openssl"),
-    *("prometheus", "rclone", "setpriv", "strace"),
+    *("prometheus", "rclone", "setpriv", "ssh", "/usr/sbin/sshd", "strace", "sudo"),
 )
 
 

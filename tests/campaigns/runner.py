@@ -10,10 +10,10 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Protocol
 
 from campaigns import ROOT
 from campaigns.known import KnownFault
-from campaigns.plan import Plan
 from campaigns.report import Report, Violation
 from campaigns.sandbox import UNSHARE
 
@@ -24,9 +24,15 @@ def default_binary() -> Path:
     return Path(os.environ.get("WARDEN_BINARY") or ROOT / "build" / "dev" / "etcd-warden")
 
 
+class Playable(Protocol):
+    seed: int
+    player: str  # the module that plays it
+    flag: str  # of tests/campaign
+
+
 @dataclass(frozen=True)
 class Outcome:
-    plan: Plan
+    plan: Playable
     report: Report
     known: Sequence[KnownFault]
     strict: bool = False  # known faults are failures too
@@ -57,19 +63,19 @@ class Outcome:
         lines += [f"  not checked: {each}" for each in report.not_checked]
         lines += [f"  known faults: {', '.join(known)}"] * bool(known)
         lines += [f"  FAILED: {each}" for each in failures]
-        lines += [f"  repeat it: tests/campaign --seed {self.plan.seed}"] * bool(failures)
+        lines += [f"  repeat it: tests/campaign {self.plan.flag}--seed {self.plan.seed}"] * bool(failures)
         lines += [f"  logs: {self.logs}"] * bool(self.logs and self.logs.exists())
         return "\n".join(lines)
 
 
 def play(
-    plan: Plan, binary: Path, known: Sequence[KnownFault], strict: bool = False, keep: bool = False
+    plan: Playable, binary: Path, known: Sequence[KnownFault], strict: bool = False, keep: bool = False
 ) -> Outcome:
     """The logs are deleted if the plan passes, except with `keep`."""
     began = time.monotonic()
     logs = Path(tempfile.mkdtemp(prefix=f"campaign-{plan.seed}-"))
     (logs / "plan.pickle").write_bytes(pickle.dumps(plan))
-    argv = ["setpriv", "--pdeathsig=KILL", *UNSHARE, sys.executable, "-B", "-m", "campaigns.play"]
+    argv = ["setpriv", "--pdeathsig=KILL", *UNSHARE, sys.executable, "-B", "-m", plan.player]
     with (logs / "steps.log").open("wb") as log:
         try:
             subprocess.run(

@@ -143,7 +143,7 @@ exec sleep infinity"""
         run("ip", "link", "set", self._link, "master", BRIDGE, "up")
         self.run("ip", "address", "add", f"{self.address}/24", "dev", "eth0")
         self.run("ip", "link", "set", "eth0", "up")
-        self._serve("containerd", ["containerd", f"--config={self.files}/containerd.toml"])
+        self.serve("containerd", ["containerd", f"--config={self.files}/containerd.toml"])
         wait_until(lambda: self.run("ctr", "version"), 30, "containerd answers")
 
     def name_flags_as_etcd_3_5(self, has_joined: bool) -> None:
@@ -158,12 +158,12 @@ exec sleep infinity"""
 
     def start_kubelet(self) -> None:
         script = KUBELET.format(name=self.name, address=self.address)
-        self._serve("kubelet", ["sh", "-c", script])
+        self.serve("kubelet", ["sh", "-c", script])
 
     def _groups(self) -> list[Path]:
         return [each / self.name for each in CGROUPS.iterdir() if each.is_dir()]
 
-    def _serve(self, name: str, command: list[str]) -> None:
+    def serve(self, name: str, command: list[str]) -> None:
         server = Process(name, self.command(*command), self.files / f"{name}.log")
         server.start()
         self._processes.callback(server.kill)
