@@ -20,6 +20,7 @@ import history  # noqa: E402
 import proof  # noqa: E402
 import puts  # noqa: E402
 import readings  # noqa: E402
+import recover  # noqa: E402
 import restore  # noqa: E402
 import scrape  # noqa: E402
 import snapshot  # noqa: E402
@@ -49,6 +50,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "defragment": upkeep.run,
     "age": age.run,
     "history": history.run,
+    "recover": recover.run,
 }
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
 # No matter how busy the machine is.
