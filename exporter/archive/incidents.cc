@@ -201,8 +201,7 @@ bool IncidentTracker::Continues(const Open& open, const Scope& scope, const Inci
   if (scope.is_being_deleted) return true;
   if (open.is_closed) return false;
   // Kubernetes deletes the pods of a namespace first, and the rest when the pods have ended.
-  const bool has_only_pods =
-      incident.prefixes.size() == 1 && incident.prefixes.contains("/registry/pods/");
+  const bool has_only_pods = incident.is_routine() && incident.prefixes.contains("/registry/pods/");
   if (open.began_hidden && has_only_pods && part.began - incident.began <= kPodsEnd) return true;
   const Nanoseconds pause = part.began - (incident.is_routine() ? incident.ended : open.last_own);
   if (pause > kIncidentPause) return false;

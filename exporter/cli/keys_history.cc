@@ -82,13 +82,13 @@ void PrintIncidents(Console& console, Format format, const history::Incidents& i
   std::string command;
   WallTime chosen_end{Seconds(-3600)};
   for (const archive::Incident& each : incidents.all) {
-    const auto time = [&](WallTime at) {
+    const auto known = [&](WallTime at) {
       return TimeOrNull(incidents.has_times ? std::optional(at) : std::nullopt);
     };
     rows.push_back({incidents.has_times ? Absolute(each.began) : "unknown", each.Describe(),
                     std::to_string(each.first_revision - 1)});
-    json.push_back({{"began", time(each.began)},
-                    {"ended", time(each.ended)},
+    json.push_back({{"began", known(each.began)},
+                    {"ended", known(each.ended)},
                     {"description", each.Describe()},
                     {"keys", each.keys},
                     {"routine", each.is_routine()},

@@ -28,6 +28,7 @@ class Restorer {
   Restorer(const RestorePlan& plan, const RestoreWishes& wishes, const RestoreTools& tools,
            Restored& restored)
       : keep_leases_(wishes.keep_leases),
+        namespace_pause_(wishes.namespace_pause),
         call_timeout_(wishes.pace.call_timeout),
         tools_(tools),
         bytes_total_(SumOfBytes(plan.differences)),
@@ -39,6 +40,10 @@ class Restorer {
   Status EnterRank(int rank) {
     if (rank == rank_) return {};
     WARDEN_RETURN_IF_ERROR(Flush());
+    // A controller that has not seen its pods yet would create more as soon as it may.
+    if (rank == kRankOfNamespaces && !restored_.objects.empty()) {
+      Pause(namespace_pause_, tools_.stop);
+    }
     rank_ = rank;
     return {};
   }
@@ -111,6 +116,7 @@ class Restorer {
   }
 
   const bool keep_leases_;
+  const Milliseconds namespace_pause_;
   const Milliseconds call_timeout_;
   const RestoreTools& tools_;
   const std::uint64_t bytes_total_;

@@ -50,6 +50,7 @@ struct RestorePlan {
 struct RestoreWishes {
   Pace pace;
   bool keep_leases = false;  // otherwise all keys are written without a lease
+  Milliseconds namespace_pause{};  // before the Namespaces are written
 };
 
 // `restored` also counts what was done before a failure. The receipt then says which keys were not

@@ -170,7 +170,7 @@ Status KeyRestorer::CheckReadability(const CompareTools& tools) {
     const bool is_ignored = std::ranges::count(options_.ignored, each.check) > 0;
     std::string text = each.text;
     if (!is_ignored) {
-      text += ". Such a value breaks the API server, so it is written only with --ignore ";
+      text += ". An unreadable value breaks the API server, so it is written only with --ignore ";
       text += each.check;
     }
     if (!is_ignored && !options_.is_preview) return {Code::kFailedPrecondition, text};
@@ -248,15 +248,16 @@ Status KeyRestorer::WriteKeys() {
       .cluster_id = report_.comparison.cluster_id, .backup = source_name_, .started = clock.Now()};
   WARDEN_ASSIGN_OR_RETURN(ReceiptWriter receipt, CreateReceipt(context_.files, path, head));
   report_.receipt = path.string();
-  const Status restored = Restore(
-      past_, report_.plan,
-      {.pace = MakePace(options_.keys_per_second, context_), .keep_leases = options_.keep_leases},
-      {.edits = context_.edits,
-       .clock = clock,
-       .receipt = receipt,
-       .stop = context_.stop,
-       .progress = context_.progress.Measure("keys")},
-      report_.restored);
+  const Status restored = Restore(past_, report_.plan,
+                                  {.pace = MakePace(options_.keys_per_second, context_),
+                                   .keep_leases = options_.keep_leases,
+                                   .namespace_pause = options_.settle_time / 2},
+                                  {.edits = context_.edits,
+                                   .clock = clock,
+                                   .receipt = receipt,
+                                   .stop = context_.stop,
+                                   .progress = context_.progress.Measure("keys")},
+                                  report_.restored);
   const Status ended = receipt.End(clock.Now());
   if (!restored.ok()) {
     return restored.WithContext(

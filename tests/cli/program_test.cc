@@ -43,7 +43,7 @@ TEST(Program, TakesFlagsBeforeAndAfterTheCommand) {
 
 TEST(Program, NamesWhatItDoesNotKnow) {
   EXPECT_EQ(ChosenBy({"--endpoints", "a:1", "stats"}),
-            "(unknown command: --endpoints; run the command with --help for its flags)");
+            "(unknown command: stats; run the command with --help for its flags)");
   EXPECT_EQ(ChosenBy({"stats"}),
             "(unknown command: stats; run the command with --help for its flags)");
 }
