@@ -7,9 +7,9 @@
 
 namespace warden::recover {
 
-Members MembersOf(const etcd::MemberList& list) {
+Members MembersOf(const mvcc::MemberList& list) {
   Members members;
-  for (const etcd::Member& each : list) {
+  for (const mvcc::Member& each : list) {
     members.push_back({each.id, each.name, each.peer_urls, each.client_urls, each.is_learner});
   }
   return members;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "exporter/base/record.h"
+#include "exporter/mvcc/cluster_state.h"
 #include "exporter/restore/run/plan.h"
 
 namespace warden::recover {
@@ -16,7 +17,7 @@ namespace warden::recover {
 using Member = restore::OldMember;
 using Members = std::vector<Member>;
 
-Members MembersOf(const etcd::MemberList& list);
+Members MembersOf(const mvcc::MemberList& list);
 // Reads the value of etcd's --initial-cluster.
 Members ParseMembers(std::string_view initial_cluster);
 // By the peer URLs; by the names if one of the members has no URL.
