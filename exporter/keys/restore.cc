@@ -23,12 +23,24 @@ std::uint64_t SumOfBytes(const std::vector<Difference>& differences) {
   return bytes;
 }
 
+bool LacksAllNamespaces(const std::vector<Difference>& differences) {
+  std::map<std::string_view, bool> is_missing;
+  for (const Difference& each : differences) {
+    const auto key = kubernetes::ParseKey(each.key);
+    if (!key || key->Scope().empty()) continue;
+    is_missing[key->Scope()] |= key->is_namespace() && each.is_missing();
+  }
+  return !is_missing.empty() &&
+         std::ranges::all_of(is_missing, [](const auto& each) { return each.second; });
+}
+
 class Restorer {
  public:
   Restorer(const RestorePlan& plan, const RestoreWishes& wishes, const RestoreTools& tools,
            Restored& restored)
       : keep_leases_(wishes.keep_leases),
         namespace_pause_(wishes.namespace_pause),
+        lacks_namespaces_(LacksAllNamespaces(plan.differences)),
         call_timeout_(wishes.pace.call_timeout),
         tools_(tools),
         bytes_total_(SumOfBytes(plan.differences)),
@@ -40,9 +52,11 @@ class Restorer {
   Status EnterRank(int rank) {
     if (rank == rank_) return {};
     WARDEN_RETURN_IF_ERROR(Flush());
-    // A controller that has not seen its pods yet would create more as soon as it may.
-    if (rank == kRankOfNamespaces && !restored_.objects.empty()) {
-      Pause(namespace_pause_, tools_.stop);
+    // The controllers must see owners before their objects, and all pods before they may create
+    // more. Only a missing namespace keeps them from creating objects meanwhile.
+    if (!restored_.objects.empty()) {
+      if (rank == kRankOfNamespaces) Pause(namespace_pause_, tools_.stop);
+      if (rank < kRankOfVolumes && lacks_namespaces_) Pause(namespace_pause_ / 3, tools_.stop);
     }
     rank_ = rank;
     return {};
@@ -117,6 +131,7 @@ class Restorer {
 
   const bool keep_leases_;
   const Milliseconds namespace_pause_;
+  const bool lacks_namespaces_;
   const Milliseconds call_timeout_;
   const RestoreTools& tools_;
   const std::uint64_t bytes_total_;
