@@ -51,7 +51,8 @@ Result<restore::RunOptions> PlaceRun(const MemberSteps& steps, const Request& re
 
 Status AdvancePod(const MemberSteps& steps, Step step, restore::MemberRestore& member) {
   restore::KubeadmOptions options;
-  options.peers_stopped = true;  // the stages ensure it
+  options.peers_stopped = true;    // the stages ensure it
+  options.undoes_failure = false;  // the old member must not serve next to the new cluster
   options.timeout = steps.timeout;
   if (step == Step::kStop) options.until = restore::KubeadmStep::kStopped;
   if (step == Step::kSwap) options.until = restore::KubeadmStep::kSwapped;

@@ -60,6 +60,8 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 cgroupDriver: cgroupfs
 failCgroupV1: false
+imageGCHighThresholdPercent: 100
+evictionHard: {{nodefs.available: 0%, imagefs.available: 0%}}
 """
 # kubeadm names these flags as etcd 3.6 does, wherever they are among the others.
 PATCHES = "/etc/kubernetes/patches"

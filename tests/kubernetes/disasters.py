@@ -68,8 +68,11 @@ class Disasters:
     @contextmanager
     def daemon(self) -> Iterator[None]:
         first = self.cluster.machines[0]
-        serve = f"echo $$ >/run/warden.pid; exec etcd-warden serve {self.config} --web.listen-address={METRICS}"
-        process = Process("etcd-warden", first.command("sh", "-c", serve), self.shared / "serve.log")
+        flags = f"{self.config} --web.listen-address={METRICS}"
+        serve = f"echo $$ >/run/warden.pid; exec etcd-warden serve {flags}"
+        process = Process(
+            "etcd-warden", first.command("sh", "-c", serve), self.shared / "serve.log"
+        )
         process.start()
         try:
             yield
@@ -89,7 +92,7 @@ class Disasters:
     def recover(self, title: str, way: str, machines: list[Machine], *flags: str) -> None:
         began = time.monotonic()
         said = machines[0].run(
-            *("etcd-warden", "recover", "--yes", "-w=json", self.config, *flags, "--timeout=3m"),
+            *("etcd-warden", "recover", "--yes", "-w=json", self.config, *flags),
             *(f"--ssh-config={self.shared}/ssh/config", f"--report={self.shared / title}"),
             timeout=900,
         )

@@ -175,7 +175,7 @@ Status RunKubeadm(const RunOptions& run, const KubeadmOptions& options, const Ku
   Status done = forward.GoOn(run.plan);
   forward.TellWhatWasNotLookedAt();
   if (done.ok()) return {};
-  if (forward.was_left()) return done;
+  if (forward.was_left() || !options.undoes_failure) return done;
   if (forward.runs()) {
     return {done.code(), "everything runs on the new data, but the receipt could not be written (" +
                              done.message() + "); run the same command again"};

@@ -42,6 +42,8 @@ std::optional<KubeadmStep> ParseKubeadmStep(std::string_view name);
 struct KubeadmOptions {
   KubeadmNodeOptions node;
   bool peers_stopped = false;  // somebody has made sure of it
+  // Otherwise a failure leaves the node as it is, for a caller that undoes all nodes together.
+  bool undoes_failure = true;
   std::optional<KubeadmStep> until;
   Milliseconds timeout{600'000};  // of each wait
   // How long this node's etcd stays down after its peers were seen to be, so that it is seen, too.
