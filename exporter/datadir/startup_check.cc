@@ -64,7 +64,8 @@ Result<std::uint64_t> FindSnapshot(Files& files, const StoppedMember& member, co
   return std::uint64_t{0};
 }
 
-Result<LogState> ReadLog(Files& files, const std::vector<NumberedFile>& parts) {
+Result<LogState> ReadParts(Files& files, const std::vector<NumberedFile>& parts) {
+  if (parts.empty()) return Status(Code::kDataLoss, "the log of its etcd is missing");
   LogState log;
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const Files::Path& path = parts[i].path;
@@ -80,13 +81,17 @@ Result<LogState> ReadLog(Files& files, const std::vector<NumberedFile>& parts) {
 
 }  // namespace
 
+Result<LogState> ReadLog(Files& files, const Files::Path& directory) {
+  WARDEN_ASSIGN_OR_RETURN(const auto parts, ListNumbered(files, directory, ".wal"));
+  return ReadParts(files, parts);
+}
+
 Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
   const Files::Path directory = member.wal_dir.value_or(member.data_dir / "member" / "wal");
   const auto parts = ListNumbered(files, directory, ".wal");
   if (!parts.ok() && parts.error().code() != Code::kNotFound) return parts.error();
-  if (!parts.ok() || parts->empty())
-    return Status(Code::kDataLoss, "the log of its etcd is missing");
-  WARDEN_ASSIGN_OR_RETURN(LogState log, ReadLog(files, *parts));
+  if (!parts.ok()) return ReadParts(files, {});
+  WARDEN_ASSIGN_OR_RETURN(LogState log, ReadParts(files, *parts));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t snapshot, FindSnapshot(files, member, log));
   const std::string applied = std::to_string(member.consistent_index);
   if (parts->front().index > snapshot + 1 || (log.first_entry > snapshot + 1 && snapshot == 0)) {

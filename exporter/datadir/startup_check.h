@@ -17,6 +17,9 @@ struct StoppedMember {
   bool reads_snap_files = true;        // etcd 3.7 finds its snapshot in the log alone
 };
 
+// Reads all files of the log. kDataLoss: it is missing or damaged.
+Result<LogState> ReadLog(Files& files, const Files::Path& directory);
+
 // kDataLoss names the fault with which etcd would end. A record that a crash has left incomplete at
 // the end of the log is no fault, because etcd cuts it off. Other failures are those of reading.
 Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member);

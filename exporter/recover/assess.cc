@@ -20,6 +20,11 @@ bool IsListed(const Members& list, const Member& member) {
   return std::ranges::any_of(list, [&](const Member& each) { return IsSameMember(each, member); });
 }
 
+bool IsVoter(const Members& list, const Member& member) {
+  return std::ranges::any_of(
+      list, [&](const Member& each) { return !each.is_learner && IsSameMember(each, member); });
+}
+
 std::size_t QuorumOf(const Members& list) {
   return static_cast<std::size_t>(std::ranges::count(list, false, &Member::is_learner)) / 2 + 1;
 }
@@ -30,7 +35,14 @@ class Assessor {
 
   ClusterAssessment Run() && {
     for (const MemberFacts& member : all_) result_.members.push_back(AssessAlone(member));
+    for (const MemberFacts& each : all_) {
+      if (!each.machine || !each.machine->journal) continue;
+      const Journal& journal = *each.machine->journal;
+      if (journal.stage != Stage::kPrepared && journal.updated >= journal_.updated)
+        journal_ = journal;
+    }
     MarkGoneBack();
+    FindSplit();
     ChooseState();
     ChooseCluster();
     MarkOutside();
@@ -72,41 +84,78 @@ class Assessor {
     return list;
   }
 
-  // Whether a quorum of the list of this member lacks the revision, as the member itself does.
-  bool QuorumLacks(std::size_t own, std::uint64_t cluster_id, std::int64_t revision,
-                   bool is_recent) const {
-    if (RevisionMax(situation_, all_[own]) >= revision) return false;
-    const Members list = ListOf(own);
-    std::size_t lacking = 0;
-    bool began_empty = false;
-    bool works = false;
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      if (!HasUsableData(result_.members[i]) || ClusterOf(i) != ClusterOf(own)) continue;
-      if (!IsListed(list, all_[i].member) || RevisionMax(situation_, all_[i]) >= revision) continue;
-      ++lacking;
-      works = works || Works(i);
-      began_empty = began_empty || (all_[i].machine && all_[i].machine->data.began_empty);
-    }
-    if (lacking < QuorumOf(list)) return false;
-    // A restored cluster is behind on purpose.
-    if (began_empty) return is_recent || RevisionMax(situation_, all_[own]) <= 1;
-    return !works && is_recent && cluster_id == ClusterOf(own);
+  // Whether the backups or the journal of a recovery have this cluster.
+  bool IsKnown(std::uint64_t id) const {
+    return id != 0 && (std::ranges::count(situation_.states, id, &StoredState::cluster_id) > 0 ||
+                       id == journal_.cluster_id || id == journal_.old_cluster_id);
   }
 
-  std::string FindNewerData(std::size_t own) const {
-    for (const MemberFacts& other : all_) {
-      if (!other.machine) continue;
-      const MemberData& data = other.machine->data;
-      if (!QuorumLacks(own, data.cluster_id, data.revision, true)) continue;
-      return other.Label() + " has revision " + std::to_string(data.revision);
+  // A revision that a member or a backup has.
+  struct Evidence {
+    std::uint64_t cluster_id = 0;
+    std::int64_t revision = 0;
+    std::string text;
+    bool is_related = true;
+  };
+
+  std::vector<Evidence> ListEvidence(std::size_t own) const {
+    std::vector<Evidence> found;
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      // A member that has dropped the others by force has a history of its own.
+      if (!all_[i].machine || !IsListed(ListOf(i), all_[own].member)) continue;
+      const MemberData& data = all_[i].machine->data;
+      found.push_back({data.cluster_id, data.revision, all_[i].Label() + " has",
+                       data.cluster_id == ClusterOf(own) || IsKnown(data.cluster_id) ||
+                           (Works(i) && !IsKnown(ClusterOf(own)))});
     }
-    const bool began_empty = all_[own].machine && all_[own].machine->data.began_empty;
+    const bool is_empty = RevisionMax(situation_, all_[own]) <= 1;
     for (const StoredState& state : situation_.states) {
-      if (!state.is_latest && !began_empty) continue;
-      const bool is_recent =
-          situation_.now - state.time < kAccidentAgeMax || (state.is_latest && !Works(own));
-      if (!QuorumLacks(own, state.cluster_id, state.revision, is_recent)) continue;
-      return "the backups have revision " + std::to_string(state.revision);
+      const bool is_recent = is_empty || situation_.now - state.time < kAccidentAgeMax ||
+                             (state.is_latest && !Works(own));
+      const bool has_member = state.members.empty() || IsListed(state.members, all_[own].member);
+      if (!is_recent || !has_member || IsUndone(state)) continue;
+      if (!state.is_latest && !BeganEmpty(own)) continue;
+      found.push_back({state.cluster_id, state.revision, "the backups have"});
+    }
+    return found;
+  }
+
+  bool IsUndone(const StoredState& state) const {
+    return journal_.stage == Stage::kUndone && state.cluster_id == journal_.cluster_id;
+  }
+  bool BeganEmpty(std::size_t i) const {
+    return all_[i].machine && all_[i].machine->data.began_empty;
+  }
+
+  // The members of the list of this member that lack the revision, if they are a quorum with it.
+  std::vector<std::size_t> QuorumWithout(std::size_t own, std::int64_t revision) const {
+    const Members list = ListOf(own);
+    std::vector<std::size_t> lacking;
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      if (!HasUsableData(result_.members[i]) || ClusterOf(i) != ClusterOf(own)) continue;
+      if (IsVoter(list, all_[i].member) && RevisionMax(situation_, all_[i]) < revision) {
+        lacking.push_back(i);
+      }
+    }
+    if (lacking.size() < QuorumOf(list) || std::ranges::count(lacking, own) == 0) lacking.clear();
+    return lacking;
+  }
+
+  // Returns why the member has lost its data; empty if nothing proves that.
+  std::string FindLoss(std::size_t own) {
+    for (const Evidence& each : ListEvidence(own)) {
+      const std::vector<std::size_t> quorum = QuorumWithout(own, each.revision);
+      if (quorum.empty()) continue;
+      std::string text = "reaches revision " + std::to_string(RevisionMax(situation_, all_[own])) +
+                         " at most, but " + each.text + " revision " +
+                         std::to_string(each.revision);
+      const bool began_empty = std::ranges::any_of(quorum, [&](auto i) { return BeganEmpty(i); });
+      const bool works = std::ranges::any_of(quorum, [&](auto i) { return Works(i); });
+      if (began_empty && each.is_related) return text;
+      // A restored cluster is behind on purpose, but so is an old image of a machine.
+      const bool is_in_doubt =
+          began_empty ? !IsKnown(ClusterOf(own)) : !works && each.cluster_id == ClusterOf(own);
+      if (is_in_doubt) result_.ambiguity = "a quorum with " + all_[own].Label() + " " + text;
     }
     return "";
   }
@@ -114,23 +163,36 @@ class Assessor {
   void MarkGoneBack() {
     std::vector<Assessment> judged = result_.members;
     for (std::size_t i = 0; i < all_.size(); ++i) {
-      const std::string newer = HasUsableData(judged[i]) ? FindNewerData(i) : "";
-      if (newer.empty()) continue;
-      const std::int64_t revision = RevisionMax(situation_, all_[i]);
-      gone_back_to_ = std::max(gone_back_to_, revision);
-      judged[i] = {Condition::kLost,
-                   "its data was lost or set back: it reaches revision " +
-                       std::to_string(revision) + " at most, but " + newer,
-                   true};
+      const std::string loss = HasUsableData(judged[i]) ? FindLoss(i) : "";
+      if (loss.empty()) continue;
+      gone_back_to_ = std::max(gone_back_to_, RevisionMax(situation_, all_[i]));
+      judged[i] = {Condition::kLost, "its data was lost or set back: it " + loss, true};
     }
     result_.members = std::move(judged);
+  }
+
+  void FindSplit() {
+    std::vector<std::size_t> working;
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      const LiveMember* live = situation_.LiveOf(all_[i]);
+      if (live != nullptr && live->works && !result_.members[i].has_gone_back) working.push_back(i);
+    }
+    for (const std::size_t one : working) {
+      for (const std::size_t other : working) {
+        if (ClusterOf(one) == ClusterOf(other) && IsListed(ListOf(one), all_[other].member))
+          continue;
+        result_.ambiguity = all_[one].Label() + " and " + all_[other].Label() +
+                            " accept writes in two separate clusters";
+      }
+    }
   }
 
   // Takes the newest history of each place that is not that of members that have begun again.
   void ChooseState() {
     std::map<std::string, const StoredState*> by_place;
     for (const StoredState& state : situation_.states) {
-      if (state.revision > gone_back_to_) by_place.emplace(state.destination, &state);
+      if (state.revision > gone_back_to_ && !IsUndone(state))
+        by_place.emplace(state.destination, &state);
     }
     std::optional<StoredState>& best = result_.state;
     for (const auto& [place, state] : by_place) {
@@ -156,11 +218,19 @@ class Assessor {
     if (ranks.empty()) return;
     const auto rank_of = [](const auto& each) { return each.second; };
     const auto [id, rank] = *std::ranges::max_element(ranks, {}, rank_of);
-    const bool is_left_behind =
-        rank == Rank() && std::ranges::count(situation_.states, id, &StoredState::cluster_id) > 0;
     result_.cluster_id = id;
-    result_.is_ambiguous = is_left_behind || std::ranges::count(ranks, rank, rank_of) > 1;
-    for (std::size_t i = 0; i < all_.size() && !result_.is_ambiguous; ++i) {
+    std::uint64_t newest = result_.state ? result_.state->cluster_id : 0;
+    if (journal_.stage == Stage::kDone && id == journal_.old_cluster_id)
+      newest = journal_.cluster_id;
+    const bool is_left_behind = rank == Rank() && IsKnown(id) && id != journal_.cluster_id;
+    if (newest != 0 && newest != id && (is_left_behind || ranks.contains(newest))) {
+      result_.ambiguity = "the best data of the members belongs to cluster " + FormatId(id) +
+                          ", but the newest backup or recovery belongs to cluster " +
+                          FormatId(newest);
+    } else if (std::ranges::count(ranks, rank, rank_of) > 1 && result_.ambiguity.empty()) {
+      result_.ambiguity = "the members have data of different clusters";
+    }
+    for (std::size_t i = 0; i < all_.size() && result_.ambiguity.empty(); ++i) {
       if (!HasUsableData(result_.members[i]) || ClusterOf(i) == id) continue;
       result_.members[i] = {Condition::kLost,
                             "its data belongs to another cluster, " + FormatId(ClusterOf(i)), true};
@@ -178,12 +248,15 @@ class Assessor {
     }
     Members list = newest ? ListOf(*newest) : Members();
     if (!newest && result_.state) list = result_.state->members;
-    const bool is_certain = newest && Works(*newest);
+    const bool is_certain = newest && Works(*newest) && result_.ambiguity.empty();
     for (std::size_t i = 0; i < all_.size() && !list.empty(); ++i) {
       const MemberFacts& member = all_[i];
       Assessment& assessment = result_.members[i];
+      assessment.is_related = IsKnown(ClusterOf(i));
+      assessment.is_learner = IsListed(list, member.member) && !IsVoter(list, member.member);
       if (IsListed(list, member.member)) continue;
       if (!is_certain && (HasUsableData(assessment) || assessment.has_gone_back)) {
+        assessment.is_learner = member.member.is_learner;
         list.push_back(member.member);
       } else if (!member.is_named && !(member.machine && member.machine->is_being_replaced)) {
         assessment = {Condition::kOutside};
@@ -197,6 +270,7 @@ class Assessor {
   const Situation& situation_;
   const std::vector<MemberFacts>& all_;
   ClusterAssessment result_;
+  Journal journal_;  // of the last recovery
   std::int64_t gone_back_to_ = 0;
 };
 

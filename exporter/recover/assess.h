@@ -12,7 +12,7 @@ namespace warden::recover {
 struct ClusterAssessment {
   std::vector<Assessment> members;  // in the order of the situation
   std::uint64_t cluster_id = 0;     // 0: no member has usable data
-  bool is_ambiguous = false;        // the data belongs to several clusters, and none has a quorum
+  std::string ambiguity = {};       // why the current history is unknown; empty: it is known
   std::size_t quorum = 0;
   // The newest state of the backups that does not come from members that have begun again.
   std::optional<StoredState> state = {};

@@ -29,14 +29,14 @@ class Decider {
     // The alarm CORRUPT stops all reads, but the cluster still has its quorum.
     const bool has_quorum =
         !With({Condition::kWorks}).empty() || (hashes && !hashes->mismatched.empty());
-    const std::size_t whole = With({Condition::kRuns, Condition::kStopped}).size();
+    const std::size_t whole = CountVoters(With({Condition::kRuns, Condition::kStopped}));
     if (wishes_.names_state || !wishes_.from_member.empty()) {
       Say("The command names the data to restore.");
       RestoreAll();
-    } else if (cluster_.is_ambiguous) {
-      Refuse(
-          "the members and the backups have data of different clusters, and none is clearly the "
-          "current cluster; choose the data with --from-member NAME or --from latest");
+    } else if (!cluster_.ambiguity.empty()) {
+      Refuse("the current data is unknown: " + cluster_.ambiguity +
+             "; stop the members with wrong data and start the others, or choose the data for all "
+             "members with --from-member NAME or --from latest");
     } else if (has_quorum || (whole > 0 && whole >= cluster_.quorum)) {
       Say(has_quorum ? "A quorum works, so no restore is needed."
                      : "Enough members have whole data for a quorum, so no restore is needed.");
@@ -44,8 +44,8 @@ class Decider {
     } else {
       if (whole > 0) {
         Say("A start or a replacement cannot help: a quorum needs " +
-            Count(cluster_.quorum, "member") + ", but only " +
-            Names(With({Condition::kRuns, Condition::kStopped})) + " has whole data.");
+            Count(cluster_.quorum, "voter") + " with whole data, and the cluster has " +
+            std::to_string(whole) + ".");
       }
       RestoreAll();
     }
@@ -62,6 +62,10 @@ class Decider {
       if (std::ranges::count(conditions, cluster_.members[i].condition) > 0) found.push_back(i);
     }
     return found;
+  }
+  std::size_t CountVoters(const std::vector<std::size_t>& members) const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        members, [&](std::size_t i) { return !cluster_.members[i].is_learner; }));
   }
   std::string Names(const std::vector<std::size_t>& members) const {
     std::vector<std::string> names;
@@ -116,7 +120,7 @@ class Decider {
       Refuse(member.Label() + " " + live->fault);
     } else {
       Refuse(member.Label() + " runs with whole data, but does not answer: " + member.view.failure +
-             "; read the log of its etcd, and check the certificates of server and client");
+             "; read the log of its etcd, and check the certificates and the user");
     }
   }
 
@@ -143,7 +147,8 @@ class Decider {
     for (const std::size_t i : With({Condition::kStopped})) {
       if (!AddObstaclesOf(i)) decision_.to_start.push_back(i);
     }
-    const std::size_t able = With({Condition::kRuns}).size() + decision_.to_start.size();
+    const std::size_t able =
+        CountVoters(With({Condition::kRuns})) + CountVoters(decision_.to_start);
     const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= cluster_.quorum);
     if (!gets_quorum) decision_.to_start.clear();
     if (has_quorum || able >= cluster_.quorum) ExplainRunning(has_quorum || !gets_quorum);
@@ -179,6 +184,7 @@ class Decider {
     for (const std::size_t i : With({Condition::kWorks})) {
       const LiveMember* live = situation_.LiveOf(all_[i]);
       if (!live->fault.empty() && !has_mismatch) Refuse(all_[i].Label() + " " + live->fault);
+      AddObstaclesOf(i);
     }
   }
 
@@ -211,7 +217,7 @@ class Decider {
     std::optional<std::size_t> best;
     const auto order = [&](std::size_t i) {
       const MemberData& data = all_[i].machine->data;
-      return std::pair(data.last_term, data.last_index);
+      return std::tuple(data.last_term, data.last_index, !cluster_.members[i].is_learner);
     };
     for (const std::size_t i : With({Condition::kRuns, Condition::kStopped})) {
       if (!best || order(i) > order(*best)) best = i;
@@ -266,7 +272,7 @@ class Decider {
     } else if (named == all_.end() || !named->machine || named->machine->data.revision == 0) {
       Refuse("--from-member " + wishes_.from_member +
              ": no member with this name has a whole database; choose one from the table");
-    } else if (named->machine->is_running && !With({Condition::kWorks}).empty()) {
+    } else if (const LiveMember* live = situation_.LiveOf(*named); live != nullptr && live->works) {
       Refuse("--from-member " + wishes_.from_member + ": the member still accepts writes; stop it");
     } else {
       decision_.state.reset();

@@ -2,7 +2,8 @@
 //
 // Every quorum has each committed revision. So if a quorum of some member list lacks a revision
 // that another member or a backup has, these members have lost their data and have begun again,
-// however healthy they look.
+// however healthy they look. Revisions of unrelated clusters prove nothing, and where two histories
+// can both be the current one, the operator must choose.
 #pragma once
 
 #include <cstddef>
@@ -32,6 +33,8 @@ struct Assessment {
   Condition condition = Condition::kUnknown;
   std::string why = {};        // kLost and kUnknown
   bool has_gone_back = false;  // kLost, although the files are whole
+  bool is_related = false;     // the backups or an earlier recovery know the cluster of its data
+  bool is_learner = false;
 };
 
 struct Wishes {

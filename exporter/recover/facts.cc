@@ -52,6 +52,8 @@ void Journal::ListFields(RecordFields& fields) {
   fields("id", id);
   fields("stage", Named{stage, StageName, Stage::kUndone});
   fields("updated", updated);
+  fields("cluster_id", HexId{cluster_id});
+  fields("old_cluster_id", HexId{old_cluster_id});
   fields("plan", plan);
   fields("choice", choice);
   fields("was_running", was_running);

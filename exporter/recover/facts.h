@@ -42,6 +42,8 @@ struct Journal {
   std::string id;  // of the plan
   Stage stage = Stage::kPrepared;
   WallTime updated{};
+  std::uint64_t cluster_id = 0;  // of the new cluster
+  std::uint64_t old_cluster_id = 0;
   std::string plan;          // the text of its file
   std::string choice;        // the flags that have chosen the state; may be empty
   bool was_running = false;  // the etcd of this machine, before the restore

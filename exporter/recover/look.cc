@@ -5,6 +5,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/datadir/startup_check.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/upkeep/data_fault.h"
 #include "exporter/upkeep/membership.h"
@@ -34,7 +35,11 @@ LiveView AskOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_tok
   view.cluster_id = verdict.cluster_id.value_or(0);
   for (const diagnosis::MemberVerdict& each : verdict.members) {
     if (!each.listed) continue;
-    const std::string remedies = each.remedies.empty() ? "" : "; " + Join(each.remedies, "; ");
+    std::string remedies = each.remedies.empty() ? "" : "; " + Join(each.remedies, "; ");
+    for (const diagnosis::Finding& finding : verdict.findings) {
+      const bool is_own = finding.member_id == each.id || !finding.is_of_member;
+      if (remedies.empty() && is_own && !finding.advice.empty()) remedies = "; " + finding.advice;
+    }
     view.members.push_back(
         {.member = MembersOf({*each.listed}).front(),
          .answers = each.answers,
@@ -85,7 +90,12 @@ void ReadData(const machine::InstalledEtcd& etcd, const machine::PreflightTools&
   data.fault = found->found.text;
   data.state = fault == upkeep::Fault::kDataLost ? DataState::kLost : DataState::kDamaged;
   if (fault == upkeep::Fault::kStopped) data.state = DataState::kWhole;
-  if (!found->database || !found->database->inspection) return;
+  if (!found->database || !found->database->inspection) {
+    const auto log =
+        datadir::ReadLog(tools.files, etcd.wal_dir.value_or(etcd.data_dir / "member/wal"));
+    if (log.ok()) data.last_index = log->last_index();
+    return;
+  }
   const mvcc::Inspection& inspection = *found->database->inspection;
   const std::uint64_t applied = inspection.contents.consistent_index.value_or(0);
   data.revision = inspection.revision();
@@ -201,7 +211,8 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
   if (listeners.ok()) view.listening = listeners->answered;
   for (const Finding& each : machine::CheckStart(etcd, conditions, tools)) {
     if (each.subject == machine::kCertificateCheck) view.certificate = SeverityName(each.severity);
-    if (each.severity == Severity::kError)
+    if (each.severity == Severity::kError ||
+        (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck))
       view.obstacles.push_back(each.found + "; " + each.advice);
   }
   // etcd reserves the next file of its log when it starts.

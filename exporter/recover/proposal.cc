@@ -103,6 +103,9 @@ void AddSideEffects(const Situation& situation, const Decision& decision, Propos
                                 (live != nullptr && live->works ? " and still accepts" : "") +
                                 " are left out. Its files are kept.");
     }
+    if (decision.members[i].is_learner && std::ranges::count(decision.to_restore, i) > 0) {
+      proposal.risks.push_back("The learner " + member.Label() + " becomes a voter.");
+    }
     if (member.is_gone && !decision.to_restore.empty()) {
       proposal.risks.push_back(member.Label() + " is not in the new cluster, which rejects its " +
                                "old data. To add the machine later, run `recover --host " +
@@ -122,6 +125,15 @@ void ProposeRebuild(const Situation& situation, const Decision& decision, Propos
       "The cluster keeps revision " + std::to_string(data.revision) +
       (later == 0 ? "" : ", and the writes among " + std::to_string(later) + " more log entries") +
       ". It cannot be known whether the other members had accepted later writes.");
+  for (const MemberFacts& each : situation.members) {
+    if (!each.machine || each.machine->data.cluster_id != data.cluster_id) continue;
+    const MemberData& other = each.machine->data;
+    if (other.state != DataState::kDamaged || other.last_index <= data.last_index) continue;
+    proposal.losses.push_back(
+        "The log of " + each.Label() + " has " +
+        std::to_string(other.last_index - data.last_index) +
+        " later entries. Their writes are lost, because its data is damaged.");
+  }
   if (decision.known_revision > data.revision + later) {
     const auto lost = static_cast<std::uint64_t>(decision.known_revision - data.revision - later);
     proposal.losses.push_back("The loss is at least " + Count(lost, "revision") + ".");
@@ -182,8 +194,8 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Opt
     proposal.action += std::string(proposal.action.empty() ? "" : " ") + "Replace " +
                        LabelsOf(situation, decision.to_replace) + "; --undo cannot take this back.";
   }
-  if (decision.to_restore.empty()) proposal.losses.emplace_back("No write of the cluster is lost.");
   AddSideEffects(situation, decision, proposal);
+  if (proposal.losses.empty()) proposal.losses.emplace_back("No write is lost.");
   return proposal;
 }
 

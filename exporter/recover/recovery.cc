@@ -128,6 +128,7 @@ Status Recovery::ProposeContinuation() {
   proposal_.action = "Continue " + restore + ".";
   AddLosses(situation, {.members = old_works ? decision_.members : std::vector<Assessment>()},
             *plan_, proposal_);
+  proposal_.risks.clear();  // the operator has accepted them
   return {};
 }
 
@@ -218,6 +219,8 @@ Status Recovery::RestoreAll() {
     const restore::Plan& plan = plan_.value();
     journal_ = {.id = plan.id,
                 .updated = journal_.updated + Milliseconds(1),
+                .cluster_id = plan.cluster.id,
+                .old_cluster_id = plan.snapshot.cluster_id,
                 .plan = DumpJson(restore::ToJson(plan)),
                 .choice = DescribeChoice(options_)};
     const Files::Path snapshot = options_.plan && !options_.source.source.empty()

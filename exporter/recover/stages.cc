@@ -88,10 +88,12 @@ Status Stages::Replace(const Decision& decision) {
     if (decision.members[i].condition <= Condition::kStopped) whole.push_back(i);
   }
   for (const std::size_t i : decision.to_replace) {
-    const Request request{.step = Step::kReplace,
-                          .members = MembersAt(whole),
-                          .ignored = options_.ignored,
-                          .is_forced = decision.members[i].has_gone_back};
+    Request request{.step = Step::kReplace,
+                    .members = MembersAt(whole),
+                    .ignored = options_.ignored,
+                    .is_forced = decision.members[i].has_gone_back};
+    // The data of a cluster that nothing here knows can be that of a stranger's member.
+    if (decision.members[i].is_related) request.ignored.emplace_back(restore::kOtherCluster);
     WARDEN_RETURN_IF_ERROR(RunOnAll("Replace " + fleet_.member(i).Label(), {i}, [&](std::size_t) {
       return fleet_.Ask(i, request, {.shows_steps = true}).status();
     }));
@@ -103,7 +105,9 @@ Request Stages::RequestFor(Step step, std::size_t member, const Decision& decisi
                            const Journal& journal) const {
   Request request{.step = step, .journal = journal, .ignored = options_.ignored};
   // The operator has seen that this data is lost, or has passed this check before the first stage.
-  if (journal.stage != Stage::kPrepared || decision.members[member].condition == Condition::kLost) {
+  const Assessment& found = decision.members[member];
+  if (journal.stage != Stage::kPrepared || found.condition == Condition::kLost ||
+      (found.is_related && options_.source.source.empty() && !options_.plan)) {
     request.ignored.emplace_back(restore::kOtherCluster);
   }
   return request;

@@ -53,7 +53,7 @@ class Surveyor {
     if (all_.empty()) {
       return {Code::kNotFound,
               "no member of the cluster is known; run the command on the machine of a member, or "
-              "add --config.file or --host NAME=SSH-TARGET"};
+              "add --host NAME=SSH-TARGET"};
     }
     WARDEN_RETURN_IF_ERROR(CheckGone());
     return only_.empty() ? AskAll() : Status();

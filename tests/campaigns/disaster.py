@@ -32,6 +32,7 @@ class Disaster:
     is_installed: bool = True
     uses_sudo: bool = False
     undoes: bool = False
+    has_return: bool = False  # machines that were declared gone come back afterwards
 
     player = "campaigns.disaster_play"
     flag = "--recover "
@@ -56,6 +57,7 @@ class Disaster:
             changes_machine=random.random() < 0.3,
             is_installed=random.random() < 0.7,
             uses_sudo=random.random() < 0.3,
+            has_return=random.random() < 0.5,
         )
 
     def __str__(self) -> str:

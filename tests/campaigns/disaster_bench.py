@@ -60,7 +60,12 @@ def measure(plan: Measurement) -> dict[str, list[float]]:
     gateway = cluster.members[0].connect()
     for number in range(plan.megabytes):
         puts = [
-            {"request_put": {"key": encode(b"/%d/%d" % (number, part)), "value": encode(os.urandom(3900))}}
+            {
+                "request_put": {
+                    "key": encode(b"/%d/%d" % (number, part)),
+                    "value": encode(os.urandom(3900)),
+                }
+            }
             for part in range(250)
         ]
         gateway.call("kv/txn", LONG_TIMEOUT, success=puts)

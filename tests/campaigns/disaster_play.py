@@ -24,7 +24,11 @@ from campaigns.witness import LEDGER, Witness
 from lab.waiting import wait_until
 
 # The words with which a refusal must name each cause.
-CAUSES = {"offline": "state of {} is unknown", "disk-full": "space", "cut": "no connection|firewall|{} .* does not work"}
+CAUSES = {
+    "offline": "state of {} is unknown",
+    "disk-full": "space",
+    "cut": "no connection|firewall|{} .* does not work",
+}
 
 
 class Play:
@@ -197,8 +201,13 @@ class Play:
             wait_until(lambda: not find_left_over(), 10, "the copies are removed")
         finally:
             self.report.judge("nothing-left", find_left_over() or None)
-        if self.disaster.damages[self.cluster.members.index(member)] not in ("erased", "restarted-empty"):
-            is_kept = any(each.stat().st_ino == self.inodes[member] for each in member.disk.path.rglob("db"))
+        if self.disaster.damages[self.cluster.members.index(member)] not in (
+            "erased",
+            "restarted-empty",
+        ):
+            is_kept = any(
+                each.stat().st_ino == self.inodes[member] for each in member.disk.path.rglob("db")
+            )
             self.report.judge("nothing-deleted", None if is_kept else f"{member} lost its old data")
 
     def check_undo(self, newest: int) -> None:
@@ -211,6 +220,20 @@ class Play:
         for member in self.cluster.members:
             wait_until(member.connect().revision, START_LIMIT, f"{member} answers again")
             self.report.judge("undo", describe_difference(expected, member.connect().state(newest)))
+
+    def check_return(self) -> None:
+        """The machines that were gone come back with their old data, and join."""
+        returned, self.gone = self.gone, []
+        self.flags = [each for each in self.flags if not each.startswith("--at-time")]
+        for member in returned:
+            member.machine.set_online(True)
+        hosts = [f"--host={each.name}={each.machine.address}" for each in returned]
+        if hosts:
+            result = self.begin(*hosts).finish()
+            self.report.judge("return", None if result.code == 0 else str(result))
+        for member in returned:
+            found = member.connect().call("kv/range", key="YQ==")
+            self.report.judge("return", None if "kvs" in found else f"{member} has old data")
 
     def run(self) -> None:
         self.kept, self.said = 0, ""
@@ -231,6 +254,8 @@ class Play:
                 return
             self.report.passed[f"way-{json.loads(result.out)['way']}"] += 1
             self.check_result(newest)
+            if self.disaster.has_return:
+                self.check_return()
             if self.disaster.undoes:
                 self.check_undo(newest)
 

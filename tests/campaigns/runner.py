@@ -63,13 +63,19 @@ class Outcome:
         lines += [f"  not checked: {each}" for each in report.not_checked]
         lines += [f"  known faults: {', '.join(known)}"] * bool(known)
         lines += [f"  FAILED: {each}" for each in failures]
-        lines += [f"  repeat it: tests/campaign {self.plan.flag}--seed {self.plan.seed}"] * bool(failures)
+        lines += [f"  repeat it: tests/campaign {self.plan.flag}--seed {self.plan.seed}"] * bool(
+            failures
+        )
         lines += [f"  logs: {self.logs}"] * bool(self.logs and self.logs.exists())
         return "\n".join(lines)
 
 
 def play(
-    plan: Playable, binary: Path, known: Sequence[KnownFault], strict: bool = False, keep: bool = False
+    plan: Playable,
+    binary: Path,
+    known: Sequence[KnownFault],
+    strict: bool = False,
+    keep: bool = False,
 ) -> Outcome:
     """The logs are deleted if the plan passes, except with `keep`."""
     began = time.monotonic()

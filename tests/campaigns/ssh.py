@@ -21,7 +21,8 @@ def write_files(directory: Path, path: str, user: str = "root") -> None:
     (directory / "known_hosts").write_text("* " + (directory / "host_key.pub").read_text())
     (directory / "sshd_config").write_text(
         f"HostKey {directory}/host_key\nAuthorizedKeysFile {directory}/user_key.pub\n"
-        f"StrictModes no\nUsePAM no\nPidFile none\nSetEnv PATH={path}\nSubsystem sftp internal-sftp\n"
+        f"StrictModes no\nUsePAM no\nPidFile none\nSetEnv PATH={path}\n"
+        "Subsystem sftp internal-sftp\n"
     )
     (directory / "config").write_text(
         f"User {user}\nIdentityFile {directory}/user_key\nIdentityAgent none\n"

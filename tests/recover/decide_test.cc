@@ -169,6 +169,61 @@ TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
   EXPECT_EQ(decision_.to_replace, Indexes{0});
 }
 
+TEST_F(DecideTest, AnOldDiskOfAnotherClusterNeverOverwritesAQuorum) {
+  for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
+  Data(2).cluster_id = 0xB;
+  Data(2).revision = 9000;
+  Work({0, 1});
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("the current data is unknown"));
+  Store(100);
+  EXPECT_EQ(Choose(), Way::kReplace);
+  EXPECT_EQ(decision_.to_replace, Indexes{2});
+}
+
+TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
+  Data(0).cluster_id = 0xB;
+  Data(0).members = {list_[0]};
+  At(0).machine.value().journal = {
+      .stage = Stage::kDone, .cluster_id = 0xB, .old_cluster_id = kCluster};
+  Work({1, 2});
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("recovery belongs to cluster b"));
+  Work({0});
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_FALSE(decision_.obstacles.empty());
+}
+
+TEST_F(DecideTest, AMemberThatHasSplitOffByForceCondemnsNoOther) {
+  for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
+  Data(0).members = {list_[0]};
+  Data(0).revision = 200;
+  Work({0, 1, 2});
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("two separate clusters"));
+}
+
+TEST_F(DecideTest, AStoppedClusterThatWasRestoredByHandIsNotRestoredAgain) {
+  Store(5000);
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("--from latest"));
+}
+
+TEST_F(DecideTest, ALearnerIsNotAPartOfTheQuorum) {
+  list_[2].is_learner = true;
+  for (std::size_t i = 0; i < 3; ++i) Data(i).members = list_;
+  Lose({1});
+  EXPECT_EQ(Choose(), Way::kRebuild);
+  EXPECT_EQ(decision_.source, 0U);
+}
+
+TEST_F(DecideTest, AMemberThatWouldNotStartAgainIsAFault) {
+  Work({0, 1, 2});
+  At(1).view.obstacles = {"the certificate has expired"};
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("expired"));
+}
+
 TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   Lose({0, 1, 2});
   EXPECT_EQ(Choose(), Way::kNone);
