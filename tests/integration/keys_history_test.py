@@ -62,7 +62,9 @@ class History(ArchiveTest):
         far.mkdir()
         self.write("put", WEB, deployment(1, "helm"))
         self.write("put", SECRET, secret("PRIVATE1"))
-        self.follow(destinations=[{"name": "far", "remote": str(far)}], archive={"merge_after": "1s"})
+        self.follow(
+            destinations=[{"name": "far", "remote": str(far)}], archive={"merge_after": "1s"}
+        )
         scaled = self.write("put", WEB, deployment(0, "kubectl"))
         self.write("put", SECRET, secret("PRIVATE2"))
         deleted = self.write("del", WEB)
@@ -85,7 +87,9 @@ class History(ArchiveTest):
             listed = self.keys("diff", since, *source)
             self.assertEqual(f"removed\t{WEB}\nchanged\t{SECRET}\n", listed)
             top = self.rows("top", "--by=namespace", *source)["top"]
-            self.assertEqual([("shop", 2, 1)], [(r["name"], r["puts"], r["deletions"]) for r in top])
+            self.assertEqual(
+                [("shop", 2, 1)], [(r["name"], r["puts"], r["deletions"]) for r in top]
+            )
             if not source:
                 self.check_secret(since)
                 self.check_damage()
@@ -135,7 +139,9 @@ class History(ArchiveTest):
         self.assertAlmostEqual(page.value("archive_mass_deletion_timestamp_seconds"), noticed, 2)
         self.assertGreater(noticed, 0)
         [incident] = self.rows("history", "--deleted")
-        self.assertEqual(("/app/, 120 keys", before), (incident["description"], incident["revision_before"]))
+        self.assertEqual(
+            ("/app/, 120 keys", before), (incident["description"], incident["revision_before"])
+        )
         receipt = f"--receipt={self.directory / 'receipt'}"
         self.keys("restore", "--before-deletion", "--prefix=/app/", "--apply", receipt)
         self.assertEqual(expected, self.etcd.etcdctl("get", "--prefix", "/app/"))

@@ -23,26 +23,53 @@ class ControlPlane(ExitStack):
         [port] = ports.claim(1)
         (directory / "tokens").write_text(f"{TOKEN},admin,admin,system:masters\n")
         cluster = {"server": f"https://127.0.0.1:{port}", "certificate-authority": str(pki.ca)}
-        self._config.write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "current-context": "test",
-            "clusters": [{"name": "test", "cluster": cluster}],
-            "users": [{"name": "test", "user": {"token": TOKEN}}],
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-        }))  # fmt: skip
-        self.api_server = Process("kube-apiserver", [
-            programs / "kube-apiserver", f"--etcd-servers={etcd}", f"--secure-port={port}",
-            "--bind-address=127.0.0.1", "--advertise-address=192.0.2.1",
-            "--endpoint-reconciler-type=none", f"--tls-cert-file={pki.server_cert}",
-            f"--tls-private-key-file={pki.server_key}", f"--token-auth-file={directory}/tokens",
-            "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
-            "--service-account-issuer=https://test", f"--service-account-key-file={pki.client_cert}",
-            f"--service-account-signing-key-file={pki.client_key}", *flags,
-        ], directory / "apiserver.log")  # fmt: skip
-        self._controllers = Process("kube-controller-manager", [
-            programs / "kube-controller-manager", f"--kubeconfig={self._config}", "--secure-port=0",
-            "--leader-elect=false", f"--service-account-private-key-file={pki.client_key}",
-            f"--root-ca-file={pki.ca}", "--kube-api-qps=200", "--kube-api-burst=400",
-        ], directory / "controllers.log")  # fmt: skip
+        self._config.write_text(
+            json.dumps(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Config",
+                    "current-context": "test",
+                    "clusters": [{"name": "test", "cluster": cluster}],
+                    "users": [{"name": "test", "user": {"token": TOKEN}}],
+                    "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
+                }
+            )
+        )
+        self.api_server = Process(
+            "kube-apiserver",
+            [
+                programs / "kube-apiserver",
+                f"--etcd-servers={etcd}",
+                f"--secure-port={port}",
+                "--bind-address=127.0.0.1",
+                "--advertise-address=192.0.2.1",
+                "--endpoint-reconciler-type=none",
+                f"--tls-cert-file={pki.server_cert}",
+                f"--tls-private-key-file={pki.server_key}",
+                f"--token-auth-file={directory}/tokens",
+                "--authorization-mode=RBAC",
+                "--service-cluster-ip-range=10.96.0.0/16",
+                "--service-account-issuer=https://test",
+                f"--service-account-key-file={pki.client_cert}",
+                f"--service-account-signing-key-file={pki.client_key}",
+                *flags,
+            ],
+            directory / "apiserver.log",
+        )
+        self._controllers = Process(
+            "kube-controller-manager",
+            [
+                programs / "kube-controller-manager",
+                f"--kubeconfig={self._config}",
+                "--secure-port=0",
+                "--leader-elect=false",
+                f"--service-account-private-key-file={pki.client_key}",
+                f"--root-ca-file={pki.ca}",
+                "--kube-api-qps=200",
+                "--kube-api-burst=400",
+            ],
+            directory / "controllers.log",
+        )
 
     def start(self) -> None:
         for server, question in (
@@ -57,8 +84,13 @@ class ControlPlane(ExitStack):
         cache = f"--cache-dir={self._config.parent}/cache"
         done = subprocess.run(
             [self._programs / "kubectl", f"--kubeconfig={self._config}", cache, *arguments],
-            input=text, capture_output=True, text=True, check=False, timeout=300, env=environment(),
-        )  # fmt: skip
+            input=text,
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=300,
+            env=environment(),
+        )
         if done.returncode != 0:
             raise LabError(f"kubectl {' '.join(arguments)}: {done.stderr[-2000:]}")
         return done.stdout

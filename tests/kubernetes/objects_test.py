@@ -66,7 +66,10 @@ class Clear(LabTest):
         cls.config = write_config(cls.state / "warden.yaml", [cluster_section(etcd, backup=backup)])
         cls.warden = cls.start_warden(cls.config)
         wait_until(cls.warden.backups, 60, "the archive has a backup")
-        cls.kube.create(*shop.of_cluster(), shop.make("v1", "Secret", "stays", metadata={"namespace": "default"}))
+        cls.kube.create(
+            *shop.of_cluster(),
+            shop.make("v1", "Secret", "stays", metadata={"namespace": "default"}),
+        )
         cls.kube.kubectl("wait", "--for=condition=Established", "crd/widgets.example.com")
         cls.kube.create(*shop.of_namespace())
         cls.resources = ",".join(cls.kube.resources("--namespaced"))
@@ -102,7 +105,9 @@ class Clear(LabTest):
             self.kube.kubectl("delete", "namespace", "shop")
             time.sleep(0.5)  # the archive syncs four times a second
             listed = self.keys("history", "--deleted", "--since=2h")
-            self.assertEqual(number + 1, listed.count(f"namespace shop, {len(uids)} objects"), listed)
+            self.assertEqual(
+                number + 1, listed.count(f"namespace shop, {len(uids)} objects"), listed
+            )
             self.restore("--namespace=shop", *self.opening[: number % 2])
             wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
             # A controller that has not seen its pods yet creates more, and deletes them again.
@@ -172,7 +177,9 @@ class Clear(LabTest):
         patch = '--patch={"data": {"number": "0"}}'
         self.kube.kubectl("patch", "configmap/c1", "-nshop", patch, "--field-manager=tester")
         self.wait_for_archive()
-        [row] = json.loads(self.keys("history", "cm/c1", "-nshop", "--limit=1", "-w=json", *self.opening))
+        [row] = json.loads(
+            self.keys("history", "cm/c1", "-nshop", "--limit=1", "-w=json", *self.opening)
+        )
         self.assertEqual((["data.number"], "tester"), (row["fields"], row["manager"]))
 
 
