@@ -1,4 +1,4 @@
-// What fills the database, by resource of Kubernetes, as a manifest tells it. Pure.
+// The size of the database by resource of Kubernetes, from a manifest. Pure.
 #pragma once
 
 #include <cstdint>

@@ -65,7 +65,7 @@ class ChangeLog {
   virtual Status VisitBase(std::int64_t base, const KeyTest& keys,
                            const ChangeVisitor& visitor) = 0;
 
-  // What the user must know about the limits of the log.
+  // The limits of the log that the user must know.
   const std::vector<std::string>& remarks() const { return remarks_; }
   const Status& damage() const { return damage_; }
 

@@ -13,7 +13,7 @@ namespace {
 using archive::Incident;
 
 constexpr std::size_t kListedIncidentsMax = 2'000;
-// Without times, the distance of two revisions stands for the time between them.
+// Without times, the distance of two revisions replaces the time between them.
 constexpr Milliseconds kTimeOfRevision{100};
 
 std::string DescribeIncident(const Incident& incident, bool has_times) {

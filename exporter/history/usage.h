@@ -1,4 +1,4 @@
-// What is written most, and what takes the space.
+// Sums of the writes and of the space, by resource, namespace or key.
 #pragma once
 
 #include <cstdint>

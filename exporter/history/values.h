@@ -1,5 +1,5 @@
 // Shows the values of a state, and how they differ between two states. Only this file turns
-// values into text, and it hides those of Secrets unless it is told otherwise.
+// values into text, and it hides those of Secrets by default.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +51,7 @@ struct Shown {
 // Fails if the value cannot be decrypted or decoded, or is a hidden Secret without fields.
 Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions& options);
 
-// The hunks of a unified diff. A null pointer stands for a missing key. Fails as Show.
+// The hunks of a unified diff. A null pointer means a missing key. Fails as Show.
 Result<std::string> DiffValues(const std::string& key, const Value* before, const Value* after,
                                const ShowOptions& options);
 

@@ -52,7 +52,7 @@ void RankByOwners(const std::vector<RestoredObject>& objects, const Uids& hidden
   }
 }
 
-// What matters for the unreadable data of one namespace.
+// The facts that decide about the unreadable data of one namespace.
 struct NamespaceFacts {
   bool is_missing = false;
   // Custom resources are the usual owners of data.

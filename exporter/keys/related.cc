@@ -190,7 +190,7 @@ class Surroundings {
   Forecast& forecast_;
   std::map<std::string, Saved> saved_;       // the definitions and volumes of the snapshot
   std::multimap<std::string, Owned> owned_;  // the objects outside of the plan, by their owners
-  // Of the restored objects:
+  // The restored objects have these:
   std::vector<std::string> uids_;
   std::set<std::string> definitions_;
   std::vector<Claim> claims_;

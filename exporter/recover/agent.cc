@@ -163,7 +163,8 @@ class Agent {
                                                .replaces_good_data = request.is_forced,
                                                .timeout = timeout_,
                                                .ignored = request.ignored},
-                                   .cluster = access},
+                                   .cluster = access,
+                                   .has_predecessors_data = request.is_related},
                                   clock_, progress_, stop_)
         .status();
   }

@@ -1,4 +1,4 @@
-// What a recovery knows about machines, members and backups. Plain values; the records travel
+// The facts of a recovery about machines, members and backups. Plain values; the records travel
 // between the machines.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What the operator has asked for.
+// The wishes of the operator.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// What a recovery has found and what it would do, for people and as JSON. Pure.
+// The findings and the plan of a recovery, for people and as JSON. Pure.
 #pragma once
 
 #include <cstdint>

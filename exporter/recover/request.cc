@@ -68,6 +68,7 @@ void Request::ListFields(RecordFields& fields) {
   fields("journal", journal);
   fields("ignored", ignored);
   fields("is_forced", is_forced);
+  fields("is_related", is_related);
 }
 
 }  // namespace warden::recover

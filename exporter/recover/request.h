@@ -59,7 +59,8 @@ struct Request {
   Members members = {};                         // the members to ask, or to reach
   std::optional<Journal> journal = {};
   std::vector<std::string> ignored = {};
-  bool is_forced = false;  // kReplace: also good data; kSalvage: without the log
+  bool is_forced = false;   // kReplace: also good data; kSalvage: without the log
+  bool is_related = false;  // kReplace: as Assessment
 
   void ListFields(RecordFields& fields);
 };

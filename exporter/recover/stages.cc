@@ -88,12 +88,11 @@ Status Stages::Replace(const Decision& decision) {
     if (decision.members[i].condition <= Condition::kStopped) whole.push_back(i);
   }
   for (const std::size_t i : decision.to_replace) {
-    Request request{.step = Step::kReplace,
-                    .members = MembersAt(whole),
-                    .ignored = options_.ignored,
-                    .is_forced = decision.members[i].has_gone_back};
-    // The data of a cluster that nothing here knows can be that of a stranger's member.
-    if (decision.members[i].is_related) request.ignored.emplace_back(restore::kOtherCluster);
+    const Request request{.step = Step::kReplace,
+                          .members = MembersAt(whole),
+                          .ignored = options_.ignored,
+                          .is_forced = decision.members[i].has_gone_back,
+                          .is_related = decision.members[i].is_related};
     WARDEN_RETURN_IF_ERROR(RunOnAll("Replace " + fleet_.member(i).Label(), {i}, [&](std::size_t) {
       return fleet_.Ask(i, request, {.shows_steps = true}).status();
     }));

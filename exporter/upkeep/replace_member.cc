@@ -269,6 +269,7 @@ Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, con
   WARDEN_ASSIGN_OR_RETURN(
       options.target,
       FindReplaceTarget(command.request, look, machine::FindInstalled(files, search), files));
+  options.target.has_predecessors_data = command.has_predecessors_data;
   const ReplaceTarget& found = options.target;
   const auto say = [&](const std::string& line) { progress.Step(line); };
   const machine::NodeTools node_tools{files, clock, *probes, resolver, say, stop, options.timeout};

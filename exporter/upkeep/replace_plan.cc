@@ -99,7 +99,7 @@ Result<FoundFault> FindFault(const Look& look, const ReplaceTarget& target, bool
   const bool is_here =
       member != nullptr && target.replaces.empty() &&
       (etcd.peer_urls.empty() || tools.is_same_place(member->peer_urls, etcd.peer_urls));
-  if (!is_here && !target.is_manual) {
+  if (!is_here && !target.is_manual && !target.has_predecessors_data) {
     WARDEN_RETURN_IF_ERROR(CheckBelongs(look, etcd, trusts_machine, tools));
   }
   if (member == nullptr) return FoundFault{Fault::kRemoved, "the cluster has no such member"};

@@ -27,6 +27,9 @@ struct ReplaceTarget {
   std::string replaces = {};  // the old member if it is not this etcd: its name or id, as given
   bool is_manual = false;
   std::string remark = {};  // why the replacement is manual, if the user has not asked for that
+  // The caller knows that the data of this etcd belongs to a cluster that this cluster has
+  // replaced.
+  bool has_predecessors_data = false;
 };
 
 // Fails if the member is unknown, or if settings of this machine that may be its own are unknown.
