@@ -5,7 +5,7 @@ from random import Random
 
 from campaigns.installation import Installation
 
-# What can happen to a member, with its weight.
+# The damages of a member, with their weights.
 DAMAGES = {
     "none": 3,
     "stopped": 4,
@@ -32,6 +32,7 @@ class Disaster:
     is_installed: bool = True
     uses_sudo: bool = False
     undoes: bool = False
+    tries_other_commands: bool = False  # afterwards
     has_return: bool = False  # machines that were declared gone come back afterwards
 
     player = "campaigns.disaster_play"

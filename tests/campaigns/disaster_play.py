@@ -235,6 +235,45 @@ class Play:
             found = member.connect().call("kv/range", key="YQ==")
             self.report.judge("return", None if "kvs" in found else f"{member} has old data")
 
+    def check_other_commands(self) -> None:
+        """The other commands that use ssh, an unknown host key, and two operators at once."""
+        judge, (first, second, _) = self.report.judge, self.cluster.members
+        program = ("env", "--chdir=/tmp", f"ETCD_WARDEN_CONFIG={self.warden.config}", "etcd-warden")
+
+        def begin(*words: str) -> Job:
+            return self.warden.machine.begin(
+                *program, *words, "--yes", f"--ssh-config={ssh.CONFIG}"
+            )
+
+        def expect(has_key: bool, *words: str) -> None:
+            result = begin(*words).finish()
+            wait_until(second.connect().revision, START_LIMIT, f"{second} answers")
+            found = "kvs" in second.connect().call("kv/range", key="Yg==")
+            judge(
+                " ".join(words[:2]), None if (result.code, found) == (0, has_key) else str(result)
+            )
+
+        self.warden.run("restore", "plan", "latest", "--output=/tmp/plan.json")
+        first.connect().call("kv/put", key="Yg==")
+        expect(False, "restore", "run", "--plan=/tmp/plan.json", "--all-members")
+        expect(True, "restore", "undo", "--all-members")
+        second.erase()
+        expect(True, "member", "replace", second.name, "--remote")
+        known, inode = ssh.KNOWN_HOSTS.read_text(), first.database.stat().st_ino
+        ssh.KNOWN_HOSTS.write_text("")
+        result = begin("recover", "--from=latest").finish()
+        is_refused = "Host key" in result.err and first.database.stat().st_ino == inode
+        judge("host-key", None if is_refused and not ssh.KNOWN_HOSTS.read_text() else str(result))
+        ssh.KNOWN_HOSTS.write_text(known)
+        for member in (first, second):
+            member.erase()
+        results = [job.finish() for job in [begin("recover"), begin("recover")]]
+        rebuilds = sum("Stop the old cluster" in each.out for each in results)
+        is_right = rebuilds <= 1 and all(
+            r.code == 0 or "another recovery" in r.err for r in results
+        )
+        judge("one-operator", None if is_right else ", ".join(map(str, results)))
+
     def run(self) -> None:
         self.kept, self.said = 0, ""
         self.inodes = {each: each.database.stat().st_ino for each in self.cluster.members}
@@ -256,6 +295,8 @@ class Play:
             self.check_result(newest)
             if self.disaster.has_return:
                 self.check_return()
+            if self.disaster.tries_other_commands:
+                self.check_other_commands()
             if self.disaster.undoes:
                 self.check_undo(newest)
 

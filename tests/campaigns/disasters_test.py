@@ -10,6 +10,7 @@ from campaigns.installation import Installation
 SECURED = Installation(members=3, version="3.5", tls=True, auth=True, encrypted=True, signed=True)
 NEW = Installation(members=3, version="3.7")
 DISASTERS = {
+    "only stopped": (Disaster(("stopped",) * 3, tries_other_commands=True), "start"),
     "all data lost": (Disaster(("erased",) * 3, is_installed=False, uses_sudo=True), "restore"),
     "all begun again": (Disaster(("restarted-empty",) * 3, NEW), "restore"),
     "two of three lost": (Disaster(("erased", "none", "erased"), SECURED), "rebuild"),
