@@ -232,7 +232,7 @@ warden_module(recover
   LAYER procedures
   USES archive backup base config datadir drill etcd machine mvcc recovery_point remote restore upkeep
   SOURCES agent.cc assess.cc decide.cc facts.cc fleet.cc look.cc member_steps.cc planning.cc proposal.cc
-          recovery.cc request.cc salvage.cc stages.cc stored.cc survey.cc)
+          recovery.cc request.cc salvage.cc situation.cc stages.cc stored.cc survey.cc)
 
 warden_module(health
   LAYER findings

@@ -14,6 +14,8 @@
 #include "exporter/recover/member_steps.h"
 #include "exporter/recover/salvage.h"
 #include "exporter/remote/link.h"
+#include "exporter/upkeep/claim.h"
+#include "exporter/upkeep/member_change.h"
 #include "exporter/upkeep/replace_member.h"
 
 namespace warden::recover {
@@ -22,6 +24,7 @@ namespace {
 constexpr const char* kStateDirectory = "/var/lib/etcd-warden-recover";
 // The lock must work on a full disk, too.
 constexpr const char* kLockDirectory = "/run/etcd-warden-recover";
+constexpr Seconds kAwaitedAgeMax{24 * 3600};
 
 // A step continues when its lines cannot be sent.
 class LinkProgress final : public ProgressSink {
@@ -65,6 +68,7 @@ class Agent {
  private:
   machine::PreflightTools Preflight() { return {files_, clock_, resolver_, stop_}; }
   Files::Path JournalFile() const { return directory_ / "journal.json"; }
+  Files::Path AwaitedFile() const { return directory_ / "awaited.json"; }
   Files::Path Work() const { return directory_ / "work"; }
 
   Status Change(const Request& request, const etcd::ClusterOptions& access) {
@@ -79,6 +83,12 @@ class Agent {
       case Step::kShowLog:
         steps.ShowLog();
         return {};
+      case Step::kAwait:
+        if (request.members.empty()) return RemoveIfThere(files_, AwaitedFile());
+        WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory_));
+        return SaveRecord(files_, AwaitedFile(), AwaitedMembers{clock_.Now(), request.members});
+      case Step::kRemove:
+        return Remove(request.member, access);
       case Step::kReplace:
       case Step::kPreviewReplace:
         return Replace(request, access);
@@ -120,6 +130,9 @@ class Agent {
     const Result<Journal> journal = LoadRecord<Journal>(files_, JournalFile());
     if (!journal.ok() && journal.error().code() != Code::kNotFound) return journal.error();
     if (journal.ok()) facts.journal = journal_ = *journal;
+    const auto awaited = LoadRecord<AwaitedMembers>(files_, AwaitedFile());
+    if (awaited.ok() && clock_.Now() - awaited->since < kAwaitedAgeMax)
+      facts.awaited = awaited->members;
     return WriteRecord(facts);
   }
 
@@ -151,6 +164,24 @@ class Agent {
     }
     if (!endpoints.empty()) access.endpoints = std::move(endpoints);
     return access;
+  }
+
+  Status Remove(const Member& own, const etcd::ClusterOptions& access) {
+    const auto cluster = etcd::MakeCluster(access, clock_);
+    const auto calls = etcd::MakeUpkeep(access, clock_);
+    const upkeep::MemberTools tools{.cluster = *cluster,
+                                    .upkeep = *calls,
+                                    .clock = clock_,
+                                    .say = [&](const std::string& line) { progress_.Step(line); },
+                                    .stop = stop_,
+                                    .timeout = timeout_};
+    WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(tools).LookNow());
+    const etcd::Member* listed = look.FindAt(own.peer_urls);
+    if (listed == nullptr) return {};
+    const upkeep::MemberChange change{.member = FormatId(listed->id)};
+    WARDEN_ASSIGN_OR_RETURN(const upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
+    const auto lock = upkeep::MakeMemberLock(access, clock_);
+    return upkeep::ExecuteChange(change, plan, tools, *lock, progress_).status();
   }
 
   Status Replace(const Request& request, const etcd::ClusterOptions& access) {

@@ -252,16 +252,18 @@ class Assessor {
     for (std::size_t i = 0; i < all_.size() && !list.empty(); ++i) {
       const MemberFacts& member = all_[i];
       Assessment& assessment = result_.members[i];
-      assessment.is_related = IsKnown(ClusterOf(i));
+      assessment.is_related = IsKnown(ClusterOf(i)) || member.is_awaited;
       assessment.is_learner = IsListed(list, member.member) && !IsVoter(list, member.member);
       if (IsListed(list, member.member)) continue;
       if (!is_certain && (HasUsableData(assessment) || assessment.has_gone_back)) {
         assessment.is_learner = member.member.is_learner;
         list.push_back(member.member);
-      } else if (!member.is_named && !(member.machine && member.machine->is_being_replaced)) {
+      } else if (!member.is_named && !member.is_awaited &&
+                 !(member.machine && member.machine->is_being_replaced)) {
         assessment = {Condition::kOutside};
       } else if (HasUsableData(assessment)) {
-        assessment = {Condition::kLost, "the cluster has removed this member"};
+        assessment.condition = Condition::kLost;
+        assessment.why = "the cluster has removed this member";
       }
     }
     result_.quorum = QuorumOf(list);

@@ -96,8 +96,29 @@ class Decider {
     }
   }
 
+  // Whether ssh reaches other machines, and all of them drop the packets of this machine.
+  bool IsCutOff(std::size_t own) const {
+    const std::vector<std::string>& silent = all_[own].view.silent;
+    const auto is_other = [&](const MemberFacts& each) {
+      return each.machine && &each != &all_[own];
+    };
+    return !wishes_.ignores_network && std::ranges::any_of(all_, is_other) &&
+           std::ranges::all_of(all_, [&](const MemberFacts& each) {
+             const auto& urls = each.member.peer_urls;
+             return !is_other(each) || std::ranges::find_first_of(urls, silent) != urls.end();
+           });
+  }
+  bool RefuseIfCutOff(std::size_t i) {
+    if (!IsCutOff(i)) return false;
+    Refuse(all_[i].Label() +
+           " has no connection to the peer URLs of the other members; check the network and the "
+           "firewall, or add --ignore address");
+    return true;
+  }
+
   // Returns whether the member has an obstacle.
   bool AddObstaclesOf(std::size_t i) {
+    if (cluster_.members[i].condition != Condition::kWorks && RefuseIfCutOff(i)) return true;
     for (const std::string& each : all_[i].view.obstacles) Refuse(all_[i].Label() + ": " + each);
     return !all_[i].view.obstacles.empty();
   }
@@ -147,11 +168,12 @@ class Decider {
     for (const std::size_t i : With({Condition::kStopped})) {
       if (!AddObstaclesOf(i)) decision_.to_start.push_back(i);
     }
-    const std::size_t able =
-        CountVoters(With({Condition::kRuns})) + CountVoters(decision_.to_start);
+    std::vector<std::size_t> running = With({Condition::kRuns});
+    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i); });
+    const std::size_t able = CountVoters(running) + CountVoters(decision_.to_start);
     const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= cluster_.quorum);
     if (!gets_quorum) decision_.to_start.clear();
-    if (has_quorum || able >= cluster_.quorum) ExplainRunning(has_quorum || !gets_quorum);
+    ExplainRunning(has_quorum || (!gets_quorum && able >= cluster_.quorum));
     for (const std::size_t i : With({Condition::kUnknown})) {
       RefuseUnknown(i, "run `etcd-warden recover` on its machine");
     }
@@ -179,7 +201,7 @@ class Decider {
   void ExplainRunning(bool should_work) {
     const bool has_mismatch = situation_.hashes && !situation_.hashes->mismatched.empty();
     for (const std::size_t i : With({Condition::kRuns})) {
-      if (should_work && !has_mismatch) Explain(i);
+      if ((should_work || IsCutOff(i)) && !has_mismatch) Explain(i);
     }
     for (const std::size_t i : With({Condition::kWorks})) {
       const LiveMember* live = situation_.LiveOf(all_[i]);
@@ -195,6 +217,7 @@ class Decider {
       if (condition == Condition::kOutside || condition == Condition::kGone) continue;
       if (member.machine && (condition != Condition::kUnknown || wishes_.names_state)) {
         decision_.to_restore.push_back(i);
+        RefuseIfCutOff(i);
         continue;
       }
       if (!member.machine) cluster_.members[i].why = member.failure;

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/recover/facts.h"
+#include "exporter/recover/situation.h"
 
 namespace warden::recover {
 
@@ -40,6 +40,7 @@ struct Assessment {
 struct Wishes {
   bool names_state = false;      // the operator has chosen what to restore
   std::string from_member = {};  // the operator has chosen the data of this member
+  bool ignores_network = false;
 };
 
 struct Decision {

@@ -59,6 +59,11 @@ void Journal::ListFields(RecordFields& fields) {
   fields("was_running", was_running);
 }
 
+void AwaitedMembers::ListFields(RecordFields& fields) {
+  fields("since", since);
+  fields("members", members);
+}
+
 void MemberData::ListFields(RecordFields& fields) {
   fields("state", Named{state, DataStateName, DataState::kDamaged});
   fields("fault", fault);
@@ -84,6 +89,7 @@ void MachineFacts::ListFields(RecordFields& fields) {
   fields("free_bytes", free_bytes);
   fields("data", data);
   fields("journal", journal);
+  fields("awaited", awaited);
 }
 
 void LiveMember::ListFields(RecordFields& fields) {
@@ -111,6 +117,7 @@ void LiveView::ListFields(RecordFields& fields) {
   fields("members", members);
   fields("failure", failure);
   fields("listening", listening);
+  fields("silent", silent);
   fields("obstacles", obstacles);
   fields("certificate", certificate);
 }
@@ -119,29 +126,6 @@ void HashVerdict::ListFields(RecordFields& fields) {
   fields("mismatched", mismatched);
   fields("is_disputed", is_disputed);
   fields("failure", failure);
-}
-
-std::string MemberFacts::Label() const {
-  if (!member.name.empty()) return ToSingleLine(member.name, 64);
-  return member.id != 0 ? FormatId(member.id) : host;
-}
-
-const LiveView* Situation::ViewOf(const MemberFacts& member) const {
-  // A member that has founded a cluster of its own tells its list only to its own machine.
-  std::vector<const LiveView*> views = {&member.view, &own_view};
-  for (const MemberFacts& each : members) views.push_back(&each.view);
-  const LiveView* answered = nullptr;
-  for (const LiveView* view : views) {
-    const LiveMember* live = view->Find(member.member);
-    if (live != nullptr && live->works) return view;
-    if (live != nullptr && live->answers && answered == nullptr) answered = view;
-  }
-  return answered;
-}
-
-const LiveMember* Situation::LiveOf(const MemberFacts& member) const {
-  const LiveView* view = ViewOf(member);
-  return view == nullptr ? nullptr : view->Find(member.member);
 }
 
 }  // namespace warden::recover

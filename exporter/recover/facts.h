@@ -1,5 +1,4 @@
-// The facts of a recovery about machines, members and backups. Plain values; the records travel
-// between the machines.
+// The facts of one machine, as records that travel between the machines.
 #pragma once
 
 #include <cstdint>
@@ -54,6 +53,15 @@ struct Journal {
   void ListFields(RecordFields& fields);
 };
 
+// Members that a recovery removes from the cluster in order to add them again. Each machine keeps
+// the list, so that the next run does not forget them.
+struct AwaitedMembers {
+  WallTime since{};
+  Members members;
+
+  void ListFields(RecordFields& fields);
+};
+
 enum class DataState : std::uint8_t { kUnknown, kWhole, kLost, kDamaged };
 std::string_view DataStateName(DataState state);
 
@@ -85,6 +93,7 @@ struct MachineFacts {
   std::optional<std::uint64_t> free_bytes;
   MemberData data;
   std::optional<Journal> journal;
+  Members awaited;
 
   void ListFields(RecordFields& fields);
 };
@@ -106,6 +115,7 @@ struct LiveView {
   std::string failure;              // then says why
   // The peer URLs of other members that accept a connection.
   std::vector<std::string> listening;
+  std::vector<std::string> silent;  // these neither accept nor refuse it
   // Why the etcd of this machine would not start, each with its remedy.
   std::vector<std::string> obstacles;
   std::string certificate;  // the verdict of the preflight about its peer certificate
@@ -121,43 +131,6 @@ struct HashVerdict {
   std::string failure;       // why not all members were compared
 
   void ListFields(RecordFields& fields);
-};
-
-// The newest state of one history in the backup directory or at a destination.
-struct StoredState {
-  std::string destination;   // empty: the backup directory
-  std::string failure = {};  // the place has no state; the other fields are empty then
-  std::uint64_t cluster_id = 0;
-  std::int64_t revision = 0;
-  WallTime time{};
-  std::string backup_id = {};  // of the newest backup of this history
-  bool has_archive = false;    // the archive leads beyond this backup
-  bool is_latest = false;      // no later history is at this place
-  Members members = {};
-};
-
-struct MemberFacts {
-  Member member;
-  std::string host = {};  // the target of ssh; empty: this machine
-  bool is_named = false;  // by --host
-  bool is_gone = false;
-  std::string failure = {};  // why there are no facts
-  std::optional<MachineFacts> machine = {};
-  LiveView view = {};
-
-  std::string Label() const;
-};
-
-struct Situation {
-  std::vector<MemberFacts> members;
-  LiveView own_view = {};  // from the machine of the operator
-  std::optional<HashVerdict> hashes = {};
-  std::vector<StoredState> states = {};  // of each place the newest history first
-  WallTime now{};
-
-  // The view with the best evidence about the member; nullptr if it has answered in none.
-  const LiveView* ViewOf(const MemberFacts& member) const;
-  const LiveMember* LiveOf(const MemberFacts& member) const;
 };
 
 }  // namespace warden::recover

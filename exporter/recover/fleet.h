@@ -10,6 +10,7 @@
 
 #include "exporter/recover/options.h"
 #include "exporter/recover/request.h"
+#include "exporter/recover/situation.h"
 #include "exporter/remote/connection.h"
 
 namespace warden::recover {

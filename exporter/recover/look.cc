@@ -209,6 +209,7 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
   const auto listeners = restore::AskUrls(conditions.other_peer_urls,
                                           {tools.files, tools.resolver, tools.clock, tools.stop});
   if (listeners.ok()) view.listening = listeners->answered;
+  if (listeners.ok()) view.silent = listeners->silent;
   for (const Finding& each : machine::CheckStart(etcd, conditions, tools)) {
     if (each.subject == machine::kCertificateCheck) view.certificate = SeverityName(each.severity);
     if (each.severity == Severity::kError ||

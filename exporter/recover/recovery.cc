@@ -51,7 +51,8 @@ Recovery::Recovery(const Options& options, const Tools& tools, std::unique_ptr<F
     : options_(options),
       tools_(tools),
       fleet_(std::move(fleet)),
-      decision_(Decide(fleet_->situation(), {options.names_state(), options.from_member})) {
+      decision_(Decide(fleet_->situation(), {options.names_state(), options.from_member,
+                                             std::ranges::count(options.ignored, "address") > 0})) {
   FindJournal();
 }
 

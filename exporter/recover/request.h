@@ -20,6 +20,8 @@ enum class Step : std::uint8_t {
   kCompare,  // returns a HashVerdict
   kStart,    // starts etcd on the data that it has, and does not wait
   kShowLog,
+  kAwait,   // stores the AwaitedMembers
+  kRemove,  // removes the member of this machine from the cluster
   kReplace,
   kPreviewReplace,
   kSalvage,  // sends a snapshot of the data of the member before its result

@@ -87,26 +87,46 @@ Status Stages::Replace(const Decision& decision) {
   for (std::size_t i = 0; i < decision.members.size(); ++i) {
     if (decision.members[i].condition <= Condition::kStopped) whole.push_back(i);
   }
-  for (const std::size_t i : decision.to_replace) {
+  const Indexes& lost = decision.to_replace;
+  Indexes reached = lost;
+  std::ranges::copy_if(whole, std::back_inserter(reached),
+                       [&](std::size_t i) { return fleet_.member(i).machine.has_value(); });
+  const auto await = [&](const Indexes& members) {
+    return Fleet::ForAll(reached, [&](std::size_t i) {
+      return fleet_.Ask(i, {.step = Step::kAwait, .members = MembersAt(members)}).status();
+    });
+  };
+  // Most versions of etcd add no member while another voter is down.
+  if (lost.size() > 1) WARDEN_RETURN_IF_ERROR(await(lost));
+  for (std::size_t later = 1; later < lost.size(); ++later) {
+    const std::size_t i = lost[later];
+    WARDEN_RETURN_IF_ERROR(
+        RunOnAll("Remove " + fleet_.member(i).Label() + " until its turn", {i}, [&](std::size_t) {
+          return fleet_.Ask(i, {.step = Step::kRemove, .members = MembersAt(whole)}).status();
+        }));
+  }
+  for (const std::size_t i : lost) {
     const Request request{.step = Step::kReplace,
                           .members = MembersAt(whole),
                           .ignored = options_.ignored,
                           .is_forced = decision.members[i].has_gone_back,
-                          .is_related = decision.members[i].is_related};
+                          .is_related = decision.members[i].is_related || i != lost.front()};
     WARDEN_RETURN_IF_ERROR(RunOnAll("Replace " + fleet_.member(i).Label(), {i}, [&](std::size_t) {
       return fleet_.Ask(i, request, {.shows_steps = true}).status();
     }));
   }
-  return {};
+  return lost.empty() ? Status() : await({});
 }
 
 Request Stages::RequestFor(Step step, std::size_t member, const Decision& decision,
                            const Journal& journal) const {
   Request request{.step = step, .journal = journal, .ignored = options_.ignored};
-  // The operator has seen that this data is lost, or has passed this check before the first stage.
+  // The operator has seen that this data is lost, or the checks have passed before the first stage.
   const Assessment& found = decision.members[member];
-  if (journal.stage != Stage::kPrepared || found.condition == Condition::kLost ||
-      (found.is_related && options_.source.source.empty() && !options_.plan)) {
+  const bool is_settled = journal.stage != Stage::kPrepared || found.condition == Condition::kLost;
+  const bool is_from_elsewhere = options_.plan || !options_.source.source.empty();
+  if (is_settled) request.ignored.emplace_back(restore::kLogElsewhere);
+  if (is_settled || (found.is_related && !is_from_elsewhere)) {
     request.ignored.emplace_back(restore::kOtherCluster);
   }
   return request;

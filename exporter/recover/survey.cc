@@ -122,6 +122,11 @@ class Surveyor {
       if (plan.ok() && machine.journal->is_unfinished()) Add(ParseMembers(plan->InitialCluster()));
     }
     Add(machine.data.members);
+    Add(machine.awaited);
+    for (MemberFacts& each : all_) {
+      const auto is_same = [&](const Member& other) { return IsSameMember(other, each.member); };
+      each.is_awaited = each.is_awaited || std::ranges::any_of(machine.awaited, is_same);
+    }
     const bool has_list = std::ranges::any_of(all_, [](const MemberFacts& each) {
       return each.machine && each.machine->data.members.size() > 1;
     });

@@ -287,8 +287,9 @@ class Play:
                 time.sleep(3)
             result = self.recover(self.disaster.kills_after)
             for _ in self.cluster.members:
-                if result.code != 0 and self.cure(result):
-                    result = self.recover()
+                if result.code == 0 or not self.cure(result):
+                    break
+                result = self.recover()
             if not self.report.judge("recovered", None if result.code == 0 else str(result)):
                 return
             self.report.passed[f"way-{json.loads(result.out)['way']}"] += 1

@@ -224,6 +224,25 @@ TEST_F(DecideTest, AMemberThatWouldNotStartAgainIsAFault) {
   EXPECT_TRUE(Refuses("expired"));
 }
 
+TEST_F(DecideTest, AMachineBehindAFirewallIsNeitherCountedNorRestored) {
+  Lose({2});
+  At(0).machine.value().is_running = true;
+  At(0).view.silent = {"http://b:2380", "http://c:2380"};
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("a has no connection"));
+  EXPECT_EQ(Choose({.names_state = true}), Way::kNone);
+  EXPECT_EQ(Choose({.names_state = true, .ignores_network = true}), Way::kRestore);
+}
+
+TEST_F(DecideTest, AMemberThatAnInterruptedRunHasRemovedIsNotForgotten) {
+  Data(0).members = Data(1).members = {list_[0], list_[1]};
+  Lose({2});
+  Work({0, 1});
+  EXPECT_EQ(Choose(), Way::kNone);
+  At(2).is_awaited = true;
+  EXPECT_EQ(Choose(), Way::kReplace);
+}
+
 TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   Lose({0, 1, 2});
   EXPECT_EQ(Choose(), Way::kNone);

@@ -1,0 +1,30 @@
+#include "exporter/recover/situation.h"
+
+#include "exporter/base/text.h"
+
+namespace warden::recover {
+
+std::string MemberFacts::Label() const {
+  if (!member.name.empty()) return ToSingleLine(member.name, 64);
+  return member.id != 0 ? FormatId(member.id) : host;
+}
+
+const LiveView* Situation::ViewOf(const MemberFacts& member) const {
+  // A member that has founded a cluster of its own tells its list only to its own machine.
+  std::vector<const LiveView*> views = {&member.view, &own_view};
+  for (const MemberFacts& each : members) views.push_back(&each.view);
+  const LiveView* answered = nullptr;
+  for (const LiveView* view : views) {
+    const LiveMember* live = view->Find(member.member);
+    if (live != nullptr && live->works) return view;
+    if (live != nullptr && live->answers && answered == nullptr) answered = view;
+  }
+  return answered;
+}
+
+const LiveMember* Situation::LiveOf(const MemberFacts& member) const {
+  const LiveView* view = ViewOf(member);
+  return view == nullptr ? nullptr : view->Find(member.member);
+}
+
+}  // namespace warden::recover
