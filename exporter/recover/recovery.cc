@@ -281,6 +281,7 @@ Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
   for (const MemberFacts& each : all) {
     if (&each != &*found) request.members.push_back(each.member);
   }
+  request.members.push_back(found->member);
   const auto index = static_cast<std::size_t>(found - all.begin());
   if (options.is_preview || confirm) {
     WARDEN_RETURN_IF_ERROR(fleet->Ask(index, request, {.shows_steps = true}).status());

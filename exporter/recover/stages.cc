@@ -106,6 +106,7 @@ Status Stages::Replace(const Decision& decision) {
         }));
   }
   for (const std::size_t i : lost) {
+    whole.push_back(i);  // a password goes only to endpoints that are named
     const Request request{.step = Step::kReplace,
                           .members = MembersAt(whole),
                           .ignored = options_.ignored,
