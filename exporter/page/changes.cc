@@ -128,7 +128,7 @@ Html ChangesPart(const Cluster& cluster, const Reader& reader) {
   std::vector<archive::Incident> incidents = cluster.changes->incidents;
   std::ranges::reverse(incidents);
   // Routine deletions give way first.
-  std::ranges::stable_partition(incidents, std::not_fn(&archive::Incident::is_routine));
+  std::ranges::stable_sort(incidents, {}, &archive::Incident::is_routine);
   incidents.resize(std::min(incidents.size(), kIncidentsShown));
   std::ranges::stable_sort(incidents, std::greater(), &archive::Incident::first_revision);
   Html list;
