@@ -142,8 +142,10 @@ class Agent {
     const SteadyTime end = clock_.Steady() + remote::kSilenceMax + Seconds(10);
     for (int tries = 0;; ++tries) {
       auto lock = files_.Lock(path);
-      if (lock.ok()) lock_ = *std::move(lock);
-      if (lock_ != nullptr) return {};
+      if (lock.ok()) {
+        lock_ = *std::move(lock);
+        return {};
+      }
       if (lock.error().code() != Code::kFailedPrecondition) return lock.error();
       if (tries == 0) progress_.Note("another recovery uses this machine; waiting for its end");
       if (clock_.Steady() >= end || stop_.stop_requested()) {

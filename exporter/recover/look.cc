@@ -122,6 +122,7 @@ Result<machine::InstalledEtcd> FindOwnEtcd(const Member& member,
   const auto best = std::ranges::max_element(installed, {}, rank);
   if (best != installed.end() && rank(*best) > 0) return *best;
   std::vector<std::string> others;
+  others.reserve(installed.size());
   for (const machine::InstalledEtcd& etcd : installed) {
     others.push_back(etcd.source + (etcd.unknown.empty()
                                         ? " is the member " + MemberOf(etcd).name

@@ -25,7 +25,8 @@ restore::PlanOptions PlanOptionsOf(const Situation& situation, const Decision& d
   for (const std::size_t i : decision.to_restore) {
     const MachineFacts& machine = situation.members[i].machine.value();
     const std::string& name = machine.member.name;
-    for (const std::string& url : machine.member.peer_urls) entries.push_back(name + "=" + url);
+    for (const std::string& url : machine.member.peer_urls)
+      entries.push_back(Join({name, url}, "="));
     wishes.data_dirs.by_name[name] = machine.data_dir;
     if (machine.wal_dir) wishes.wal_dirs.by_name[name] = *machine.wal_dir;
     wishes.is_kubernetes = wishes.is_kubernetes || machine.is_pod;
@@ -51,8 +52,9 @@ Status CheckNoMemberIsMissed(const Situation& situation, const Decision& decisio
     if (is_known || member.name.empty() || restore::StandsApart(plan)) continue;
     const std::string name = ToSingleLine(member.name, 64);
     return {Code::kFailedPrecondition,
-            "the snapshot has the member " + name + ", whose machine is unknown; add --host " +
-                name + "=SSH-TARGET, and also --gone " + name + " if the machine is lost"};
+            Join({"the snapshot has the member ", name, ", whose machine is unknown; add --host ",
+                  name, "=SSH-TARGET, and also --gone ", name, " if the machine is lost"},
+                 "")};
   }
   return {};
 }
