@@ -26,8 +26,10 @@ constexpr std::array<OldFlag, 6> kOldFlags = {{{"--plan", "--dry-run"},
 
 constexpr std::size_t kTimeWordsMax = 3;  // "2026-12-24 10:15 UTC" without quotes
 
-bool IsTimeFlag(std::string_view name) {
-  return name == "--at-time" || name == "--since" || name == "--until";
+// The name does not tell: the --until of `restore run` takes a step.
+bool IsTimeFlag(const CLI::App& app, const std::string& name) {
+  const CLI::Option* option = app.get_option_no_throw(name);
+  return option != nullptr && option->get_type_name().starts_with("TIME");
 }
 
 std::vector<const CLI::App*> CommandsBelow(const CLI::App& app) {
@@ -130,12 +132,12 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
                           i + 1 < words.size() && !words[i + 1].starts_with('-');
     if (has_name && app.get_option_no_throw(name) != nullptr) attached = "=" + words[++i];
     // Without this, CLI11 would take the word after "--prefix=" as the value.
-    const bool is_split = TakesValue(app, name) && (attached == "=" || IsTimeFlag(name));
+    const bool is_split = TakesValue(app, name) && (attached == "=" || IsTimeFlag(app, name));
     line.words.push_back(is_split ? name : name + attached);
     if (!is_split && (!attached.empty() || !TakesValue(app, name))) continue;
     if (attached.empty() && ++i == words.size()) break;
     if (!attached.empty()) words[i] = attached.substr(1);
-    if (!IsTimeFlag(name)) {
+    if (!IsTimeFlag(app, name)) {
       line.words.push_back(words[i]);
       continue;
     }

@@ -84,6 +84,7 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
             "restore check --timeout 0 --command-timeout 1s"},
            {"--cluster endpoint health", "endpoint health --cluster"},
            {"keys top --since 2h", "keys top --since 2026-12-24T10:00:00.000Z"},
+           {"restore run --until=stopped", "restore run --until=stopped"},
            {"defrag --cluster prod", "defrag --cluster=prod"},
            {"endpoint --cluster status", "endpoint status --cluster"},
            {"keys restore --prefix= --apply", "keys restore --prefix  --apply"}}) {
