@@ -134,8 +134,13 @@ std::optional<RpcError> CallAs(Connections& connections, TokenCache& tokens, Con
     grpc::ClientContext context;
     Prepare(context, deadline.at - connections.clock().Steady(), token.text);
     const std::stop_callback cancel(deadline.stop, [&context] { context.TryCancel(); });
-    const grpc::Status status = call(context);
+    grpc::Status status = call(context);
     if (status.ok()) return std::nullopt;
+    // etcd cancels a call whose time is over, and this can arrive before gRPC's own timeout.
+    if (status.error_code() == grpc::StatusCode::CANCELLED && !deadline.stop.stop_requested() &&
+        connections.clock().Steady() >= deadline.at) {
+      status = {grpc::StatusCode::DEADLINE_EXCEEDED, ""};
+    }
     RpcError error = Classify(status, connection.endpoint);
     connections.memory().SawFailure(error.reason);
     if (error.reason == Reason::kDns) connection.unresolved = true;
