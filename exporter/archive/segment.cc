@@ -191,7 +191,10 @@ std::size_t Segment::ReadFrames() {
       if (At<std::int64_t>(frame->content, 0) != last_ + 1) break;
       ++last_;
       last_at_ = at;
-    } else if (!IsLease(frame->content)) {
+    } else if (IsLease(frame->content)) {
+      leases_.push_back({.lease = At<std::int64_t>(frame->content, 8),
+                         .seconds = At<std::int64_t>(frame->content, 16)});
+    } else {
       break;
     }
     at = next;
@@ -250,18 +253,6 @@ bool Segment::ForEach(const std::function<bool(const ArchivedRevision&)>& visito
   return true;
 }
 
-std::vector<LeaseLife> Segment::leases() const {
-  std::vector<LeaseLife> leases;
-  std::size_t at = kHeaderBytes;
-  while (at < frames_end_) {
-    const std::optional<Frame> frame = FrameAt(at);
-    if (!IsLease(frame->content)) continue;
-    leases.push_back({.lease = At<std::int64_t>(frame->content, 8),
-                      .seconds = At<std::int64_t>(frame->content, 16)});
-  }
-  return leases;
-}
-
 bool Segment::Append(const Segment& next) {
   if (last_ < first() || next.first() != last_ + 1 || next.last_ < next.first()) return false;
   std::size_t at = last_at_;
@@ -270,6 +261,7 @@ bool Segment::Append(const Segment& next) {
   if (!is_linked || next.header_.cluster_id != header_.cluster_id) return false;
   bytes_.resize(frames_end_);
   bytes_.append(next.bytes_, kHeaderBytes, next.frames_end_ - kHeaderBytes);
+  leases_.insert(leases_.end(), next.leases_.begin(), next.leases_.end());
   last_ = next.last_;
   last_at_ = frames_end_ + next.last_at_ - kHeaderBytes;
   frames_end_ = bytes_.size();

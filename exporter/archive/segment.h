@@ -102,7 +102,7 @@ class Segment {
   // Visits the revisions in order until the visitor returns false. Returns whether it always
   // returned true.
   bool ForEach(const std::function<bool(const ArchivedRevision&)>& visitor) const;
-  std::vector<LeaseLife> leases() const;
+  const std::vector<LeaseLife>& leases() const { return leases_; }
 
   // Adds the frames of the next segment, and drops the signature. Returns false if `next` does not
   // continue this segment.
@@ -126,6 +126,7 @@ class Segment {
   std::string bytes_;
   SegmentHeader header_;
   std::int64_t last_ = 0;
+  std::vector<LeaseLife> leases_;
   std::size_t last_at_ = 0;  // where the frame of the last revision begins
   std::size_t frames_end_ = 0;
   std::string digest_;  // keyed, as in the footer

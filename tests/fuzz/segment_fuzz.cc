@@ -25,7 +25,6 @@ void Read(const Segment& segment) {
     return true;
   });
   if (last != segment.last()) std::abort();
-  segment.leases();
 }
 
 }  // namespace
