@@ -123,7 +123,8 @@ std::vector<const SegmentFile*> SegmentCopier::ListPending(const CopiedArchive& 
     std::deque<Chain>& waiting = chains_[chain.id].waiting;
     if (waiting.size() == kWaitingRecordsMax) waiting.pop_back();
     if (!waiting.empty() && waiting.back().covered == chain.covered) waiting.pop_back();
-    waiting.push_back(chain);
+    // A new chain has no period until its first pulse. Such a record tells no time.
+    if (!chain.periods.empty()) waiting.push_back(chain);
     const auto until = state.until.find(chain.id);
     const std::int64_t copied = until == state.until.end() ? 0 : until->second;
     for (const SegmentFile& segment : listing_.SegmentsOf(chain)) {
@@ -259,12 +260,15 @@ bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
   for (const Hole& hole : holes_) {
     if (hole.chain == chain.id) lowest = std::max(lowest, hole.last);
   }
-  const std::vector<backup::Manifest> copies = (*summary)->Expand([&](const backup::Brief& copy) {
-    return copy.revision >= std::max(lowest, chain.lowest_base());
-  });
-  for (const backup::Manifest* base : BackupsOn(chain, state.until.at(chain.id), copies, {})) {
-    if (FirstTimeAfter(*base, chain.periods.back())) based_ = chain.id;
-  }
+  const std::int64_t newest = state.until.at(chain.id);
+  const auto leads_there = [&](const backup::Brief& copy) {
+    if (copy.revision < std::max(lowest, chain.lowest_base()) || copy.revision > newest)
+      return false;
+    const std::vector<backup::Manifest> one = {copy.Expand()};
+    return !BackupsOn(chain, newest, one, {}).empty() &&
+           FirstTimeAfter(one.front(), chain.periods.back());
+  };
+  if (std::ranges::any_of((*summary)->backups, leads_there)) based_ = chain.id;
   return based_ == chain.id;
 }
 

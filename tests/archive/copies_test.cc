@@ -99,6 +99,27 @@ TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
   EXPECT_EQ(*RestoreFromThere(), history_.last());
 }
 
+TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
+  MoveTo("other");
+  SegmentCopier copier(
+      {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
+      destination_);
+  Chain later = store_.List()->chains[0];
+  later.ended.clear();
+  Chain first = later;
+  first.periods.clear();
+  first.covered = {};
+  first.covered_revision = 0;
+  later.covered_revision += 1;  // this revision is still in the open segment
+  for (const Chain& each : {first, later}) {
+    ASSERT_TRUE(store_.Save(each).ok());
+    board_.SetRecorded({.chain = each.id, .covered = each.covered});
+    ASSERT_TRUE(copier.Look({}).ok());
+  }
+  EXPECT_TRUE(std::filesystem::exists(There(0)));
+  EXPECT_TRUE(OpenThere(false)->listing().chains.empty());
+}
+
 TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
   Damage(There(0));
   std::filesystem::remove(There(1));
