@@ -178,6 +178,30 @@ std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
   return last;
 }
 
+std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
+                                             const backup::Summary& summary) {
+  struct Span {
+    const Chain* chain = nullptr;
+    std::int64_t first = 0;
+    std::int64_t last = 0;
+  };
+  std::vector<Span> spans;
+  for (const Chain& chain : archive.listing().chains) {
+    spans.push_back({.chain = &chain,
+                     .first = std::max(chain.lowest_base(), archive.DeletedUntil(chain)),
+                     .last = std::max(archive.listing().NewestOf(chain), chain.covered_revision)});
+  }
+  return summary.Expand([&](const backup::Brief& backup) {
+    // After a restore, all older backups have higher revisions than the new chain.
+    const auto matters = [&backup](const Span& span) {
+      return backup.cluster_id == span.chain->cluster_id && backup.revision >= span.first &&
+             (backup.revision <= span.last || backup.id >= span.chain->id);
+    };
+    return &backup == summary.backups.data() || !backup.holds.empty() ||
+           std::ranges::any_of(spans, matters);
+  });
+}
+
 Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                       const Conditions& conditions) {
   Coverage coverage;

@@ -11,6 +11,7 @@
 
 #include "exporter/archive/reader.h"
 #include "exporter/backup/manifest.h"
+#include "exporter/backup/summary.h"
 
 namespace warden::archive {
 
@@ -55,5 +56,10 @@ std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
 // Whether the clock has shown the same time in both periods.
 bool HaveSameTimes(const Chain& chain, const Period& period, const Chain& other_chain,
                    const Period& other);
+
+// The backups that can matter to the archive: those within its revisions, the pinned backups and
+// the newest one. The manifests of a whole year would take much memory.
+std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
+                                             const backup::Summary& summary);
 
 }  // namespace warden::archive

@@ -208,7 +208,9 @@ Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const Remote
 Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                                       const Deadline& deadline, CheckReport& report) const {
   offsite::DestinationStore store(store_.files(), catalogue_, destination_.name);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.ListAbridged());
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          store.summary().Read(backup::Freshness::kNames));
+  const std::vector<backup::Manifest> copies = SelectRelevant(archive, *summary);
   const std::vector<Range> ranges = FindCoverage(archive, copies).ranges;
   for (const backup::Manifest& listed : copies) {
     if (std::ranges::count(ranges, listed.id, &Range::base) == 0) continue;

@@ -68,7 +68,7 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
     existing.insert(file->name);
     const bool has_time = clock_.Steady() < deadline.at && !deadline.stop.stop_requested();
     if (!file->is_open && has_time && IsDue(file->name)) {
-      const Result<Segment> segment = archive.Read(*file);
+      const Result<Segment> segment = archive.Read(*file, ArchiveReader::Caching::kOff);
       Remember(file->name, segment.status());
       if (segment.ok()) NoteGood(*file, SegmentFacts::Of(*segment));
     }

@@ -74,37 +74,14 @@ Nanoseconds Keeper::Run(const std::stop_token& stop) {
   return std::min(looked_ + interval, *watched_ + kSettingsInterval) - tools_.clock.Steady();
 }
 
-Result<std::vector<backup::Manifest>> Keeper::ListBackups(const ArchiveReader& archive) const {
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::SummaryPtr summary,
-      backup::SummaryCache::Of(tools_.files, tools_.catalogue)->Read(backup::Freshness::kNames));
-  struct Span {
-    const Chain* chain = nullptr;
-    std::int64_t first = 0;
-    std::int64_t last = 0;
-  };
-  std::vector<Span> spans;
-  for (const Chain& chain : archive.listing().chains) {
-    spans.push_back({.chain = &chain,
-                     .first = std::max(chain.lowest_base(), archive.DeletedUntil(chain)),
-                     .last = std::max(archive.listing().NewestOf(chain), chain.covered_revision)});
-  }
-  return summary->Expand([&](const backup::Brief& backup) {
-    // After a restore, all older backups have higher revisions than the new chain.
-    const auto matters = [&backup](const Span& span) {
-      return backup.cluster_id == span.chain->cluster_id && backup.revision >= span.first &&
-             (backup.revision <= span.last || backup.id >= span.chain->id);
-    };
-    return &backup == summary->backups.data() || !backup.holds.empty() ||
-           std::ranges::any_of(spans, matters);
-  });
-}
-
 Status Keeper::Look(const std::stop_token& stop) {
   const Standing standing = tools_.board.Get();
   const DigestKeys keys = tools_.keys();
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store_, nullptr, keys));
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> backups, ListBackups(archive));
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr summary,
+      backup::SummaryCache::Of(tools_.files, tools_.catalogue)->Read(backup::Freshness::kNames));
+  const std::vector<backup::Manifest> backups = SelectRelevant(archive, *summary);
   const Inspection inspection = inspector_.Inspect(
       archive, backups, keys, {.at = tools_.clock.Steady() + kReadingTime, .stop = stop});
   if (stop.stop_requested()) return {};

@@ -76,8 +76,6 @@ class Keeper {
   void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
   Status Carry(const KeepPlan& plan);
-  // Only the backups that can belong to the archive; most are abridged.
-  Result<std::vector<backup::Manifest>> ListBackups(const ArchiveReader& archive) const;
   Status LookAfterChain(const ArchiveReader& archive, const Chain& chain,
                         const Inspection& inspection, bool is_growing, const std::stop_token& stop);
   Status MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,

@@ -131,7 +131,7 @@ Status ArchiveReader::Admit(const Chain& chain) const {
   return proof.status();
 }
 
-Result<Segment> ArchiveReader::Read(const SegmentFile& file) const {
+Result<Segment> ArchiveReader::Read(const SegmentFile& file, Caching caching) const {
   if (const Chain* chain = listing_.Find(file.chain)) WARDEN_RETURN_IF_ERROR(Admit(*chain));
   const auto cached = std::ranges::find(cache_, file.name, &Cached::name);
   Cached read = cached != cache_.end() ? *cached : ReadUncached(file);
@@ -139,7 +139,7 @@ Result<Segment> ArchiveReader::Read(const SegmentFile& file) const {
   const bool is_worth_it = segment.ok() ? segment->size_bytes() >= kCachedBytesMin &&
                                               segment->size_bytes() <= kCachedBytesMax
                                         : segment.error().code() == Code::kDataLoss;
-  if (cached == cache_.end() && is_worth_it && !file.is_open) {
+  if (caching == Caching::kOn && cached == cache_.end() && is_worth_it && !file.is_open) {
     if (cache_.size() == kCachedMax) cache_.pop_front();
     cache_.push_back(read);
   }

@@ -33,6 +33,9 @@ bool IsFaultOfFile(const Status& error);
 // For one thread.
 class ArchiveReader {
  public:
+  // kOff saves memory if the caller reads each segment once.
+  enum class Caching { kOn, kOff };
+
   // `here` or `there` may be null. Both outlive the reader.
   static Result<ArchiveReader> Open(const ArchiveStore* here, RemoteArchive* there,
                                     DigestKeys keys);
@@ -50,7 +53,7 @@ class ArchiveReader {
   std::int64_t DeletedUntil(const Chain& chain) const;
 
   // Prefers the backup directory. Fails as ReadSigned and RemoteArchive::Read.
-  Result<Segment> Read(const SegmentFile& file) const;
+  Result<Segment> Read(const SegmentFile& file, Caching caching = Caching::kOn) const;
   // As ReadIndexTimes; only the backup directory has indexes.
   std::optional<SegmentTimes> GuessTimes(const SegmentFile& file) const;
   // As ReadIndexKeys. nullopt: no index can be trusted, so the segment must be read.

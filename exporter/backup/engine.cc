@@ -321,12 +321,13 @@ Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
 Engine::Failure Engine::PinBefore(Job& job) {
   const Result<WallTime> starts_at = ParseTime(job.trigger.starts_at);
   const WallTime before = starts_at.ok() ? *starts_at : job.created;
-  const Result<Listing> listing = ListAbridged(tools_.files, catalogue_.directory());
-  if (!listing.ok()) return snapshot::TakeError{Stage::kWrite, listing.error()};
-  const auto found = std::ranges::find_if(listing->backups, [&](const Manifest& backup) {
-    return backup.verified() && backup.data_time() < before;
+  const Result<SummaryPtr> summary =
+      SummaryCache::Of(tools_.files, catalogue_.directory())->Read(Freshness::kNames);
+  if (!summary.ok()) return snapshot::TakeError{Stage::kWrite, summary.error()};
+  const auto found = std::ranges::find_if((*summary)->backups, [&](const Brief& backup) {
+    return backup.verified() && backup.Expand().data_time() < before;
   });
-  if (found == listing->backups.end()) {
+  if (found == (*summary)->backups.end()) {
     Note(job, "cannot pin a backup: there is no verified backup from before " + FormatTime(before));
     return std::nullopt;
   }

@@ -236,8 +236,9 @@ Status DestinationCopier::ApplyRetention(const Deadline& deadline) {
 Status DestinationCopier::ForgetAnotherPlace(CopyState& state) {
   const std::string before = state.remote;
   if (before.empty() || before == destination_.remote) return {};
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store_.ListAbridged());
-  for (const backup::Manifest& copy : copies) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
+                          store_.summary().Read(backup::Freshness::kNames));
+  for (const backup::Brief& copy : copies->backups) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));
   tools_.log.Log(
       LogLevel::kInfo, "the destination is at a new place, so all copies are made again",
       {{"etcd_cluster", source_.cluster}, {"destination", destination_.name}, {"before", before}});
