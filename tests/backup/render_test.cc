@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "exporter/backup/resources.h"
 #include "tests/backup/backups.h"
 #include "tests/support/golden.h"
 
@@ -48,6 +49,17 @@ TEST(BackupPages, OneBackup) {
   subject.next_run = subject.now + Seconds(90);
   subject.due = subject.now - Seconds(3600);
   testing::ExpectGoldenPage("backup-one", PageOf(subject));
+}
+
+TEST(BackupPages, ResourcesWithoutPrivateNames) {
+  Manifest backup;
+  for (const char* prefix : {"/registry/pods/", "/named/", "/private/", "/secret/"}) {
+    backup.contents["keys"]["prefixes"].push_back(
+        {{"prefix", prefix}, {"live_keys", 3U}, {"bytes", 700U}});
+  }
+  metrics::Page page;
+  RenderResources(page, "prod", backup, {"/named/"});
+  testing::ExpectGoldenPage("backup-resources", page.Text());
 }
 
 Manifest AttestedManifest(int n) {
