@@ -74,7 +74,8 @@ class Age(ArchiveTest):
 
         def are_merged() -> bool:
             names = list_segments(here)
-            return len(names) < 8 and names == list_segments(far)
+            has_last = any(f"-{log[-1][0]:020}." in name for name in names)
+            return has_last and len(names) < 8 and names == list_segments(far)
 
         wait_until(are_merged, 120, "both places have the same merged segments", [warden])
         self.assertTrue(list((here / "archive" / "index").iterdir()))

@@ -178,7 +178,8 @@ class MemberReplace(VersionTest):
         (first.directory / "etcd.yaml").rename(first.manifests / "etcd.yaml")
         done = self.command.run(*self.flags(nodes, first), "--command-timeout=2s")
         self.assertEqual(1, done.returncode, done.stdout)
-        self.assertIn("restore a backup with `restore plan`", done.stderr)
+        # The advice depends on whether the empty member votes at this moment.
+        self.assertRegex(done.stderr, "has no quorum|takes no writes without this member")
         self.assertFalse(Path(f"{first.member.data}.replace.json").exists())
 
 

@@ -64,6 +64,7 @@ ARCHIVE = [
     blocks("EtcdArchiveCopyFailing", "Diagnosis")[0],
     blocks("EtcdArchiveQuarantined", "Diagnosis")[1],
     blocks("EtcdArchiveQuarantined", "Mitigation")[1],
+    blocks("EtcdMassDeletion", "Impact")[0],
 ]
 APART = [*NO_SPACE, *REPLACE, *RESTORE, *LOST, *DAMAGED, *DRILL_LOG, *RELEASE, *ARCHIVE]
 
@@ -345,13 +346,15 @@ class Archive(RunbookTest):
         )
 
     def test_a_part_is_in_quarantine(self) -> None:
-        look_at_disk, list_copies, find, move = ARCHIVE
+        look_at_disk, list_copies, find, move, list_deletions = ARCHIVE
         keys.fill(self.cluster, 20, 1_000)
         archive = self.backups / "archive"
         copies = self.state / "far" / "archive"
         wait_until(copies.exists, 60, "a segment is copied", watch=[self.warden])
         self.type(look_at_disk)
         self.assertIn(".seg.zst", self.type(list_copies))
+        self.cluster.etcdctl("del", "--prefix", "lab/")
+        wait_until(lambda: "20 keys" in self.type(list_deletions), 60, "the deletion is listed")
         [newest] = archive.glob("*.json")
         now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         ended = {"ended": "other data", "ended_at": now, "quarantined": "other data"}
