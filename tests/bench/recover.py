@@ -30,8 +30,10 @@ def run(lab: Laboratory) -> list[Row]:
         raise LabError(f"{outcome.failures()}; the logs are in {outcome.logs}")
     times = json.loads((outcome.logs / "times.json").read_text())
     shutil.rmtree(outcome.logs)
-    own, peer = (statistics.median(times[name]) for name in ("recover", "script"))
+    own, peer, copies = (statistics.median(times[name]) for name in ("recover", "script", "copies"))
     return [
         Row("recover", figure, f"{own:.1f} s", f"script: {peer:.1f} s", f"{own / peer:.2f}",
             f"<= {BOUND:g}", own / peer <= BOUND),
+        Row("recover", "only scp to the three machines at once", f"{copies:.1f} s",
+            f"script: {peer:.1f} s", f"{copies / peer:.2f}"),
     ]  # fmt: skip

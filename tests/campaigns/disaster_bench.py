@@ -48,6 +48,22 @@ def _await_write(cluster: Cluster, job: Job, began: float) -> float:
     return seconds
 
 
+def _time_copies(cluster: Cluster, warden: Warden, file: Path) -> float:
+    """No way through ssh is faster than bare copies to all machines at once."""
+    began = time.monotonic()
+    jobs = [
+        warden.machine.begin("scp", "-F", ssh.CONFIG, file, f"{each.machine.address}:/var/tmp/bare")
+        for each in cluster.members
+    ]
+    for result in [job.finish() for job in jobs]:
+        if result.code != 0:
+            raise LabError(str(result))
+    seconds = time.monotonic() - began
+    for member in cluster.members:
+        member.machine.must("rm", "/var/tmp/bare")
+    return seconds
+
+
 def measure(plan: Measurement) -> dict[str, list[float]]:
     credentials.create()
     ssh.prepare(is_installed=True, uses_sudo=False)
@@ -82,8 +98,9 @@ def measure(plan: Measurement) -> dict[str, list[float]]:
         "script": lambda: warden.machine.begin("sh", "-ec", script),
         "recover": lambda: warden.begin("recover", "--yes", f"--ssh-config={ssh.CONFIG}"),
     }
-    times: dict[str, list[float]] = {name: [] for name in ways}
+    times: dict[str, list[float]] = {name: [] for name in (*ways, "copies")}
     for _ in range(plan.rounds):
+        times["copies"].append(_time_copies(cluster, warden, file))
         for name, begin in ways.items():
             for member in cluster.members:
                 member.erase()
