@@ -18,7 +18,7 @@ set_tests_properties(deploy.node PROPERTIES LABELS slow)
 
 # The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
-foreach(subject debian manual restore runbooks settings upgrade)
+foreach(subject debian manual recover restore runbooks settings upgrade)
   add_test(NAME deploy.${subject}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
                    --verbose)
