@@ -1,15 +1,15 @@
 #include "exporter/base/interruption.h"
 
+#include <pthread.h>
+
 #include <csignal>
 #include <cstdlib>
-#include <ctime>
 #include <utility>
 
 namespace warden {
 namespace {
 
 constexpr int kSignalled = 128;  // a shell's exit code is this and the signal's number
-constexpr long kLookNanoseconds = 50'000'000;
 
 // One that is blocked is waited for although it is ignored.
 bool IsIgnored(int signal) {
@@ -37,9 +37,8 @@ Interruption::Interruption() {
     const sigset_t waited = Signals();
     bool was_asked = false;
     while (!end.stop_requested()) {
-      const timespec look{.tv_sec = 0, .tv_nsec = kLookNanoseconds};
-      const int signal = sigtimedwait(&waited, nullptr, &look);
-      if (signal < 0) continue;
+      const int signal = sigwaitinfo(&waited, nullptr);
+      if (signal < 0 || end.stop_requested()) continue;
       // The kernel, the shell and sudo may each tell of the end of a terminal.
       if (signal != SIGHUP && std::exchange(was_asked, true)) std::_Exit(kSignalled + signal);
       stop_.request_stop();
@@ -49,6 +48,7 @@ Interruption::Interruption() {
 
 Interruption::~Interruption() {
   thread_.request_stop();
+  pthread_kill(thread_.native_handle(), SIGINT);  // only this thread gets it, and wakes up
   thread_.join();
   const sigset_t signals = Signals();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
