@@ -297,8 +297,10 @@ Result<std::string> Compress(std::string_view bytes) {
 
 Result<std::string> Uncompress(std::string_view file) {
   constexpr std::uint64_t kReservedBytesMax = 32 << 20;
-  std::string bytes;
-  bytes.reserve(std::min(offsite::ContentBytes(file), kReservedBytesMax));
+  std::string bytes(std::min(offsite::ContentBytes(file), kReservedBytesMax), '\0');
+  if (!bytes.empty() && offsite::DecompressExactly(file, bytes)) return bytes;
+  // The file is larger or does not tell its size, or the decompressor names its damage.
+  bytes.clear();
   offsite::Decompressor decompressor([&](std::span<const std::byte> piece) -> Status {
     if (piece.size() > kSegmentBytesMax - bytes.size()) return Damaged("it is too large");
     bytes += AsText(piece);

@@ -64,6 +64,11 @@ std::uint64_t ContentBytes(std::string_view file) {
   return bytes >= ZSTD_CONTENTSIZE_ERROR ? 0 : bytes;
 }
 
+bool DecompressExactly(std::string_view file, std::span<char> content) {
+  return ZSTD_decompress(content.data(), content.size(), file.data(), file.size()) ==
+         content.size();
+}
+
 void Decompressor::Free::operator()(ZSTD_DCtx_s* context) const {
   ZSTD_freeDCtx(context);
 }

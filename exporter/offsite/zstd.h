@@ -49,6 +49,8 @@ class Compressor {
 
 // The size that the first frame claims for its content; 0: unknown.
 std::uint64_t ContentBytes(std::string_view file);
+// Faster than a Decompressor. Returns false if the file is damaged or its content has another size.
+bool DecompressExactly(std::string_view file, std::span<char> content);
 
 // Whole frames, as many as there are. Not thread-safe.
 class Decompressor {
