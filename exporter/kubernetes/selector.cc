@@ -19,15 +19,14 @@ bool Selector::has_whole_namespaces() const {
 
 bool Selector::Matches(std::string_view key) const {
   const auto begins = [&](const std::string& prefix) { return key.starts_with(prefix); };
-  if (empty() || names.contains(key) || std::ranges::any_of(prefixes, begins)) return true;
-  if (namespaces.empty() && std::ranges::none_of(names, CanNameObject)) return false;
+  if (empty() || std::ranges::any_of(prefixes, begins)) return true;
   // A search of the archive asks for millions of keys, and most have another name.
-  const auto has_other_name = [&](std::string_view name) {
-    const std::size_t slash = name.find('/');
-    return CanNameObject(name) && slash != std::string_view::npos &&
-           !key.ends_with(name.substr(slash));
+  const auto ends_otherwise = [&](std::string_view name) {
+    const std::size_t slash = name.rfind('/');
+    return slash != std::string_view::npos && !key.ends_with(name.substr(slash));
   };
-  if (!names.empty() && std::ranges::all_of(names, has_other_name)) return false;
+  if (std::ranges::all_of(names, ends_otherwise) && !has_whole_namespaces()) return false;
+  if (names.contains(key)) return true;
   const std::optional<ObjectKey> object = ParseKey(key);
   if (!object) return false;
   if (has_whole_namespaces()) return std::ranges::count(namespaces, object->Scope()) > 0;
