@@ -1,5 +1,6 @@
 """Measures the commands that look into a day of archive with 100 changes a second."""
 
+import os
 import re
 import shutil
 from datetime import UTC, datetime, timedelta
@@ -29,6 +30,14 @@ def _compare(figure: str, own: Timed, peer: Timed, bound: float, rounds: int) ->
     ]  # fmt: skip
 
 
+def _read_all(busy: Installation, command: list[str]) -> Timed:
+    """Without the indexes, the command must read every segment."""
+    shutil.copytree(busy.directory / "backups", busy.directory / "plain", copy_function=os.link,
+                    ignore=shutil.ignore_patterns("index"))  # fmt: skip
+    config = f"--config.file={busy.configure('plain')}"
+    return Timed("all segments", [str(BINARY), *command[:-1], config])
+
+
 def _unpack(segments: list[Path]) -> Timed:
     return Timed("zstd -d", ["zstd", "--decompress", "--stdout", "--quiet", *map(str, segments)])
 
@@ -36,7 +45,8 @@ def _unpack(segments: list[Path]) -> Timed:
 def run(lab: Laboratory) -> list[Row]:
     cluster, originals = back_up_cluster(lab)
     busy = Installation(lab.state / "busy", cluster)
-    lab.callback(shutil.rmtree, busy.directory / "backups", ignore_errors=True)
+    for name in ("backups", "plain"):
+        lab.callback(shutil.rmtree, busy.directory / name, ignore_errors=True)
     hours, rounds = (1, 1) if lab.short else (24, 3)
     end = datetime.now(UTC)
     busy.age(originals, hours, hours, RATE)
@@ -51,6 +61,6 @@ def run(lab: Laboratory) -> list[Row]:
     of_hour = [each for each in segments if int(re.split(r"[.-]", each.name)[3]) > first]
     return [
         *_compare("history of one key in a day", Timed("history", [str(BINARY), *history]),
-                  _unpack(segments), 0.1, rounds),
+                  _read_all(busy, history), 0.1, rounds),
         *_compare("top of an hour", Timed("top", [str(BINARY), *top]), _unpack(of_hour), 3, rounds),
     ]  # fmt: skip
