@@ -123,7 +123,7 @@ std::vector<const SegmentFile*> SegmentCopier::ListPending(const CopiedArchive& 
     std::deque<Chain>& waiting = chains_[chain.id].waiting;
     if (waiting.size() == kWaitingRecordsMax) waiting.pop_back();
     if (!waiting.empty() && waiting.back().covered == chain.covered) waiting.pop_back();
-    // A new chain has no period until its first pulse. Such a record tells no time.
+    // The record of a new chain tells no time until the first pulse.
     if (!chain.periods.empty()) waiting.push_back(chain);
     const auto until = state.until.find(chain.id);
     const std::int64_t copied = until == state.until.end() ? 0 : until->second;
