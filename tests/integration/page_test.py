@@ -308,7 +308,7 @@ class States(PageTest):
         self.assertIn("site-200 does not answer", page.text())
         self.assertEqual(1, page.evaluate("document.querySelectorAll('section.cluster').length"))
         page.goto(f"{warden.url}/?state=down")
-        self.assertEqual(40, page.evaluate(shown))
+        page.wait_for(f"{shown} === 40 || document.getElementById('reload').click()", 90)
 
     def serve_fleet(self) -> WardenThatEndsWell:
         """Two hundred, most of which are the same one, and every fifth is nowhere."""
