@@ -1,4 +1,6 @@
 // What a restore of keys does for objects of Kubernetes: the order, refusals and losses.
+#include <algorithm>
+
 #include "exporter/keys/restorer.h"
 #include "tests/keys/fixture.h"
 #include "tests/support/fake_cluster.h"
@@ -48,6 +50,18 @@ class ObjectsTest : public KeysTest {
     for (const Names& each : edits_.transactions) keys.push_back(each.at(0));
     return keys;
   }
+  // Objects of one rank are in flight together, so only the order of the ranks is fixed.
+  void ExpectWrittenRanks(const std::vector<Names>& ranks) const {
+    const Names written = Written();
+    auto next = written.begin();
+    for (const Names& rank : ranks) {
+      ASSERT_GE(written.end() - next, std::ssize(rank)) << ::testing::PrintToString(written);
+      EXPECT_TRUE(std::is_permutation(rank.begin(), rank.end(), next))
+          << ::testing::PrintToString(written);
+      next += std::ssize(rank);
+    }
+    EXPECT_EQ(next, written.end()) << ::testing::PrintToString(written);
+  }
 
   const testing::TempDir directory_;
   PosixFiles files_;
@@ -65,7 +79,7 @@ TEST_F(ObjectsTest, DataComesBeforeWorkloadsAlsoIfItIsEncrypted) {
                {kAccount, ObjectWith("a")}});
   edits_.Put("/registry/secrets/blog/other", kOldKey);
   ASSERT_TRUE(RestoreObjects().ok());
-  EXPECT_EQ(Written(), (Names{kAccount, kSecret, kClaim, kDatabase, kVolume}));
+  ExpectWrittenRanks({{kAccount}, {kSecret, kClaim}, {kDatabase}, {kVolume}});
 }
 
 TEST_F(ObjectsTest, AnOwnerComesBeforeItsDataAndTheNamespaceLast) {
@@ -127,7 +141,7 @@ TEST_F(ObjectsTest, RelatedObjectsComeBackExceptVolumesThatWereDeletedWithTheirS
   options_.namespaces = {"shop"};
   options_.with_related = true;
   ASSERT_TRUE(RestoreObjects().ok());
-  EXPECT_EQ(Written(), (Names{kWidgets, kWidget, kClaim, other, kVolume}));
+  ExpectWrittenRanks({{kWidgets}, {kWidget}, {kClaim, other}, {kVolume}});
 }
 
 }  // namespace
