@@ -85,14 +85,22 @@ class Defragment(VersionTest):
         self.cluster.etcdctl("put", "again", "x")
 
     def test_a_full_database_without_history(self) -> None:
-        # With a smaller quota, the up to 4 MB that defragmentation frees would end the alarm.
-        self.fill_up(keys=100_000, quota=QUOTA)
+        self.fill_up(keys=100_000, quota=QUOTA // 2)
+        # A full file can have several MB of free pages. Only a lower quota is sure to keep it full.
+        for member in self.cluster.members:
+            member.stop()
+            member.argv.append(f"--quota-backend-bytes={QUOTA // 8}")
+            member.start()
+            wait_until(
+                lambda url=member.client_url: self.cluster.etcdctl("get", "large/0", endpoints=[url]),
+                timeout=60,
+                what=f"{member.name} answers a read",
+                watch=self.cluster.members,
+            )
         done = self.defragment("--compact-after=1s", "--min-free=0")
-        self.assertIn("delete keys or raise the quota", done.stdout + done.stderr)
-        # The alarm ends only if the cluster takes writes. Before 3.6, only a write can tell this.
-        self.assertEqual(done.returncode == 0, self.alarms() == "")
-        if self.minor not in ("3.4", "3.5"):
-            self.assertEqual(1, done.returncode, done.stdout)
+        self.assertEqual(1, done.returncode, done.stdout)
+        self.assertIn("delete keys or raise the quota", done.stderr)
+        self.assertIn("NOSPACE", self.alarms())
 
     def test_no_second_member_is_taken_away(self) -> None:
         cluster = self.start_cluster("down", release=self.release)
