@@ -48,7 +48,20 @@ function(c, w)
       group: 'diagnosis',
       severity: 'warning',
       'for': '5m',
-      expr: findings('EtcdMemberAtRisk', w.member + ', cause, peer'),
+      // With a very slow disk, a member works in one scrape and fails in the next. Such a failure
+      // must not restart the wait, or neither this alert nor EtcdMemberNotWorking would fire.
+      local labels = w.member + ', cause, peer',
+      expr: |||
+        %(atRisk)s
+        or
+          %(failing)s
+          and max by (%(labels)s) (last_over_time(etcdwarden_finding{alert="EtcdMemberAtRisk"}[%(window)s]))
+      ||| % {
+        atRisk: findings('EtcdMemberAtRisk', labels),
+        failing: findings('EtcdMemberNotWorking', labels),
+        labels: labels,
+        window: w.window('3m'),
+      },
       summary: '%s of %s is at risk: {{ $labels.cause }}%s' % [w.memberName, w.clusterName, peer],
       description: |||
         The finding has lasted for %s, and can lead to a failure of this member. `etcd-warden status`

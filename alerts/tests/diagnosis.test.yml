@@ -205,3 +205,29 @@ tests:
                 etcd-warden lacks the data for a check, so the alerts of this check cannot fire.
                 `etcd-warden doctor` names the missing data.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
+
+  - name: a slow member fails in every other scrape, and another one fails for good
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a3", alert="EtcdMemberAtRisk",
+          cause="disk_slow"}
+        values: '1 stale 1 stale 1 stale 1'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a3", alert="EtcdMemberNotWorking",
+          cause="disk_slow"}
+        values: '_ 1 stale 1 stale 1 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a2", alert="EtcdMemberAtRisk",
+          cause="disk_slow"}
+        values: '1 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="prod", member_id="a2", alert="EtcdMemberNotWorking",
+          cause="disk_slow"}
+        values: '_ 1x6'
+    promql_expr_test:
+      - expr: count by (alertname, member_id) (ALERTS{alertstate="firing", member_id!=""})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="EtcdMemberAtRisk", member_id="a3"}', value: 1}
+          - {labels: '{alertname="EtcdMemberNotWorking", member_id="a2"}', value: 1}
