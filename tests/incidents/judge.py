@@ -108,6 +108,7 @@ def _check_status(scene: Scene, incident: Incident) -> None:
 
 def _await_alert(scene: Scene, incident: Incident, scrapes: int, promised: str) -> str:
     """Waits for the alert that the finding names, and for an alert that is in time."""
+    accepted = {promised, "EtcdQuorumLost"}  # without a quorum, one alert stands for all members
 
     def in_time(alert: str) -> bool:
         # The stock rules need a scrape as well, so an equal `for` is enough for the first scrape.
@@ -122,8 +123,9 @@ def _await_alert(scene: Scene, incident: Incident, scrapes: int, promised: str) 
             and not each["group"].endswith(OTHER_GROUPS)
             and each["severity"] in ("warning", "critical")
         }
-        # Without a quorum, one alert stands for all members.
-        is_kept = promised in names or "EtcdQuorumLost" in names
+        # A slow member can work in one scrape and fail in the next, and the page follows that.
+        accepted.update(each["alert"] for each in _on_page(scene, incident.cause))
+        is_kept = not accepted.isdisjoint(names)
         return sorted(filter(in_time, names), key=_waiting_time) if is_kept else []
 
     return wait_until(firing, LIMIT, f"{promised} fires, and an alert is in time", interval=2)[0]
