@@ -272,7 +272,11 @@ spec:
             description: etcd-warden lacks the data for a check, so the alerts of this check cannot fire. `etcd-warden doctor` names the missing data.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
         - alert: EtcdMemberAtRisk
-          expr: max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberAtRisk"})
+          expr: |-
+            max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberAtRisk"})
+            or
+              max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberNotWorking"})
+              and max by (etcd_cluster, member_id, cause, peer) (last_over_time(etcdwarden_finding{alert="EtcdMemberAtRisk"}[3m]))
           for: 5m
           labels:
             severity: warning
