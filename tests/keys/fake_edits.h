@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,7 +16,8 @@
 
 namespace warden::testing {
 
-// For one thread.
+// Several threads may call Read and Apply at once. Use the other members before or after a
+// restore, or in `before_apply`.
 class FakeEdits final : public etcd::Edits {
  public:
   static constexpr std::uint64_t kClusterId = 7;
@@ -35,6 +37,7 @@ class FakeEdits final : public etcd::Edits {
   }
 
   Result<etcd::KeyPage> Read(const etcd::KeyRange& range, const Deadline& /*deadline*/) override {
+    const std::scoped_lock lock(mutex_);
     if (range.from == refused) return Status(Code::kPermissionDenied, "permission denied");
     etcd::KeyPage page{
         .entries = {}, .has_more = false, .cluster_id = kClusterId, .revision = revision};
@@ -55,6 +58,7 @@ class FakeEdits final : public etcd::Edits {
 
   Result<etcd::EditAnswer> Apply(std::span<const etcd::Edit> edits,
                                  const Deadline& /*deadline*/) override {
+    const std::scoped_lock lock(mutex_);
     if (before_apply) before_apply(edits);
     if (applies_left == 0) return Status(Code::kUnavailable, "no answer in time");
     if (applies_left > 0) --applies_left;
@@ -115,6 +119,8 @@ class FakeEdits final : public etcd::Edits {
     }
     return true;
   }
+
+  std::mutex mutex_;
 };
 
 }  // namespace warden::testing
