@@ -42,6 +42,8 @@ def first_package(directory: Path) -> Path:
 
 
 class Upgrade(unittest.TestCase):
+    maxDiff = None
+
     def setUp(self) -> None:
         self.scratch = Path(
             self.enterContext(tempfile.TemporaryDirectory(prefix="warden-upgrade-"))
@@ -90,7 +92,9 @@ class Upgrade(unittest.TestCase):
         self.assertNotIn(before["backups"], ("", "[]"))
         self.assertEqual(("disabled\n", "inactive\n"), (before["enabled"], before["active"]))
         self.upgrade()
-        self.assertEqual(before, self.state())
+        self.machine.run("rm", f"{CONFIG}.dpkg-dist")  # dpkg has put the newer sample there
+        for subject, text in self.state().items():
+            self.assertEqual(before[subject].splitlines(), text.splitlines(), subject)
 
         self.machine.run("systemctl", "enable", "--now", UNIT)
         self.machine.install(build_package(self.scratch / "newer", "1.1.0"))
