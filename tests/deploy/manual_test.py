@@ -119,7 +119,11 @@ class Manual(unittest.TestCase):
             time.sleep(3)  # the moment must lie after the backups of the previous page
         # `script` gives `status` a terminal.
         line = f"script -qec '{command}' /dev/null" if command.endswith("status") else command
-        done = machine.run("sh", "-c", f"cd /root && {line} 2>&1", check=False)
+        for _ in range(60):  # the daemon's first drill can begin at any time
+            done = machine.run("sh", "-c", f"cd /root && {line} 2>&1", check=False)
+            if "another drill of this cluster is running" not in done.stdout:
+                break
+            time.sleep(1)
         fails = command.endswith("status") and self.is_paused
         self.assertEqual(int(fails), done.returncode, f"{command}\n{done.stdout}")
         if command.startswith("systemctl enable"):
