@@ -157,6 +157,8 @@ endif()
 # The default run tests each step of the walk in a lower layer, and the whole chain in the quickstart.
 warden_integration_test(walk walk killed quorum)
 set_property(TEST integration.walk APPEND PROPERTY LABELS thorough)
+# Beside other tests, etcd is really slow, and the shortened alerts say so.
+set_property(TEST integration.walk PROPERTY RUN_SERIAL TRUE)
 # Sets a property for all tests of some subjects, whatever their versions of etcd.
 function(warden_set_for_subjects property value)
   foreach(subject IN LISTS ARGN)
@@ -178,6 +180,6 @@ warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys
 warden_set_for_subjects(COST 100 age repairs)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
-        requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7 walk)
+        requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()
