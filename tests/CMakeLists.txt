@@ -69,8 +69,8 @@ function(warden_skips test)
     SKIP_REGULAR_EXPRESSION "(${words}).*OK \\(skipped=")
 endfunction()
 
-# Databases of etcd's format, for whatever takes or reads snapshots.
-add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc)
+# Databases of etcd's format and a cluster that sends them, for whatever takes or reads snapshots.
+add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc support/fake_cluster.cc)
 target_link_libraries(warden_test_databases PUBLIC warden_etcd PRIVATE warden_options)
 warden_precompile(warden_test_databases FROM warden_bbolt) # has the same optimization in every preset
 

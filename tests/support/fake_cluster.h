@@ -121,27 +121,9 @@ class FakeCluster final : public etcd::Cluster, public FakeHashes {
   etcd::ChannelStates CountChannels() const override { return {{"ready", 3}, {"idle", 0}}; }
 
  private:
-  StreamScript Begin(const std::string& url, Milliseconds idle_timeout) {
-    MutexLock lock(mutex_);
-    asked_.push_back(url);
-    idle_timeout_ = idle_timeout;
-    const auto own = scripts_.find(url);
-    return own != scripts_.end() ? own->second : scripts_[""];
-  }
-
+  StreamScript Begin(const std::string& url, Milliseconds idle_timeout);
   // True if the test resumed it, false if it was cancelled.
-  bool Hang(const std::stop_token& stop) {
-    const std::stop_callback wake(stop, [this] {
-      MutexLock lock(mutex_);
-      changed_.NotifyAll();
-    });
-    MutexLock lock(mutex_);
-    ++hanging_;
-    changed_.NotifyAll();
-    while (!resumed_ && !stop.stop_requested()) changed_.Wait(mutex_);
-    --hanging_;
-    return resumed_;
-  }
+  bool Hang(const std::stop_token& stop);
 
   mutable Mutex mutex_;
   CondVar changed_;
