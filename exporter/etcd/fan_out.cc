@@ -283,7 +283,11 @@ void FanOut::SendStatus(std::size_t index, int repeats) {
           status.quota_bytes = connections_->memory().QuotaOf(status.member_id, trip.finished);
         }
         Record([&](ClusterView& view) {
-          view.endpoints[index].status = Success(status, trip.started, trip.finished);
+          // Only an election replaces an answer, because the lag compares answers of one moment.
+          auto& stored = view.endpoints[index].status;
+          const bool is_same = stored.ok() && stored.value->leader_id == status.leader_id &&
+                               stored.value->raft_term == status.raft_term;
+          if (!is_same) stored = Success(status, trip.started, trip.finished);
         });
         AfterStatus(index, status, trip);
         // kine has the id 0, and never a leader.
@@ -358,28 +362,49 @@ void FanOut::SendRead(std::size_t index, Seen seen, bool is_learner, int repeats
   etcdserverpb::RangeRequest range;
   range.set_key("health");
   range.set_serializable(is_learner);
-  const auto store = [this, index](const RpcOutcome<ReadProof>& read) {
-    Record([&](ClusterView& view) { view.endpoints[index].read = read; });
-  };
   Ask<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>(
       index, range,
       [this, index](auto* context, auto* request, auto* response, auto done) {
         members_[index]->kv->async()->Range(context, request, response, std::move(done));
       },
-      [store](const auto&, const Trip& trip) {
-        store(Success(ReadProof(), trip.started, trip.finished));
-      },
+      [this, index](const auto&, const Trip& trip) { AfterProof(index, {}, trip); },
       [=, this](const RpcError& error, const Trip& trip) {
-        if (IsRefusal(error)) {
-          return store(Success(ReadProof{.was_refused = true}, trip.started, trip.finished));
-        }
-        store(Failure<ReadProof>(error, trip.started, trip.finished));
-        const bool is_election = error.reason == Reason::kNoLeader || SaysLeaderChanged(error);
-        if (!is_election || repeats == kElectionRepeats) return;
-        Later(kElectionPause, [=, this] { SendRead(index, seen, is_learner, repeats + 1); });
+        if (IsRefusal(error)) return AfterProof(index, {.was_refused = true}, trip);
+        Record([&](ClusterView& view) {
+          view.endpoints[index].read = Failure<ReadProof>(error, trip.started, trip.finished);
+        });
+        if (error.reason != Reason::kNoLeader && !SaysLeaderChanged(error)) return;
+        const Retry again = [=, this] { SendRead(index, seen, is_learner, repeats + 1); };
+        if (repeats < kElectionRepeats) Later(kElectionPause, again);
+        if (repeats == kElectionRepeats) RetryAfterProof(trip.started, again);
       },
       // A token from before a restore makes calls hang. This is noticed only if Status needs it.
       {.is_read = true, .sends_token = seen == Seen::kGuardedVoter});
+}
+
+void FanOut::AfterProof(std::size_t index, const ReadProof& proof, const Trip& trip) {
+  std::vector<Retry> retries;
+  {
+    MutexLock lock(mutex_);
+    if (closed_) return;
+    view_.endpoints[index].read = Success(proof, trip.started, trip.finished);
+    last_proof_ = std::max(last_proof_, trip.finished);
+    retries.swap(awaiting_proof_);
+    const auto& status = view_.endpoints[index].status;
+    const bool may_be_outdated =
+        status.ok() && status.value->member_id != 0 &&
+        (status.value->leader_id == 0 || trip.finished - status.finished > kElectionPause);
+    if (may_be_outdated) retries.emplace_back([=, this] { SendStatus(index, kElectionRepeats); });
+  }
+  for (const Retry& retry : retries) retry();
+}
+
+void FanOut::RetryAfterProof(SteadyTime since, const Retry& retry) {
+  {
+    MutexLock lock(mutex_);
+    if (last_proof_ < since) return awaiting_proof_.push_back(retry);
+  }
+  retry();
 }
 
 void FanOut::SendAuthenticate(std::size_t index) {

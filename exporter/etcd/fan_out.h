@@ -92,6 +92,12 @@ class FanOut final : public Observation {
   using Explain = std::function<void(const std::string&)>;
   void OnRefused(std::size_t index, std::uint64_t generation, const Retry& retry,
                  const Explain& explain) WARDEN_EXCLUDES(mutex_);
+  // Stores a read that has succeeded. The read may have waited for an election, so this member and
+  // the members that had no leader are asked again. Otherwise they would be blamed for the past.
+  void AfterProof(std::size_t index, const ReadProof& proof, const Trip& trip)
+      WARDEN_EXCLUDES(mutex_);
+  // Runs `retry` as soon as a read through any member has succeeded after `since`.
+  void RetryAfterProof(SteadyTime since, const Retry& retry) WARDEN_EXCLUDES(mutex_);
   void SendAuthenticate(std::size_t index) WARDEN_EXCLUDES(mutex_);
   void OnAuthenticated(std::size_t index, const Result<etcdserverpb::AuthenticateResponse>& answer)
       WARDEN_EXCLUDES(mutex_);
@@ -119,6 +125,8 @@ class FanOut final : public Observation {
   AuthEvidence evidence_ WARDEN_GUARDED_BY(mutex_);
   std::vector<bool> listing_ WARDEN_GUARDED_BY(mutex_);  // who was asked for the member list
   std::vector<bool> reading_ WARDEN_GUARDED_BY(mutex_);  // who was asked for a read
+  SteadyTime last_proof_ WARDEN_GUARDED_BY(mutex_){};    // when the newest read succeeded
+  std::vector<Retry> awaiting_proof_ WARDEN_GUARDED_BY(mutex_);
   // The cause of each endpoint's TLS failure; set once a second handshake looks for the cause.
   std::vector<std::optional<Explanation>> handshakes_ WARDEN_GUARDED_BY(mutex_);
   // Each keeps its whole call.

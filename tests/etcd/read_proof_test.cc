@@ -83,6 +83,28 @@ TEST_F(ReadProofs, AreRepeatedDuringAnElection) {
   EXPECT_EQ(members_[1].Count(Rpc::kRange), 3);
 }
 
+// Member 1 is the old leader, and its disk hangs. Member 2 has begun the election, and is asked in
+// vain until its repeats are used up. The read through member 3 waits for the new leader.
+TEST_F(ReadProofs, ThatWaitForAnElectionRenewTheAnswersFromBeforeIt) {
+  constexpr int kTries = 7;
+  members_[0].Fail(Rpc::kRange, kTimedOut);
+  members_[1].SetStatus(MakeStatusResponse(2, 0, "3.5.16"));
+  members_[1].Fail(Rpc::kRange, {grpc::StatusCode::UNAVAILABLE, "etcdserver: no leader"}, kTries);
+  members_[2].Hang(Rpc::kRange);
+  const auto cluster = MakeCluster(
+      OptionsFor({members_[0].endpoint(), members_[1].endpoint(), members_[2].endpoint()}),
+      TestClock());
+  const auto observation = cluster->Observe(Within(kPlenty));
+  ASSERT_EQ(members_[1].WaitForCalls(Rpc::kRange, kTries), kTries);
+  ASSERT_EQ(members_[1].WaitForCalls(Rpc::kStatus, kTries), kTries);
+  SetVersion("3.5.16", 2);
+  members_[2].Release();
+
+  const ClusterView& view = observation->Wait();
+  EXPECT_EQ(view.endpoints[2].status.value->leader_id, 2U);
+  EXPECT_EQ(diagnosis::Diagnose({.view = view}).voters_working, 2);
+}
+
 TEST_F(ReadProofs, ProveNoQuorumIfNoMemberFindsALeader) {
   SetVersion("3.4.23", 0);
   EXPECT_EQ(HasQuorum(See()), false);
