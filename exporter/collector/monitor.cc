@@ -107,12 +107,14 @@ void Monitor::Hurry(const std::weak_ptr<etcd::Observation>& observation) {
 void Monitor::StartCertificateChecks(const diagnosis::Verdict& verdict) {
   for (const diagnosis::MemberVerdict& member : verdict.members) {
     if (!member.listed || member.listed->peer_urls.empty()) continue;
+    const auto peer = config::ParseEndpoint(member.listed->peer_urls.front());
     if (pool_ == nullptr || !settings_.enabled || !MayHaveExpiredCertificate(verdict, member)) {
       history_.peer_certificate_until.erase(member.id);
+      if (peer.ok()) begun_.erase(peer->url);
       continue;
     }
-    const auto peer = config::ParseEndpoint(member.listed->peer_urls.front());
     if (!peer.ok() || !peer->tls || !config::AddressOf(*peer)) continue;
+    if (running_.contains(peer->url)) continue;
     const auto [last, is_first] = begun_.try_emplace(peer->url, clock_.Steady());
     if (!is_first && clock_.Steady() - last->second < kCertificateAge) continue;
     last->second = clock_.Steady();

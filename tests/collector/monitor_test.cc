@@ -65,6 +65,19 @@ TEST_F(MonitorTest, GivesAVerdictWhilePagesHang) {
   EXPECT_TRUE(verdict.Has(diagnosis::Cause::kMetricsUnreadable));
 }
 
+TEST_F(MonitorTest, ReadsAForgottenPeerCertificateAgainAtOnce) {
+  etcd::MemberList members = testing::MakeList(3);
+  members.at(1).peer_urls = {"https://127.0.0.1:2380"};
+  testing::FailStatus(view_.endpoints[1]);
+  for (const bool is_connected : {true, true, false, true}) {
+    view_.endpoints[1].is_connected = is_connected;
+    view_.began = clock_.Steady() + Seconds(10);
+    monitor_->Diagnose({.view = view_, .cluster_id = testing::kClusterId, .members = &members});
+    AwaitReadings();
+  }
+  EXPECT_EQ(cluster_->peer_certificate_readings, 2);
+}
+
 TEST_F(MonitorTest, KeepsItsReadingsOverAReload) {
   Observe();
   AwaitReadings();

@@ -1,6 +1,7 @@
 // A cluster that says what the test told it to: a view, and one script per endpoint for snapshots.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -105,8 +106,10 @@ class FakeCluster final : public etcd::Cluster, public FakeHashes {
   }
   Result<WallTime> ReadPeerCertificate(const config::Endpoint& /*peer*/,
                                        const Deadline& /*deadline*/) override {
+    ++peer_certificate_readings;
     return Status(Code::kUnavailable, "connection refused");
   }
+  std::atomic<int> peer_certificate_readings = 0;
 
   void Discover(const etcd::MemberList& members) override {
     MutexLock lock(mutex_);
