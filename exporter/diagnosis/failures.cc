@@ -5,6 +5,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/context.h"
+#include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 
 namespace warden::diagnosis {
@@ -16,10 +17,19 @@ constexpr const char* kLookAtDisk = "look at the disk of the member: `dmesg` and
 constexpr const char* kLookAtLog = "read the log of this member";
 
 // Whether the server accepts a connection and then stays silent.
-bool AcceptsConnections(const Context& context, const Subject& subject) {
+bool AcceptsConnections(const Context& context, const Subject& subject,
+                        const etcd::RpcError& error) {
   // gRPC needs 25 s to notice that the machine at the end of an open connection is gone.
   const bool has_tried = context.IsFresh(subject) && subject.readings->attempt().is_at_client_port;
-  return has_tried ? subject.readings->attempt().was_connected : subject.answer->is_connected;
+  if (has_tried) return subject.readings->attempt().was_connected;
+  return subject.answer->is_connected || etcd::OpenedInSilence(error);
+}
+
+// Whether the page shows a fault of TLS at the port at which gRPC has only got no answer.
+bool RefusesHandshake(const Context& context, const Subject& subject) {
+  return context.IsFresh(subject) && !subject.answer->is_connected &&
+         subject.readings->attempt().is_at_client_port &&
+         subject.readings->attempt().has_handshake_failed;
 }
 
 Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& member) {
@@ -49,7 +59,11 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
                   .alert = subject.member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
   if (error.reason == etcd::Reason::kTls) {
     finding.cause = Cause::kHandshakeRefused;
-  } else if (etcd::SaysNoAnswer(error) && AcceptsConnections(context, subject)) {
+  } else if (etcd::SaysNoAnswer(error) && RefusesHandshake(context, subject)) {
+    finding.cause = Cause::kHandshakeRefused;
+    finding.text = "is unreachable: " + subject.readings->attempt().metrics.error().message();
+    finding.advice = etcd::RemedyFor(etcd::TlsFault::kOther);
+  } else if (etcd::SaysNoAnswer(error) && AcceptsConnections(context, subject, error)) {
     finding.cause = Cause::kCallHangs;
     finding.text = "accepts connections, but gives no answer in time";
     finding.advice =

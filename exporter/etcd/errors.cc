@@ -247,6 +247,10 @@ bool BrokeOff(const RpcError& error) {
   return SaysBrokeOff(error.detail);
 }
 
+bool OpenedInSilence(const RpcError& error) {
+  return Has(error.detail, "Handshake read failed") || Has(error.detail, "SETTINGS frame");
+}
+
 void Reasons::Add(const std::string& url, const RpcError& error) {
   Add(url, error.message);
   if (error.remedy.empty() || std::ranges::count(remedies_, error.remedy) > 0) return;

@@ -28,6 +28,8 @@ std::string_view RemedyFor(TlsFault fault);
 
 // Whether a connection opened and broke off, by the detail of the error.
 bool BrokeOff(const RpcError& error);
+// Whether a connection opened and the server then sent nothing, by the detail of the error.
+bool OpenedInSilence(const RpcError& error);
 
 // Why several endpoints could not help, on one line: "http://a:2379: connection refused;
 // http://b:2379: no answer in time; check that ...". Each remedy is in it once.

@@ -106,6 +106,7 @@ struct MetricsReading {
   Result<MemberMetrics> metrics = Status(Code::kUnknown, "not read");
   bool is_at_client_port = false;
   bool was_connected = false;
+  bool has_handshake_failed = false;
   std::optional<Seconds> clock_offset;  // positive if the member's clock is ahead
 };
 

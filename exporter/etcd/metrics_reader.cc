@@ -22,6 +22,7 @@ MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& serve
   http_client::Response response = client.Get(server, "/metrics", deadline);
   MetricsPage page{.reading = {.url = server.url + "/metrics",
                                .was_connected = response.was_connected,
+                               .has_handshake_failed = response.has_handshake_failed,
                                .clock_offset = response.clock_offset}};
   if (response.body.ok()) {
     page.text = *std::move(response.body);

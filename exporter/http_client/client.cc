@@ -167,7 +167,11 @@ Response Client::Get(const config::Endpoint& server, const std::string& target,
   connection.opened = state_->clock.Steady();
   if (server.tls) {
     const Status shaken = state_->Handshake(*connection.stream, server);
-    if (!shaken.ok()) return {.body = shaken, .was_connected = true};
+    if (!shaken.ok()) {
+      const bool was_silent =
+          shaken.code() == Code::kDeadlineExceeded || shaken.code() == Code::kCancelled;
+      return {.body = shaken, .was_connected = true, .has_handshake_failed = !was_silent};
+    }
     connection.permit = TakePermitToKeep();
   }
   Result<Response> response = state_->Ask(std::move(connection), server, target);

@@ -17,7 +17,8 @@ struct Response {
   // The body of an answer with status 200. kUnauthenticated: the server wants a user, or another
   // user. kDeadlineExceeded: the server was silent.
   Result<std::string> body = Status(Code::kUnknown, "not requested");
-  bool was_connected = false;  // the server has answered, or it accepts new connections
+  bool was_connected = false;         // the server has answered, or it accepts new connections
+  bool has_handshake_failed = false;  // the TLS handshake ended with an error, not with silence
   // By how much the server's clock is at least ahead of this machine's; nullopt without a date.
   std::optional<Seconds> clock_offset;
 };

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string>
 
+#include "exporter/etcd/errors.h"
 #include "tests/support/incident.h"
 
 namespace warden::diagnosis {
@@ -43,6 +44,34 @@ TEST_F(Causes, AnIdleClusterHasNone) {
   sync_seconds = {};
   Pass(Seconds(3600));
   EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, ASilentTlsServerHangsAlsoBetweenTwoReadings) {
+  testing::FailStatus(view.endpoints[1], etcd::Reason::kConnect);
+  view.endpoints[1].status.error = etcd::NoAnswerInTime();
+  view.endpoints[1].status.error->reason = etcd::Reason::kConnect;
+  view.endpoints[1].is_connected = false;
+  view.began += kOneReading;
+  const auto cause_of = [&](const char* detail) {
+    view.endpoints[1].status.error->detail = detail;
+    return CauseName(DiagnoseNow().findings.at(0).cause);
+  };
+  EXPECT_EQ(cause_of("Handshake read failed"), "call_hangs");
+  EXPECT_EQ(cause_of("timed out before receiving SETTINGS frame"), "call_hangs");
+  EXPECT_EQ(cause_of("Failed to connect to remote host: Connection timed out"), "no_connection");
+}
+
+TEST_F(Causes, AServerWhoseHandshakeFailsIsNotFrozen) {
+  testing::FailStatus(view.endpoints[1], etcd::Reason::kTimeout);
+  history.readings[view.endpoints[1].endpoint.url].Add(
+      {.finished = view.began,
+       .metrics = Status(Code::kUnavailable, "TLS: certificate verify failed"),
+       .is_at_client_port = true,
+       .was_connected = true,
+       .has_handshake_failed = true});
+  verdict = DiagnoseNow();
+  EXPECT_EQ(Summary(), "handshake_refused m2, no_tolerance");
+  EXPECT_TRUE(Text().ends_with("TLS: certificate verify failed")) << Text();
 }
 
 TEST_F(Causes, ADiskHangs) {

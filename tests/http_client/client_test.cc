@@ -69,7 +69,9 @@ TEST_F(HttpClient, ShowsItsCertificate) {
 TEST_F(HttpClient, VerifiesTheServer) {
   StartTls();
   const testing::CertificateAuthority stranger(dir_, "stranger");
-  EXPECT_FALSE(Get(Server("https"), {.ca_file = stranger.file()}).body.ok());
+  const Response refused = Get(Server("https"), {.ca_file = stranger.file()});
+  EXPECT_FALSE(refused.body.ok());
+  EXPECT_TRUE(refused.has_handshake_failed);
   config::TlsConfig other_name{.ca_file = ca_.file(), .server_name = "etcd.example.com"};
   EXPECT_FALSE(Get(Server("https"), other_name).body.ok());
   other_name.insecure_skip_verify = true;
@@ -100,6 +102,16 @@ TEST_F(HttpClient, TellsSilenceFromARefusal) {
   EXPECT_EQ(silent.body.status().code(), Code::kDeadlineExceeded);
   EXPECT_TRUE(silent.was_connected);
   EXPECT_FALSE(Get(TcpPort(TcpPort::Kind::kRefuses).endpoint()).was_connected);
+}
+
+TEST_F(HttpClient, TellsSilenceFromAFailedHandshake) {
+  const TcpPort port(TcpPort::Kind::kHangs);
+  config::Endpoint server = port.endpoint();
+  server.tls = true;
+  const Deadline deadline{.at = clock_.Steady() + Milliseconds(300), .stop = {}};
+  const Response silent = Client({}, clock_).Get(server, "/", deadline);
+  EXPECT_EQ(silent.body.status().code(), Code::kDeadlineExceeded);
+  EXPECT_FALSE(silent.has_handshake_failed);
 }
 
 TEST_F(HttpClient, AcceptsOnlyWholeAnswers) {

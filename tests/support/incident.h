@@ -63,10 +63,14 @@ struct Incident {
       view.started += kStep;
       change();
       for (std::size_t i = 0; i < pages.size(); ++i) Read(i);
-      verdict = diagnosis::Diagnose(
-          {.view = view, .cluster_id = kClusterId, .members = &members, .history = &history});
+      verdict = DiagnoseNow();
       history.Add(verdict, view);
     }
+  }
+
+  diagnosis::Verdict DiagnoseNow() const {
+    return diagnosis::Diagnose(
+        {.view = view, .cluster_id = kClusterId, .members = &members, .history = &history});
   }
 
  private:
