@@ -367,7 +367,9 @@ void FanOut::SendRead(std::size_t index, Seen seen, bool is_learner, int repeats
       [this, index](auto* context, auto* request, auto* response, auto done) {
         members_[index]->kv->async()->Range(context, request, response, std::move(done));
       },
-      [this, index](const auto&, const Trip& trip) { AfterProof(index, {}, trip); },
+      [this, index](const auto& response, const Trip& trip) {
+        AfterProof(index, {.raft_term = response.header().raft_term()}, trip);
+      },
       [=, this](const RpcError& error, const Trip& trip) {
         if (IsRefusal(error)) return AfterProof(index, {.was_refused = true}, trip);
         Record([&](ClusterView& view) {
@@ -391,9 +393,11 @@ void FanOut::AfterProof(std::size_t index, const ReadProof& proof, const Trip& t
     last_proof_ = std::max(last_proof_, trip.finished);
     retries.swap(awaiting_proof_);
     const auto& status = view_.endpoints[index].status;
+    // A Status has the term of the last applied entry, so it can name a new leader in the old term.
     const bool may_be_outdated =
         status.ok() && status.value->member_id != 0 &&
-        (status.value->leader_id == 0 || trip.finished - status.finished > kElectionPause);
+        (status.value->leader_id == 0 || status.value->raft_term < proof.raft_term ||
+         trip.finished - status.finished > kElectionPause);
     if (may_be_outdated) retries.emplace_back([=, this] { SendStatus(index, kElectionRepeats); });
   }
   for (const Retry& retry : retries) retry();

@@ -76,6 +76,7 @@ struct ReadProof {
   // etcd checks the rights of the user after the quorum has confirmed the read. So a refusal is a
   // proof, too, and the read needs no login, which would cost a raft entry.
   bool was_refused = false;
+  std::uint64_t raft_term = 0;  // 0 if it was refused
 };
 
 struct EndpointView {

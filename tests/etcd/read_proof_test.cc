@@ -105,6 +105,33 @@ TEST_F(ReadProofs, ThatWaitForAnElectionRenewTheAnswersFromBeforeIt) {
   EXPECT_EQ(diagnosis::Diagnose({.view = view}).voters_working, 2);
 }
 
+// etcd names a new leader at once, but the new term only after it has applied an entry of it.
+TEST_F(ReadProofs, FromANewTermRenewTheAnswersOfTheOldOne) {
+  const auto set_status = [this](std::size_t index, std::uint64_t leader, std::uint64_t term) {
+    auto status = MakeStatusResponse(index + 1, leader, "3.5.16");
+    status.set_raftterm(term);
+    status.mutable_header()->set_raft_term(8);  // the read answers with this header
+    members_.at(index).SetStatus(status);
+  };
+  for (std::size_t i = 0; i < 3; ++i) {
+    set_status(i, i == 0 ? 1 : 2, 7);
+    members_.at(i).Hang(Rpc::kRange);
+  }
+  const auto cluster = MakeCluster(
+      OptionsFor({members_[0].endpoint(), members_[1].endpoint(), members_[2].endpoint()}),
+      TestClock());
+  const auto observation = cluster->Observe(Within(kPlenty));
+  for (std::size_t i = 0; i < 3; ++i) {
+    ASSERT_EQ(members_.at(i).WaitForCalls(Rpc::kRange, 1), 1);
+    set_status(i, 2, 8);
+    members_.at(i).Release();
+  }
+
+  const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = observation->Wait()});
+  EXPECT_FALSE(verdict.Has(diagnosis::Cause::kSplitView));
+  EXPECT_EQ(verdict.leader_id, 2U);
+}
+
 TEST_F(ReadProofs, ProveNoQuorumIfNoMemberFindsALeader) {
   SetVersion("3.4.23", 0);
   EXPECT_EQ(HasQuorum(See()), false);
