@@ -327,13 +327,14 @@ add_subdirectory(systems)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.
-foreach(commit 90ec834 566283d)
+foreach(commit 90ec834 566283d 771176c)
   add_test(NAME released.${commit}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released ${commit})
   set_tests_properties(released.${commit} PROPERTIES
     LABELS slow
     COST 100
     TIMEOUT 600
+    SKIP_RETURN_CODE 77
     ENVIRONMENT "PORT=${released_port};WARDEN=${warden_program};RULES=${PROJECT_SOURCE_DIR}/alerts")
   math(EXPR released_port "${released_port} + 100")
 endforeach()

@@ -5,6 +5,7 @@
 #   {"revision": 7, "put": KEY, "value": VALUE, "lease": "0"}
 #   {"revision": 8, "delete": PREFIX}
 #   {"mark": NAME, "time": TIME}      a time at which no write was in progress
+: "${here:?}" "${commit:?}"
 
 # Usage: time_of MARK
 time_of() { jq --raw-output --arg mark "$1" 'select(.mark == $mark).time' logs/prod.jsonl; }
@@ -35,12 +36,13 @@ compare_keys() {
     echo "$(grep --count . <<<"$found") keys are as in the log"
 }
 
-# Usage: compare_directory DATA-DIR MARK. Starts an etcd on restored data of `prod` and compares it.
+# Usage: compare_directory DATA-DIR MARK [FIELDS]
+# Starts an etcd on restored data of `prod` and compares it.
 compare_directory() {
   local code=0
   [[ -d $1/member ]] || { echo "$1 has no data of etcd" && return 1; }
   start_etcd 0 "$1"
-  wait_for_etcd 0 && compare_keys 0 prod "$2" || code=$?
+  wait_for_etcd 0 && compare_keys 0 prod "${@:2}" || code=$?
   stop etcd-0
   return "$code"
 }
@@ -66,4 +68,66 @@ compare_replaced_members() {
   members=$(list_members 1) && old_id=$(awk '$2 == "etcd-3" { print $1 }' logs/trio-members) &&
     diff <(sed '3s/^[^ ]*//' logs/trio-members) <(sed "/^$old_id /!{3s/^[^ ]*//}" <<<"$members") &&
     echo "etcd-3 is a voter with a new id"
+}
+
+# Usage: compare_cluster LOG MARK MEMBER...
+# The members must be all voters of one cluster, have the keys of the log, and accept a write.
+compare_cluster() {
+  local member
+  for member in "${@:3}"; do
+    wait_for_etcd "$member" && compare_keys "$member" "$1" "$2" || return
+  done
+  diff <(list_members "$3" | cut -d ' ' -f 2-) <(for member in "${@:3}"; do
+    echo "etcd-$member $(peer_url "$member") false"
+  done) && wait_for "ctl $3 put written afterwards" || return
+  for member in "${@:3}"; do
+    wait_for "ctl $member get written | grep afterwards" || return
+  done
+  echo "$(($# - 2)) voters accept a write"
+}
+
+# Usage: compare_history PREFIX. Compares the JSON of `keys history` on standard input with the writes
+# below the prefix that the log has after the first backup.
+compare_history() {
+  local logged
+  logged=$(jq --slurp --raw-output --arg prefix "$1" \
+    --argjson first "$(jq .revision "catalogue/$(<logs/first-backup).json")" '
+    reduce .[] as $write ({keys: [], rows: []};
+      def row($key; $change): {revision: ($write.revision | tonumber), $key, $change};
+      if $write.put then
+        .rows += [row($write.put; if .keys | index([$write.put]) then "changed" else "created" end)]
+        | .keys |= (. + [$write.put] | unique)
+      elif $write.delete then (.keys | map(select(startswith($write.delete)))) as $gone
+        | .rows += ($gone | map(row(.; "deleted"))) | .keys -= $gone
+      else . end)
+    | .rows[] | select(.revision > $first and (.key | startswith($prefix)))
+    | "\(.revision) \(.key) \(.change)"' logs/prod.jsonl | sort) &&
+    diff <(echo "$logged") <(jq --raw-output '.[] | "\(.revision) \(.key) \(.change)"' | sort) &&
+    echo "$(grep --count . <<<"$logged") changes are as in the log"
+}
+
+# Usage: compare_kept DIRECTORY PATTERN. The stored files with such names must be there, unchanged.
+compare_kept() {
+  (cd "$here/$commit/stored" && find "$1" -name "$2" -exec sha256sum {} +) |
+    sha256sum --check --quiet && echo "the stored files are unchanged"
+}
+
+# Usage: database_sums DIRECTORY
+database_sums() { find "$1" -path '*/snap/db' -exec sha256sum {} + | cut -c -64 | sort; }
+
+# Usage: compare_old_data MACHINE. The databases from before the recovery must exist, under any name.
+compare_old_data() {
+  ! comm -23 logs/old-databases <(database_sums "machines/$1") | grep . && echo "the old data is kept"
+}
+
+# Usage: urls_in FILE. Prints the URLs in a file that `init` has written on the machine `installed`.
+urls_in() { sed -n 's/^ *- url: //p' "machines/installed/etc/etcd-warden/$1"; }
+
+# Usage: scrape_discovered URL. Prints the page of the first target of a discovery, as Prometheus gets it.
+scrape_discovered() {
+  local target
+  target=$(curl --silent --show-error --fail "$1" | jq --exit-status --raw-output '.[0]
+    | "http://\(.targets[0])\(.labels.__metrics_path__)?" + (.labels | to_entries
+      | map(select(.key | startswith("__param_")) | "\(.key[8:])=\(.value | @uri)") | join("&"))') &&
+    curl --silent --show-error --fail --globoff "$target"
 }

@@ -84,3 +84,60 @@ exec_replace() {
   exec "$WARDEN" member replace etcd-3 --manifests-dir trio/kubernetes/manifests --yes \
     --endpoints "$(client_url 1),$(client_url 2)" --command-timeout 30s --timeout 2m "$@"
 }
+
+# Usage: at OFFSET COMMAND... Runs a function with another address, so that clusters run side by side.
+at() {
+  local address=${address%.*}.$(((${address##*.} + $1) % 255))
+  "${@:2}"
+}
+
+# Usage: client_urls MEMBER...
+client_urls() {
+  local member
+  for member; do client_url "$member"; done | paste --serial --delimiters ,
+}
+
+# Usage: boot MACHINE. Starts the machine whose files are in machines/MACHINE: see `machine`.
+boot() {
+  local user=()
+  ((EUID == 0)) || user=(--map-root-user)
+  rm -f "machines/$1/ready"
+  start "machine-$1" unshare "${user[@]}" --mount --pid "$here/machine" "$place/machines/$1" \
+    "$WARDEN" "$(command -v "$ETCD")" "$seen/$1"
+  wait_for "test -e machines/$1/ready"
+}
+
+# Usage: on MACHINE PROGRAM ARGUMENTS... The program under test has the name etcd-warden there.
+on() {
+  local user=() spaces=/proc/${pid_of[machine-$1]:?}/ns
+  ((EUID == 0)) || user=(--user="$spaces/user" --preserve-credentials)
+  nsenter "${user[@]}" --mount="$spaces/mnt" --pid="$spaces/pid_for_children" \
+    env --chdir "$place" --unset ETCDCTL_ENDPOINTS "PATH=/usr/local/sbin:$PATH" "${@:2}" 9<&-
+}
+
+# Usage: recover_on MACHINE FLAGS... The members 1 to 3 are among those of every machine.
+recover_on() {
+  on "$1" etcd-warden recover --endpoints "$(client_urls 1 2 3)" --yes --timeout 2m \
+    --report "$seen/$1/report.txt" "${@:2}"
+}
+
+# awaited.json counts for a day. So its copy gets the time of now.
+# Usage: renew_awaited MACHINE
+renew_awaited() {
+  sed -i -E "s/(\"since\": *\")[^\"]*/\1$(date --utc +%FT%T.%3NZ)/" \
+    "machines/$1"/var/lib/etcd-warden-recover/*/awaited.json
+}
+
+# Usage: unpack_many MACHINE. An entry of .summary counts only while its manifest has the same inode,
+# and a new tmpfs gives the same inodes each time.
+unpack_many() {
+  mkdir -p many && on "$1" mount --no-mtab -t tmpfs tmpfs many &&
+    on "$1" tar --extract --no-same-owner --file many.tar.xz --directory many
+}
+
+# Usage: begin NAME COMMAND... Runs a function in the background. `finish NAME` has its exit code.
+begin() {
+  "${@:2}" >"$seen/$1.log" 2>&1 9<&- &
+  pid_of[$1]=$!
+}
+finish() { wait "${pid_of[$1]}"; }

@@ -5,6 +5,8 @@ clusters:
     endpoints: [@ENDPOINT@]
     expected_members: 1
     quota_backend_bytes: 2GiB
+    member_metrics:
+      proxy: true
     hashkv:
       interval: 1m
     space:
@@ -16,6 +18,7 @@ clusters:
       objective: 24h
       archive:
         keep_within: 100y
+        merge_after: 10s
       retention:
         rules:
           - class: scheduled
@@ -25,6 +28,10 @@ clusters:
           remote: @PLACE@/offsite
           compression: zstd
           age_recipients_file: config/recipients.txt
+        - name: vault
+          remote: @PLACE@/vault
+          compression: zstd
+          put_only: true
       drill:
         objective: 15m
         age_identity_file: config/throw-away.age
