@@ -240,15 +240,14 @@ Result<WalIds> ReadWalIds(std::string_view bytes) {
   if (!second || first->type != RecordType::kCrc || second->type != RecordType::kMetadata) {
     return Status(Code::kDataLoss, "the file does not begin like a log of etcd");
   }
-  // The log of a new cluster has no files before this one, so that sums begin here.
-  if (Crc32c().Add(second->data).value() != second->crc) {
+  // The first record has the sum of the files before this one, which etcd may have deleted.
+  if (Crc32c(static_cast<std::uint32_t>(first->crc)).Add(second->data).value() != second->crc) {
     return Status(Code::kDataLoss, "the checksum at the beginning of the log is wrong");
   }
-  WalIds ids;
-  mvcc::WireReader fields(second->data);
-  while (fields.Next()) {
-    if (fields.number() == 1) ids.member_id = fields.varint();
-    if (fields.number() == 2) ids.cluster_id = fields.varint();
+  const WalIds ids{.member_id = ReadNumber(second->data, 1),
+                   .cluster_id = ReadNumber(second->data, 2)};
+  if (ids.member_id == 0 || ids.cluster_id == 0) {
+    return Status(Code::kDataLoss, "the log does not name its member and its cluster");
   }
   return ids;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "exporter/base/text.h"
@@ -27,6 +28,12 @@ bool IsVoter(const Members& list, const Member& member) {
 
 std::size_t QuorumOf(const Members& list) {
   return static_cast<std::size_t>(std::ranges::count(list, false, &Member::is_learner)) / 2 + 1;
+}
+
+std::set<std::uint64_t> MemberIdsOf(const Members& list) {
+  std::set<std::uint64_t> ids;
+  for (const Member& each : list) ids.insert(each.id);
+  return ids;
 }
 
 class Assessor {
@@ -69,10 +76,11 @@ class Assessor {
   }
 
   bool Works(std::size_t i) const { return result_.members[i].condition == Condition::kWorks; }
-  std::uint64_t ClusterOf(std::size_t i) const {
-    if (all_[i].machine) return all_[i].machine->data.cluster_id;
-    const LiveView* view = situation_.ViewOf(all_[i]);
-    return view == nullptr ? 0 : view->cluster_id;
+  std::uint64_t ClusterOf(std::size_t i) const { return FindClusterId(situation_, all_[i]); }
+  // Whether the data of the member is known to be of this cluster.
+  bool IsOf(std::size_t i, std::uint64_t id) const { return id != 0 && ClusterOf(i) == id; }
+  bool IsOfAnother(std::size_t i, std::uint64_t id) const {
+    return id != 0 && ClusterOf(i) != 0 && ClusterOf(i) != id;
   }
   // The members as this member lists them. Old databases can have an empty list.
   Members ListOf(std::size_t i) const {
@@ -103,10 +111,9 @@ class Assessor {
     for (std::size_t i = 0; i < all_.size(); ++i) {
       // A member that has dropped the others by force has a history of its own.
       if (!all_[i].machine || !IsListed(ListOf(i), all_[own].member)) continue;
-      const MemberData& data = all_[i].machine->data;
-      found.push_back({data.cluster_id, data.revision, all_[i].Label() + " has",
-                       data.cluster_id == ClusterOf(own) || IsKnown(data.cluster_id) ||
-                           (Works(i) && !IsKnown(ClusterOf(own)))});
+      const std::uint64_t id = ClusterOf(i);
+      found.push_back({id, all_[i].machine->data.revision, all_[i].Label() + " has",
+                       IsOf(own, id) || IsKnown(id) || (Works(i) && !IsKnown(ClusterOf(own)))});
     }
     const bool is_empty = RevisionMax(situation_, all_[own]) <= 1;
     for (const StoredState& state : situation_.states) {
@@ -132,7 +139,7 @@ class Assessor {
     const Members list = ListOf(own);
     std::vector<std::size_t> lacking;
     for (std::size_t i = 0; i < all_.size(); ++i) {
-      if (!HasUsableData(result_.members[i]) || ClusterOf(i) != ClusterOf(own)) continue;
+      if (!HasUsableData(result_.members[i]) || !IsOf(i, ClusterOf(own))) continue;
       if (IsVoter(list, all_[i].member) && RevisionMax(situation_, all_[i]) < revision) {
         lacking.push_back(i);
       }
@@ -154,7 +161,7 @@ class Assessor {
       if (began_empty && each.is_related) return text;
       // A restored cluster is behind on purpose, but so is an old image of a machine.
       const bool is_in_doubt =
-          began_empty ? !IsKnown(ClusterOf(own)) : !works && each.cluster_id == ClusterOf(own);
+          began_empty ? !IsKnown(ClusterOf(own)) : !works && IsOf(own, each.cluster_id);
       if (is_in_doubt) result_.ambiguity = "a quorum with " + all_[own].Label() + " " + text;
     }
     return "";
@@ -179,7 +186,7 @@ class Assessor {
     }
     for (const std::size_t one : working) {
       for (const std::size_t other : working) {
-        if (ClusterOf(one) == ClusterOf(other) && IsListed(ListOf(one), all_[other].member))
+        if (!IsOfAnother(one, ClusterOf(other)) && IsListed(ListOf(one), all_[other].member))
           continue;
         result_.ambiguity = all_[one].Label() + " and " + all_[other].Label() +
                             " accept writes in two separate clusters";
@@ -211,6 +218,10 @@ class Assessor {
     for (std::size_t i = 0; i < all_.size(); ++i) {
       if (!HasUsableData(result_.members[i])) continue;
       const std::uint64_t id = ClusterOf(i);
+      if (id == 0 && !Works(i)) {
+        result_.ambiguity = "the log of " + all_[i].Label() + " does not tell its cluster";
+      }
+      if (id == 0) continue;
       const Rank own{Works(i), ++counts[id] >= QuorumOf(ListOf(i)),
                      result_.state && result_.state->cluster_id == id};
       ranks[id] = std::max(ranks[id], own);
@@ -231,7 +242,7 @@ class Assessor {
       result_.ambiguity = "the members have data of different clusters";
     }
     for (std::size_t i = 0; i < all_.size() && result_.ambiguity.empty(); ++i) {
-      if (!HasUsableData(result_.members[i]) || ClusterOf(i) == id) continue;
+      if (!HasUsableData(result_.members[i]) || !IsOfAnother(i, id)) continue;
       result_.members[i] = {Condition::kLost,
                             "its data belongs to another cluster, " + FormatId(ClusterOf(i)), true};
     }
@@ -277,6 +288,26 @@ class Assessor {
 };
 
 }  // namespace
+
+std::uint64_t FindClusterId(const Situation& situation, const MemberFacts& member) {
+  const MemberData data = member.machine ? member.machine->data : MemberData();
+  if (data.cluster_id != 0) return data.cluster_id;
+  const LiveView* view = situation.ViewOf(member);
+  if (view != nullptr && view->cluster_id != 0) return view->cluster_id;
+  const std::set<std::uint64_t> ids = MemberIdsOf(data.members);
+  if (ids.empty() || ids.contains(0)) return 0;
+  std::set<std::uint64_t> clusters;
+  for (const StoredState& state : situation.states) {
+    if (MemberIdsOf(state.members) == ids) clusters.insert(state.cluster_id);
+  }
+  for (const MemberFacts& each : situation.members) {
+    if (each.machine && MemberIdsOf(each.machine->data.members) == ids) {
+      clusters.insert(each.machine->data.cluster_id);
+    }
+  }
+  clusters.erase(0);
+  return clusters.size() == 1 ? *clusters.begin() : 0;
+}
 
 std::int64_t RevisionMax(const Situation& situation, const MemberFacts& member) {
   const LiveMember* live = situation.LiveOf(member);

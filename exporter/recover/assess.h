@@ -20,6 +20,10 @@ struct ClusterAssessment {
 
 ClusterAssessment Assess(const Situation& situation);
 
+// The cluster that the data of the member belongs to; 0: unknown. Only the log has this id. A
+// database without it belongs to the one known cluster that has members with the same ids.
+std::uint64_t FindClusterId(const Situation& situation, const MemberFacts& member);
+
 // The highest revision that the data of the member can have, with its log.
 std::int64_t RevisionMax(const Situation& situation, const MemberFacts& member);
 

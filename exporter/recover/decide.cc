@@ -80,8 +80,9 @@ class Decider {
     const std::uint64_t id = cluster_.cluster_id != 0 || !cluster_.state
                                  ? cluster_.cluster_id
                                  : cluster_.state->cluster_id;
-    return id == 0 || all_[i].machine->data.cluster_id == id;
+    return id == 0 || ClusterIdOf(i) == id;
   }
+  std::uint64_t ClusterIdOf(std::size_t i) const { return FindClusterId(situation_, all_[i]); }
 
   void FindKnownRevision() {
     std::int64_t& known = decision_.known_revision;
@@ -254,12 +255,30 @@ class Decider {
     return best;
   }
 
+  // A database of an unknown cluster can be the newest data, or foreign. Returns whether one has
+  // more than this revision.
+  bool RefuseIfNewerIsUnknown(std::int64_t revision) {
+    for (const std::size_t i : With({Condition::kLost})) {
+      if (!all_[i].machine || ClusterIdOf(i) != 0 || IsOwn(i)) continue;
+      const std::int64_t own = all_[i].machine->data.revision;
+      if (own <= revision) continue;
+      Refuse(
+          "the database of " + all_[i].Label() + " has the later revision " + std::to_string(own) +
+          ", but its cluster is unknown without its log; choose this data with --from-member " +
+          ShellWord(all_[i].Label()) + ", or other data with --from-member NAME or --from latest");
+    }
+    return !decision_.obstacles.empty();
+  }
+
   void ChooseSource() {
     const std::optional<StoredState>& state = decision_.state;
     const std::optional<std::size_t> best = FindNewestMember();
+    const std::int64_t reached = best ? RevisionMax(situation_, all_[*best]) : 1;
     const bool is_related =
-        best && state && (all_[*best].machine->data.cluster_id == state->cluster_id);
-    if (best && !(is_related && state->revision > RevisionMax(situation_, all_[*best]))) {
+        best && state && state->cluster_id != 0 && ClusterIdOf(*best) == state->cluster_id;
+    const bool uses_state = state && (!best || (is_related && state->revision > reached));
+    if (RefuseIfNewerIsUnknown(uses_state ? state->revision : reached)) return;
+    if (best && !uses_state) {
       Rebuild(*best);
       Say(decision_.uses_log
               ? "The newest data is on " + all_[*best].Label() + "."

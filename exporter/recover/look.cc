@@ -50,7 +50,7 @@ LiveView AskOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_tok
   return view;
 }
 
-// The first file of the log tells whose data this is, also if the rest is damaged.
+// Each file of the log tells whose data this is, also if the rest is damaged.
 void ReadLogHead(Files& files, const machine::InstalledEtcd& etcd, MemberData& data) {
   const Files::Path directory = etcd.wal_dir.value_or(etcd.data_dir / "member" / "wal");
   auto entries = files.List(directory);

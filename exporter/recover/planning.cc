@@ -6,6 +6,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/assess.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/planner.h"
 #include "exporter/restore/run/apart.h"
@@ -95,7 +96,7 @@ Result<restore::Plan> PlanFromMember(Fleet& fleet, const Decision& decision, con
   wanted.source.destination.clear();
   WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, restore::CreatePlan(std::move(wanted), tools));
   // The copy has dropped the other members.
-  plan.snapshot.cluster_id = machine.data.cluster_id;
+  plan.snapshot.cluster_id = FindClusterId(fleet.situation(), fleet.member(decision.source));
   plan.snapshot.members = machine.data.members;
   return plan;
 }
@@ -103,7 +104,13 @@ Result<restore::Plan> PlanFromMember(Fleet& fleet, const Decision& decision, con
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools) {
   if (!options.cluster.backup || !restore::TakesOldPlace(plan)) return {};
   const Files::Path& catalogue = options.cluster.backup->directory;
-  if (plan.snapshot.cluster_id == 0 || !tools.files.Stat(catalogue).ok()) return {};
+  if (!tools.files.Stat(catalogue).ok()) return {};
+  if (plan.snapshot.cluster_id == 0) {
+    return {Code::kFailedPrecondition,
+            "the cluster of the restored data is unknown; if it is the cluster of these backups, "
+            "run `etcd-warden backup adopt --cluster-id " +
+                FormatId(plan.cluster.id) + "`"};
+  }
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
                           recovery_point::EnterCatalogue(tools.files, catalogue));
   return backup::AddRestored(tools.files, catalogue, restore::SuccessorOf(plan, plan.created));

@@ -5,6 +5,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/assess.h"
 
 namespace warden::recover {
 namespace {
@@ -81,7 +82,7 @@ void AddTable(const Situation& situation, const Decision& decision, Proposal& pr
                (decision.state && decision.state->backup_id == state.backup_id)) {
       proposal.table.push_back(
           {"backups", place, Ago(situation, state.time), state.has_archive ? "archive" : "backup",
-           std::to_string(state.revision), FormatId(state.cluster_id), "", ""});
+           std::to_string(state.revision), IdOrBlank(state.cluster_id), "", ""});
     }
   }
 }
@@ -125,8 +126,9 @@ void ProposeRebuild(const Situation& situation, const Decision& decision, Propos
       "The cluster keeps revision " + std::to_string(data.revision) +
       (later == 0 ? "" : ", and the writes among " + std::to_string(later) + " more log entries") +
       ". It cannot be known whether the other members had accepted later writes.");
+  const std::uint64_t cluster_id = FindClusterId(situation, source);
   for (const MemberFacts& each : situation.members) {
-    if (!each.machine || each.machine->data.cluster_id != data.cluster_id) continue;
+    if (!each.machine || cluster_id == 0 || FindClusterId(situation, each) != cluster_id) continue;
     const MemberData& other = each.machine->data;
     if (other.state != DataState::kDamaged || other.last_index <= data.last_index) continue;
     proposal.losses.push_back(

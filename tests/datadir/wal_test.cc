@@ -142,6 +142,31 @@ TEST(WalIds, AreThoseOfWhoeverItWasWrittenFor) {
   }
 }
 
+// The beginning of a file of a log whose earlier files have this sum.
+std::string LaterFile(std::uint32_t sum, const std::string& metadata) {
+  const auto frame = [](std::string record) {
+    const std::uint64_t padding = (8 - record.size() % 8) % 8;
+    const std::uint64_t field = (padding == 0 ? 0 : 0x80 | padding) << 56 | record.size();
+    std::string head(sizeof field, '\0');
+    std::memcpy(head.data(), &field, sizeof field);
+    return head + record.append(padding, '\0');
+  };
+  return frame(WireVarint(1, 4) + WireVarint(2, sum)) +
+         frame(WireVarint(1, 1) + WireVarint(2, Crc32c(sum).Add(metadata).value()) +
+               WireBytes(3, metadata));
+}
+
+TEST(WalIds, AreReadFromALaterFileOfTheLog) {
+  const auto ids =
+      ReadWalIds(LaterFile(3645493789, WireVarint(1, kThirdId) + WireVarint(2, kClusterId)));
+  ASSERT_TRUE(ids.ok()) << ids.status().message();
+  EXPECT_EQ(*ids, (WalIds{.member_id = kThirdId, .cluster_id = kClusterId}));
+}
+
+TEST(WalIds, AreNeverZero) {
+  EXPECT_EQ(ReadWalIds(LaterFile(0, WireVarint(1, kThirdId))).status().code(), Code::kDataLoss);
+}
+
 TEST(WalIds, AreNotReadFromWhatIsNoLog) {
   const NewCluster cluster = ThreeMembers();
   const std::string whole = WalBytes(cluster, cluster.members[0], Target::k36);

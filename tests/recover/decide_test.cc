@@ -19,7 +19,8 @@ class DecideTest : public ::testing::Test {
  protected:
   DecideTest() {
     for (const std::string name : {"a", "b", "c"}) {
-      list_.push_back({.name = name, .peer_urls = {"http://" + name + ":2380"}});
+      list_.push_back(
+          {.id = list_.size() + 1, .name = name, .peer_urls = {"http://" + name + ":2380"}});
     }
     for (const Member& each : list_) {
       const MemberData data{.state = DataState::kWhole,
@@ -139,6 +140,31 @@ TEST_F(DecideTest, UnknownDataIsNeverTakenForLost) {
   Store(50);
   EXPECT_EQ(Choose(), Way::kNone);
   EXPECT_TRUE(Refuses("cannot be judged"));
+}
+
+TEST_F(DecideTest, AnUnknownClusterIdIsNotAnotherCluster) {
+  Data(0).cluster_id = 0;
+  Work({1, 2});
+  EXPECT_EQ(Choose(), Way::kStart) << "the ids of its members tell the cluster";
+  Data(0).members[1].id = 9;
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("the log of a does not tell its cluster"));
+  Work({0});
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(decision_.obstacles.empty());
+}
+
+TEST_F(DecideTest, ANewerDatabaseWithoutItsLogIsNeverPassedOver) {
+  Lose({0, 1});
+  Data(2) = {.state = DataState::kDamaged, .revision = 100, .members = list_};
+  Store(50);
+  EXPECT_EQ(Choose(), Way::kRebuild);
+  Data(2).members[0].id = 9;
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("--from-member c"));
+  EXPECT_EQ(Choose({.from_member = "c"}), Way::kRebuild);
+  Data(2).revision = 50;
+  EXPECT_EQ(Choose(), Way::kRestore);
 }
 
 TEST_F(DecideTest, AMemberThatHasFoundedAnEmptyClusterIsLost) {
