@@ -102,6 +102,8 @@ class Agent {
         return Record(request.journal.value_or(Journal()));
       case Step::kCheck:
         return steps.Check(request);
+      case Step::kPreviewUndo:
+        return steps.PreviewUndo(request);
       case Step::kUndo:
         return steps.Undo(request);
       default:

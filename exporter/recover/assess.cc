@@ -231,8 +231,8 @@ class Assessor {
     const auto [id, rank] = *std::ranges::max_element(ranks, {}, rank_of);
     result_.cluster_id = id;
     std::uint64_t newest = result_.state ? result_.state->cluster_id : 0;
-    if (journal_.stage == Stage::kDone && id == journal_.old_cluster_id)
-      newest = journal_.cluster_id;
+    const bool is_restored = journal_.stage == Stage::kDone || journal_.stage == Stage::kUndoing;
+    if (is_restored && id == journal_.old_cluster_id) newest = journal_.cluster_id;
     const bool is_left_behind = rank == Rank() && IsKnown(id) && id != journal_.cluster_id;
     if (newest != 0 && newest != id && (is_left_behind || ranks.contains(newest))) {
       result_.ambiguity = "the best data of the members belongs to cluster " + FormatId(id) +

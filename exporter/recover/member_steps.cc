@@ -128,6 +128,20 @@ Status MemberSteps::Check(const Request& request) const {
   return {Code::kFailedPrecondition, "the check has failed: " + FirstProblem(report)};
 }
 
+Status MemberSteps::PreviewUndo(const Request& request) const {
+  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
+  WARDEN_ASSIGN_OR_RETURN(const auto run, FindRun(*this, plan));
+  if (!run && request.is_related) {
+    return {Code::kFailedPrecondition, "the receipt of the restore of " + etcd.data_dir.string() +
+                                           " is missing, so the place of the old data is unknown"};
+  }
+  if (!run || run->state == restore::RunState::kUndone) return {};
+  const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
+  return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = run->id, .is_preview = true},
+                                  *probes, tools)
+      .status();
+}
+
 Status MemberSteps::Undo(const Request& request) const {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
   WARDEN_ASSIGN_OR_RETURN(const auto run, FindRun(*this, plan));

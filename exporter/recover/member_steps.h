@@ -28,6 +28,8 @@ struct MemberSteps {
   Status Advance(const Request& request) const;
   // Compares the whole cluster with the plan.
   Status Check(const Request& request) const;
+  // Changes nothing. kFailedPrecondition: the old data cannot be put back.
+  Status PreviewUndo(const Request& request) const;
   // Puts the old data back. A static pod starts again, and a service stays stopped.
   Status Undo(const Request& request) const;
 };

@@ -99,6 +99,19 @@ Status Recovery::FindParticipants(bool is_undo) {
   return {};
 }
 
+Status Recovery::CheckUndo() {
+  WARDEN_RETURN_IF_ERROR(FindParticipants(true));
+  return Stages(*fleet_, options_, tools_).CheckUndo(participants_, journal_);
+}
+
+bool Recovery::IsUndoStuck() {
+  if (journal_.stage != Stage::kUndoing) return false;
+  const bool is_stuck = CheckUndo().code() == Code::kFailedPrecondition;
+  participants_.clear();
+  plan_.reset();
+  return is_stuck;
+}
+
 Status Recovery::ProposeContinuation() {
   const std::string restore = "restore " + journal_.id;
   const std::string undo = "`etcd-warden recover --undo`";
@@ -135,7 +148,9 @@ Status Recovery::ProposeContinuation() {
 
 void Recovery::ProposeRecovery() {
   const Situation& situation = fleet_->situation();
-  if (journal_.is_unfinished() || (journal_.stage == Stage::kDone && is_journal_behind_)) {
+  const bool is_stuck = IsUndoStuck();
+  if ((journal_.is_unfinished() && !is_stuck) ||
+      (journal_.stage == Stage::kDone && is_journal_behind_)) {
     proposal_ = Propose(situation, {.members = decision_.members}, options_, {});
     proposal_.findings.clear();
     if (const Status proposed = ProposeContinuation(); !proposed.ok()) Refuse(proposed);
@@ -150,6 +165,11 @@ void Recovery::ProposeRecovery() {
   }
   proposal_ = Propose(situation, decision_, options_, plan_);
   participants_ = decision_.to_restore;
+  if (is_stuck && (proposal_.changes() || !proposal_.obstacles.empty())) {
+    proposal_.findings.push_back("The undo of restore " + journal_.id +
+                                 " cannot be finished, because old data is missing. Data that it "
+                                 "has moved to *.restore-* is kept there, and is not used.");
+  }
   if (!planned.ok()) Refuse(planned);
 }
 
@@ -162,7 +182,7 @@ void Recovery::ProposeUndo() {
                    "no machine has a restore of all members that can be undone; for a restore of "
                    "one member, run `etcd-warden restore undo` on its machine"});
   }
-  if (const Status found = FindParticipants(true); !found.ok()) return Refuse(found);
+  if (const Status checked = CheckUndo(); !checked.ok()) return Refuse(checked);
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
   if (journal_.stage >= Stage::kStarting) {

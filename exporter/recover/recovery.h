@@ -36,6 +36,9 @@ class Recovery {
   // Finds the newest journal, with the highest stage that a machine has recorded.
   void FindJournal();
   Status FindParticipants(bool is_undo);
+  Status CheckUndo();
+  // Whether an undo has begun that can never end. The members are then judged by their data.
+  bool IsUndoStuck();
   Status ProposeContinuation();
   void Refuse(const Status& cause);
   Status Rebuild(const Files::Path& scratch);

@@ -6,11 +6,11 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 19> kNames = {
+  constexpr std::array<std::string_view, 20> kNames = {
       "open",   "ask",     "compare",         "start",   "show-log", "await",
       "remove", "replace", "preview-replace", "salvage", "receive",  "record",
-      "stop",   "swap",    "start-restored",  "check",   "resume",   "undo",
-      "save"};
+      "stop",   "swap",    "start-restored",  "check",   "resume",   "preview-undo",
+      "undo",   "save"};
   return kNames.at(static_cast<std::size_t>(step));
 }
 

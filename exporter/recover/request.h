@@ -31,7 +31,8 @@ enum class Step : std::uint8_t {
   kSwap,
   kStartRestored,
   kCheck,
-  kResume,  // starts the control plane
+  kResume,       // starts the control plane
+  kPreviewUndo,  // checks that the old data can be put back
   kUndo,
   kSave,  // saves a snapshot of the cluster, and returns its path
 };
@@ -62,7 +63,7 @@ struct Request {
   std::optional<Journal> journal = {};
   std::vector<std::string> ignored = {};
   bool is_forced = false;   // kReplace: also good data; kSalvage: without the log
-  bool is_related = false;  // kReplace: as Assessment
+  bool is_related = false;  // kReplace: as Assessment; kPreviewUndo: has the restored data
 
   void ListFields(RecordFields& fields);
 };

@@ -193,6 +193,22 @@ Status Stages::Restore(const Indexes& members, const Decision& decision, Journal
   return Record(members, Stage::kDone, journal);
 }
 
+Status Stages::CheckUndo(const Indexes& members, const Journal& journal) {
+  Status checked = Fleet::ForAll(members, [&](std::size_t i) {
+    const bool is_restored = fleet_.member(i).machine.value().data.cluster_id == journal.cluster_id;
+    return fleet_
+        .Ask(i, {.step = Step::kPreviewUndo, .journal = journal, .is_related = is_restored})
+        .status();
+  });
+  if (checked.code() != Code::kFailedPrecondition) return checked;
+  return {checked.code(),
+          "restore " + journal.id + " cannot be undone: " + checked.message() +
+              "; bring the missing files back, or " +
+              (journal.is_unfinished()
+                   ? "run `etcd-warden recover` to continue with the data that the members have"
+                   : "restore an earlier state with `etcd-warden recover --from BACKUP-ID`")};
+}
+
 Status Stages::Undo(const Indexes& members, Journal journal) {
   const auto run = [&](const char* title, Step step, bool (*is_for)(const MachineFacts&)) {
     Indexes acting;
@@ -203,6 +219,8 @@ Status Stages::Undo(const Indexes& members, Journal journal) {
       return fleet_.Ask(i, {.step = step, .journal = journal}).status();
     });
   };
+  // The operator can have read the plan for a long time.
+  WARDEN_RETURN_IF_ERROR(CheckUndo(members, journal));
   WARDEN_RETURN_IF_ERROR(Record(members, Stage::kUndoing, journal));
   // The undo of a static pod stops and starts it.
   WARDEN_RETURN_IF_ERROR(

@@ -25,6 +25,8 @@ class Stages {
                     Journal& journal);
   // Runs the stages of a restore from that of the journal to the end.
   Status Restore(const Indexes& members, const Decision& decision, Journal journal);
+  // Changes nothing. kFailedPrecondition: a machine cannot put its old data back.
+  Status CheckUndo(const Indexes& members, const Journal& journal);
   Status Undo(const Indexes& members, Journal journal);
 
   // Waits until each of these members works.

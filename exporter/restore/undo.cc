@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/restore/run/moves.h"
 #include "exporter/restore/run/place.h"
 
 namespace warden::restore {
@@ -75,7 +76,10 @@ Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes&
   WARDEN_ASSIGN_OR_RETURN(const Files::Path data_dir, FindDataDir(tools.files, options));
   if (options.is_preview) {
     WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(tools.files, data_dir));
-    return ChooseJournal(journals, data_dir, options);
+    WARDEN_ASSIGN_OR_RETURN(Journal journal, ChooseJournal(journals, data_dir, options));
+    WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
+    WARDEN_RETURN_IF_ERROR(CheckOldIsKept(tools.files, journal));
+    return journal;
   }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(tools.files, data_dir));
   WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(tools.files, data_dir));

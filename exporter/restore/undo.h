@@ -16,7 +16,7 @@ struct UndoOptions {
   std::string id = {};  // the restore that must be the last; empty: any
   // A failure here matters only if a restore of static pods must be undone.
   Result<KubeadmOptions> kubeadm = KubeadmOptions();
-  bool is_preview = false;  // the restore is only found
+  bool is_preview = false;  // the restore is only found, and its old data looked for
 };
 
 // Returns the journal of the restore that was undone. Also completes an interrupted undo of static

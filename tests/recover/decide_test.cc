@@ -220,6 +220,16 @@ TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
   EXPECT_FALSE(decision_.obstacles.empty());
 }
 
+TEST_F(DecideTest, OldDataOfAHalfUndoneRestoreDoesNotReplaceTheRestoredData) {
+  Data(0).cluster_id = 0xB;
+  At(0).machine.value().journal = {
+      .stage = Stage::kUndoing, .cluster_id = 0xB, .old_cluster_id = kCluster};
+  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_TRUE(Refuses("--from-member"));
+  Lose({1, 2});
+  EXPECT_EQ(Choose(), Way::kRebuild);
+}
+
 TEST_F(DecideTest, AMemberThatHasSplitOffByForceCondemnsNoOther) {
   for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
   Data(0).members = {list_[0]};

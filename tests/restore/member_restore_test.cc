@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "exporter/restore/run/moves.h"
 #include "exporter/restore/run/preflight.h"
 #include "exporter/restore/undo.h"
 #include "tests/restore/kubeadm/fixture.h"
@@ -90,6 +91,18 @@ TEST_F(MemberRestoreTest, UndoesOnlyTheLastRestore) {
   EXPECT_EQ(UndoLast({.data_dir = kDataDir, .id = journal->id})->state, RunState::kUndone);
   ExpectOldDataIsAt(kDataDir);
   EXPECT_EQ(UndoLast({.data_dir = kDataDir}).status().code(), Code::kNotFound);
+}
+
+TEST_F(MemberRestoreTest, ThePreviewOfAnUndoLooksForTheOldData) {
+  AddOldData();
+  const auto journal = Restore(Options());
+  ASSERT_TRUE(journal.ok()) << journal.status().message();
+  const UndoOptions preview{.data_dir = kDataDir, .is_preview = true};
+  EXPECT_TRUE(UndoLast(preview).ok());
+  for (const Files::Path& kept : KeptIn(*journal)) ASSERT_TRUE(disk_.RemoveTree(kept).ok());
+  const Status refused = UndoLast(preview).status();
+  EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
+  EXPECT_EQ(refused.message(), UndoLast({.data_dir = kDataDir}).status().message());
 }
 
 class StaticPodRestoreTest : public KubeadmNodeTest {
