@@ -76,6 +76,25 @@ void SetOrigin(const Base& base, const Provenance& segments, const DigestKeys& k
   backup::Sign(manifest, is_proven ? keys : DigestKeys());
 }
 
+Result<backup::Manifest> VerifyAndDescribe(const ArchiveReader& archive, const FoundMoment& found,
+                                           PastOfKeys past, const Files::Path& path,
+                                           const AssembleTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verification,
+                          snapshot::VerifyFile(tools.files, path, {.stop = tools.stop}));
+  if (!verification.ok()) {
+    return Status(Code::kDataLoss,
+                  "the assembled snapshot is damaged: " + verification.FirstFinding());
+  }
+  if (verification.inspection->revision() != found.revision) {
+    return Status(Code::kDataLoss, "the assembled snapshot is at revision " +
+                                       std::to_string(verification.inspection->revision()) +
+                                       ", not " + std::to_string(found.revision));
+  }
+  backup::Manifest manifest = Describe(found, past, verification, tools.clock.Now());
+  SetOrigin(found.base, archive.provenance(), tools.keys, manifest);
+  return manifest;
+}
+
 // The same state is written in the same way, so a repeated command makes no second backup.
 std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
                                          const backup::Manifest& manifest,
@@ -113,19 +132,8 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Arch
       WriteMoment(archive, found, {files, *file, output.path(), past, tools.stop, tools.progress}));
   WARDEN_RETURN_IF_ERROR(file->Sync());
   WARDEN_RETURN_IF_ERROR(file->Close());
-  WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verification,
-                          snapshot::VerifyFile(files, output.path(), {.stop = tools.stop}));
-  if (!verification.ok()) {
-    return Status(Code::kDataLoss,
-                  "the assembled snapshot is damaged: " + verification.FirstFinding());
-  }
-  if (verification.inspection->revision() != found.revision) {
-    return Status(Code::kDataLoss, "the assembled snapshot is at revision " +
-                                       std::to_string(verification.inspection->revision()) +
-                                       ", not " + std::to_string(found.revision));
-  }
-  backup::Manifest manifest = Describe(found, past, verification, tools.clock.Now());
-  SetOrigin(found.base, archive.provenance(), tools.keys, manifest);
+  WARDEN_ASSIGN_OR_RETURN(backup::Manifest manifest,
+                          VerifyAndDescribe(archive, found, past, output.path(), tools));
   if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, tools)) {
     return backup::Pin(files, catalogue, same->id, manifest.holds.front());
   }
@@ -135,6 +143,19 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Arch
       files.Rename(output.path(), catalogue / (manifest.file + std::string(kPartialSuffix))));
   WARDEN_RETURN_IF_ERROR(backup::PublishBackup(files, catalogue, manifest));
   return manifest;
+}
+
+Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const ArchiveReader& archive,
+                                       const FoundMoment& found, ScratchFile& file,
+                                       const AssembleTools& tools) {
+  // On a new machine, only the restore creates the catalogue.
+  if (tools.files.Stat(catalogue).ok()) {
+    WARDEN_RETURN_IF_ERROR(CheckFreeSpace(tools.files, catalogue, found));
+  }
+  const PastOfKeys past = ChoosePast(archive, found, tools.quota_bytes);
+  WARDEN_RETURN_IF_ERROR(WriteMoment(
+      archive, found, {tools.files, file.file(), file.path(), past, tools.stop, tools.progress}));
+  return VerifyAndDescribe(archive, found, past, file.path(), tools);
 }
 
 }  // namespace warden::archive

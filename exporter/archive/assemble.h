@@ -12,6 +12,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/base/scratch_file.h"
 #include "exporter/mvcc/inspect.h"
 
 namespace warden::archive {
@@ -33,5 +34,11 @@ struct AssembleTools {
 // returns that backup. Fails as WriteMoment; kResourceExhausted: there is too little free space.
 Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
                                         const FoundMoment& moment, const AssembleTools& tools);
+
+// Takes the steps of AssembleBackup with a scratch file, and returns the manifest that it would
+// publish. The catalogue is not changed.
+Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const ArchiveReader& archive,
+                                       const FoundMoment& moment, ScratchFile& file,
+                                       const AssembleTools& tools);
 
 }  // namespace warden::archive

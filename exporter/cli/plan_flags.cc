@@ -167,8 +167,15 @@ Result<restore::Plan> PlanFlags::Make(BackupTools& tools, const std::stop_token&
 
 Result<std::string> PlanFlags::Preview(BackupTools& tools, const std::stop_token& stop) const {
   std::optional<config::ValidConfig> config;
-  WARDEN_ASSIGN_OR_RETURN(const restore::PlanOptions options, Options(tools, config));
-  return PreviewState(options.source, tools.ForRecovery(stop));
+  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(tools, config));
+  options.is_preview = true;
+  const recovery_point::Tools recovery = tools.ForRecovery(stop);
+  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan,
+                          restore::CreatePlan(std::move(options), recovery));
+  recovery_point::NoteRisks(plan.remarks, recovery.progress);
+  if (!recovery_point::NamesBackup(snapshot_)) return snapshot_;
+  if (!plan.snapshot.backup_id.empty()) return plan.snapshot.backup_id;
+  return "revision " + std::to_string(plan.snapshot.revision) + " of the archive";
 }
 
 Result<restore::PlanOptions> PlanFlags::Options(BackupTools& tools,

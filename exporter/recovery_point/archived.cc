@@ -201,15 +201,17 @@ Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment)
 }
 
 Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& found,
-                                                 std::optional<std::uint64_t> quota_bytes) const {
-  return archive::AssembleBackup(
-      catalogue_, *reader_, found,
-      {.files = tools_.files,
-       .clock = tools_.clock,
-       .keys = keys_,
-       .quota_bytes = quota_bytes ? quota_bytes : access_.cluster.quota_backend_bytes,
-       .stop = tools_.stop,
-       .progress = tools_.progress.Measure("snapshot")});
+                                                 std::optional<std::uint64_t> quota_bytes,
+                                                 ScratchFile* preview) const {
+  const archive::AssembleTools tools{
+      .files = tools_.files,
+      .clock = tools_.clock,
+      .keys = keys_,
+      .quota_bytes = quota_bytes ? quota_bytes : access_.cluster.quota_backend_bytes,
+      .stop = tools_.stop,
+      .progress = tools_.progress.Measure("snapshot")};
+  return preview == nullptr ? archive::AssembleBackup(catalogue_, *reader_, found, tools)
+                            : archive::PreviewBackup(catalogue_, *reader_, found, *preview, tools);
 }
 
 Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found) const {

@@ -56,9 +56,10 @@ class ArchivedStates {
   // As archive::FindMoment.
   Result<archive::FoundMoment> Find(const archive::Moment& moment);
 
-  // Makes a backup of a replayed state.
+  // Makes a backup of a replayed state. With `preview`, only writes it into this file.
   Result<backup::Manifest> Publish(const archive::FoundMoment& found,
-                                   std::optional<std::uint64_t> quota_bytes) const;
+                                   std::optional<std::uint64_t> quota_bytes,
+                                   ScratchFile* preview = nullptr) const;
   // Writes a replayed state into a file that vanishes with the result.
   Result<ScratchFile> WriteScratch(const archive::FoundMoment& found) const;
 

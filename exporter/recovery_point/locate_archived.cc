@@ -34,20 +34,30 @@ void AddNewerValues(ArchivedStates& states, const Result<archive::Base>& base, L
                   newer.error().message()));
 }
 
+void UseScratch(ScratchFile file, const archive::FoundMoment& moment, Location& found) {
+  found.assembled = std::make_shared<ScratchFile>(std::move(file));
+  found.path = found.assembled->path();
+  found.name = "revision " + std::to_string(moment.revision) + " of the archive";
+}
+
 Status UseReplayed(const Request& request, const ArchivedStates& states,
                    const archive::FoundMoment& moment, Location& found) {
   found.manifest = moment.base.manifest;
   if (!request.is_for_restore) {
     WARDEN_ASSIGN_OR_RETURN(ScratchFile file, states.WriteScratch(moment));
-    found.assembled = std::make_shared<ScratchFile>(std::move(file));
-    found.path = found.assembled->path();
-    found.name = "revision " + std::to_string(moment.revision) + " of the archive";
+    UseScratch(std::move(file), moment, found);
     return {};
   }
-  const Result<backup::Manifest> published = states.Publish(moment, request.quota_bytes);
+  std::optional<ScratchFile> preview;
+  if (request.is_preview) {
+    WARDEN_ASSIGN_OR_RETURN(preview, ScratchFile::Create(ScratchDirectory()));
+  }
+  const Result<backup::Manifest> published =
+      states.Publish(moment, request.quota_bytes, preview ? &*preview : nullptr);
   if (published.ok()) {
     found.manifest = *published;
     found.path = found.catalogue / published->file;
+    if (preview) UseScratch(*std::move(preview), moment, found);
     return {};
   }
   const Code code = published.error().code();
@@ -70,7 +80,7 @@ enum class AtHole { kAccept, kRefuse };
 
 Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,
                       const Tools& tools, Location& found) {
-  if (!destination.empty() && !request.is_for_restore && found.scratch == nullptr) {
+  if (!destination.empty() && !request.writes_catalogue() && found.scratch == nullptr) {
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
                             TemporaryDirectory::Create(tools.files, ScratchDirectory()));
   }

@@ -95,7 +95,9 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, L
       const config::DestinationConfig* destination,
       ChooseDestination(*request.cluster, request.destination, "--destination"));
   offsite::CopySource source = offsite::CopySourceOf(*request.cluster);
-  if (request.is_for_restore) WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
+  if (request.writes_catalogue()) {
+    WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
+  }
   const offsite::Unproven unproven = request.fetch.unproven;
   std::vector<std::string> refused;
   WARDEN_ASSIGN_OR_RETURN(
@@ -106,7 +108,7 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, L
           : offsite::AskForCopy(*destination, request.source, tools.After(kAskingTime)));
   for (const std::string& reason : refused) tools.progress.Note("not restored: " + reason);
   found.refused = DescribeRefused(refused);
-  if (!request.is_for_restore) {
+  if (!request.writes_catalogue()) {
     WARDEN_RETURN_IF_ERROR(
         CompareWithCatalogue(tools.files, source.directory, destination->name, copy.manifest));
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
@@ -125,7 +127,7 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, L
   }
   if (fetched.ok()) {
     tools.progress.Note("fetched backup " + copy.manifest.id + " from " + destination->name +
-                        (request.is_for_restore ? " into " + source.directory.string() : ""));
+                        (request.writes_catalogue() ? " into " + source.directory.string() : ""));
   }
   return fetched;
 }

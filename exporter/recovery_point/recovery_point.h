@@ -44,10 +44,14 @@ struct Request {
   // a backup suggest its copies, and newer backups that "latest" passes over are left to the plan
   // instead of being noted as warnings.
   bool is_for_restore = false;
+  // With is_for_restore: the same checks and remarks, but nothing is written into the catalogue.
+  bool is_preview = false;
   // Also open the records of the snapshot, in RecoveryPoint::snapshot.
   bool opens_keys = false;
   // The quota of the restored cluster; nullopt: as the cluster had it.
   std::optional<std::uint64_t> quota_bytes = {};
+
+  bool writes_catalogue() const { return is_for_restore && !is_preview; }
 };
 
 // Where the snapshot of a request is, and what is known about it before it is read.
@@ -65,7 +69,8 @@ struct Location {
   bool has_destinations = false;
   std::string refused = {};  // why newer copies at the destination were not used; may be empty
 
-  // The state that is only read. The manifest is then that of its base.
+  // The state that is only read. The manifest is then that of its base; in a preview, it is the
+  // manifest that the restore would store.
   std::shared_ptr<ScratchFile> assembled = {};
   std::shared_ptr<TemporaryDirectory> scratch = {};  // has the copies that are only read
   std::string name = {};                             // of the state, for messages

@@ -74,8 +74,11 @@ void RemarkOnOthers(Files& files, const recovery_point::Location& source, Findin
 Result<Findings> RemarkOnOrigin(Files& files, const recovery_point::Location& source) {
   const backup::Manifest& manifest = *source.manifest;
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
-  WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
-                          backup::ProveStored(files, source.path.parent_path(), manifest.id, keys));
+  // The manifest of a preview is not stored.
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::ManifestProof proof,
+      source.assembled ? backup::Prove(DumpJson(backup::ToJson(manifest)), keys)
+                       : backup::ProveStored(files, source.path.parent_path(), manifest.id, keys));
   if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(manifest.id);
   Findings remarks;
   if (proof == backup::ManifestProof::kUnsigned) {
@@ -223,17 +226,14 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
                            "prove the origin of the snapshot"});
   }
   Result<ReadFacts> facts = GatherFacts(
-      tools.files, point.file.path(), source.assembled ? std::nullopt : source.manifest,
+      tools.files, point.file.path(), source.manifest,
       {.stop = tools.stop, .progress = tools.progress.Measure(source.path.filename().string())},
       source.path);
   if (!facts.ok()) {
     const Status fault = point.file.Named(facts.error());
     return fault.code() == Code::kDataLoss ? source.WithRemedy(fault) : fault;
   }
-  if (source.assembled) {
-    facts->facts.cluster_id = source.manifest->cluster_id;
-    facts->facts.etcd_version = source.manifest->etcd_version;
-  }
+  if (source.assembled) facts->facts.backup_id.clear();  // no such backup exists
   if (point.file.is_packed()) facts->remarks.push_back(RemarkOnPacking(point.file));
   if (source.is_latest) {
     std::ranges::move(RemarkOnNewer(tools.files, source), std::back_inserter(remarks));
@@ -251,14 +251,18 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
   const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
-  options.source.is_for_restore = !options.is_preview;
+  options.source.is_for_restore = true;
+  options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, tools));
   WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, tools));
   backup::Timeline timeline;
   if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));
-    AddSeen(tools.files, catalogue, wishes);
+    // A restore from a destination creates the catalogue, and its preview does not.
+    const bool is_new =
+        point.location.scratch && tools.files.Stat(catalogue).status().code() == Code::kNotFound;
+    if (!is_new) AddSeen(tools.files, catalogue, wishes);
     for (const backup::RevisionMark& mark : point.location.seen) {
       wishes.seen.push_back(
           {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});

@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import threading
@@ -320,6 +321,48 @@ class LostMachine(ArchiveTest, RestoreTest):
             self.assertEqual((expected, revision), read_all(restored))
             found = json.loads(ask(restored, "lease", "timetolive", f"{int(lease):x}", "-w", "json"))
             self.assertEqual(3_600, found["granted-ttl"])
+
+    def test_a_preview_has_the_risks_of_the_plan(self) -> None:
+        key = self.directory / "manifest.key"
+        key.write_text("0123456789abcdef" * 4)
+        key.chmod(0o600)
+        far = {"name": "far", "remote": str(self.directory / "far")}
+        (self.directory / "far").mkdir()
+        key_of_copies = AgeKey(self.directory / "identity")
+        config = self.configure(
+            self.cluster,
+            manifest_key_file=str(key),
+            destinations=[far | {"age_recipients": [key_of_copies.recipient]}],
+        )
+        warden = self.serve(config)
+        self.wait_for_base(warden)
+        self.cluster.etcdctl("put", "previewed", "1")
+        _, revision = read_all(self.cluster)
+        moment = datetime.now(UTC)
+        self.wait_until_covered(warden, moment.timestamp())
+        self.cluster.etcdctl("put", "previewed", "2")
+        self.wait_until_copied(warden, revision + 1)
+        self.assertEqual(0, warden.stop())
+        backups = self.directory / "backups"
+        for source in (
+            [f"--at-time={moment.isoformat()}"],
+            [],
+            ["--from=far", f"--identity={key_of_copies.identity}"],
+        ):
+            if "--from=far" in source:
+                shutil.rmtree(backups)
+            flags = ["latest", f"--config.file={config}", f"--data-dir={self.directory}/new"]
+            flags += [*source, "--initial-cluster=new=http://127.0.0.1:1"]
+            before = sorted(backups.glob("*.db"))
+            preview = self.command.run("restore", "plan", *flags, "--dry-run")
+            self.assertEqual(0, preview.returncode, preview.stderr)
+            self.assertEqual(before, sorted(backups.glob("*.db")))
+            plan = self.command.json("restore", "plan", *flags)
+            self.assertIn(f"revision {plan['snapshot']['revision']} of the archive", preview.stdout)
+            self.assertEqual(
+                [each["text"] for each in plan["remarks"] if each["risk"]],
+                re.findall("warning: (.*)", preview.stderr),
+            )
 
     def wait_until_copied(self, warden: Warden, revision: int) -> None:
         """A segment with that revision is at the destination."""
