@@ -11,7 +11,9 @@ namespace warden::cli {
 
 void SelectorFlags::Declare(CLI::App& app, const std::string& action) {
   app.add_option("KEY", names_,
-                 action + " these keys, or these objects of Kubernetes, such as deployment/web")
+                 action +
+                     " these keys, or these objects of Kubernetes, such as deployment/web or "
+                     "secret db")
       ->type_name("KEY");
   app.add_option("--prefix", prefixes_,
                  action + " the keys that begin with this prefix; can be given several times")
@@ -31,8 +33,10 @@ Result<kubernetes::Selector> SelectorFlags::Read() const {
   if (std::ranges::count(names_, "") + std::ranges::count(namespaces_, "") > 0) {
     return Status(Code::kInvalidArgument, "the name of a key or a namespace is empty");
   }
-  return kubernetes::Selector{
-      .names = {names_.begin(), names_.end()}, .prefixes = prefixes_, .namespaces = namespaces_};
+  kubernetes::Selector selector = kubernetes::ReadNames(names_);
+  selector.prefixes = prefixes_;
+  selector.namespaces = namespaces_;
+  return selector;
 }
 
 void EncryptionFlag::Declare(CLI::App& app) {

@@ -81,8 +81,14 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   Note(console, "comparing " + before.Name() + " with " + after.Name());
   WARDEN_ASSIGN_OR_RETURN(const KeyChanges changes,
                           history::DiffStates(before, after, selector, tools.stop));
+  // A key without a change is in both states.
+  kubernetes::NameCheck names(selector);
+  for (const auto& each : changes) names.See(each.first);
+  WARDEN_RETURN_IF_ERROR(history::CheckNames(after, std::move(names), tools.stop));
+  const bool is_one = changes.size() == 1 && selector.names.size() == 1 &&
+                      (selector.type.empty() || changes.begin()->first.starts_with('/'));
   Patches patches;
-  if (flags.patch || (changes.size() == 1 && selector.names.size() == 1)) {
+  if (flags.patch || is_one) {
     WARDEN_ASSIGN_OR_RETURN(patches, MakePatches(changes, before, after, options, tools.stop));
   }
   if (changes.empty()) Note(console, "no selected key differs, or no key matches the selection");

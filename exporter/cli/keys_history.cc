@@ -117,6 +117,7 @@ Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
   WARDEN_ASSIGN_OR_RETURN(
       const auto log, history::OpenChangeLog(source->request, flags.period, source->ForRecovery()));
+  kubernetes::NameCheck names(selector);
   if (flags.deleted) {
     WARDEN_ASSIGN_OR_RETURN(history::Incidents incidents,
                             history::ListIncidents(*log, selector, encryption));
@@ -127,8 +128,11 @@ Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
     WARDEN_ASSIGN_OR_RETURN(const history::Events events,
                             history::ListEvents(*log, selector, encryption, flags.limit));
     PrintEvents(console, flags.format.format(), events);
+    for (const history::Event& each : events.events) names.See(each.key);
   }
-  return source->Finish(*log);
+  Status named = history::CheckNames(*log, std::move(names));
+  WARDEN_RETURN_IF_ERROR(source->Finish(*log));
+  return named;
 }
 
 }  // namespace

@@ -65,7 +65,8 @@ Result<keys::RestoreOptions> ReadKeysOptions(const KeysRestoreFlags& flags,
                           ParseDuration(flags.settle).WithContext("--settle"));
   return keys::RestoreOptions{
       .selection = {.prefixes = flags.all ? std::vector<std::string>(1) : selector.prefixes,
-                    .keys = selector.names},
+                    .keys = selector.names,
+                    .type = selector.type},
       .namespaces = selector.namespaces,
       .with_changed = flags.changed,
       .keep_leases = flags.leases == "keep",

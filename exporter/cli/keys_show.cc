@@ -1,5 +1,4 @@
 // `keys show`: prints the values that keys had, and objects of Kubernetes as kubectl does.
-#include <algorithm>
 #include <memory>
 #include <ostream>
 #include <utility>
@@ -64,15 +63,12 @@ Status PrintShown(Console& console, Format format, const history::Values& values
 
 Status CheckAllFound(const kubernetes::Selector& selector, const history::Values& values,
                      const history::State& state) {
-  std::vector<std::string> missing;
-  for (const std::string& name : selector.names) {
-    const kubernetes::Selector one{.names = {name}, .namespaces = selector.namespaces};
-    const auto matches = [&](const auto& each) { return one.Matches(each.first); };
-    if (std::ranges::none_of(values, matches)) missing.push_back(mvcc::PrintableKey(name));
-  }
+  kubernetes::NameCheck check(selector);
+  for (const auto& each : values) check.See(each.first);
+  const std::string missing = check.Missing();
   if (missing.empty() && !values.empty()) return {};
   return {Code::kNotFound, state.Name() + " does not have " +
-                               (missing.empty() ? "such keys" : Join(missing, ", ")) +
+                               (missing.empty() ? "such keys" : missing) +
                                "; add --before-deletion for deleted keys, or -n for a namespace"};
 }
 

@@ -7,6 +7,7 @@
 #include "exporter/cli/connection.h"
 #include "exporter/cli/key_flags.h"
 #include "exporter/cli/output.h"
+#include "exporter/history/events.h"
 #include "exporter/history/usage.h"
 
 namespace warden::cli {
@@ -92,6 +93,8 @@ Status CountStored(PastSource& source, const KeysTopFlags& flags, history::Usage
   Note(source.tools.console(),
        "reading " + state.Name() +
            (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
+  WARDEN_RETURN_IF_ERROR(history::CheckNames(state, kubernetes::NameCheck(table.selector()),
+                                             source.interruption.token()));
   return history::CountSpace(state.point.snapshot->keys(), state.revision,
                              source.interruption.token(), table);
 }
@@ -114,7 +117,9 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
       WARDEN_ASSIGN_OR_RETURN(const auto log, history::OpenChangeLog(source->request, flags.period,
                                                                      source->ForRecovery()));
       WARDEN_RETURN_IF_ERROR(history::CountChanges(*log, table));
+      const Status named = history::CheckNames(*log, kubernetes::NameCheck(selector));
       damage = source->Finish(*log);
+      if (damage.ok()) WARDEN_RETURN_IF_ERROR(named);
     }
   }
   PrintUsage(console, flags, table);

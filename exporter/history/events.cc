@@ -144,4 +144,26 @@ Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
   return Events{.events = collector.Finish(), .may_have_more = may_have_more};
 }
 
+Status CheckNames(ChangeLog& log, kubernetes::NameCheck check) {
+  const KeyTest see = [&](std::string_view key) {
+    check.See(key);
+    return false;
+  };
+  const auto search = [&](const std::vector<Revisions>& parts) {
+    for (auto part = parts.rbegin(); part != parts.rend() && !check.is_done(); ++part) {
+      WARDEN_RETURN_IF_ERROR(
+          log.Count(*part, see, [](std::string_view, const archive::KeyChanges&) {}));
+    }
+    return Status();
+  };
+  WARDEN_RETURN_IF_ERROR(search(log.WantedParts()));
+  if (check.is_done()) return {};
+  WARDEN_RETURN_IF_ERROR(
+      log.VisitBase(log.BaseBefore(Revisions().last), see, [](const Change&) {}));
+  WARDEN_RETURN_IF_ERROR(search(log.parts()));
+  if (check.is_done()) return {};
+  return {Code::kNotFound, "the history does not have " + check.Missing() +
+                               "; correct the name, or give its namespace with -n"};
+}
+
 }  // namespace warden::history

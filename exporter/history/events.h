@@ -38,4 +38,8 @@ struct Events {
 Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
                           const kubernetes::EncryptionKeys& encryption, std::size_t limit);
 
+// Shows the keys of the log and of its newest base to the check, also those outside of the wanted
+// period. kNotFound: a name has still matched nothing.
+Status CheckNames(ChangeLog& log, kubernetes::NameCheck check);
+
 }  // namespace warden::history

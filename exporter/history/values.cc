@@ -75,6 +75,18 @@ std::string State::Name() const {
   return "revision " + std::to_string(revision) + " of " + name;
 }
 
+Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop) {
+  const auto see = [&](const mvcc::Entry& entry) {
+    if (entry.record.revision.main > state.revision) return false;
+    check.See(entry.record.key);
+    return !check.is_done();
+  };
+  WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(see, stop));
+  if (check.is_done()) return {};
+  return {Code::kNotFound, state.Name() + " does not have " + check.Missing() +
+                               "; correct the name, or give its namespace with -n"};
+}
+
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop) {
   Values values;

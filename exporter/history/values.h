@@ -32,6 +32,9 @@ struct Value {
 };
 using Values = std::map<std::string, Value>;
 
+// Shows the keys of the state to the check. kNotFound: a name has still matched nothing.
+Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop);
+
 // kResourceExhausted: the values have more than 256 MB.
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop);

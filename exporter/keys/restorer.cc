@@ -114,7 +114,8 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
   Selection& selection = options_.selection;
   selection.never.emplace_back(kLockKeys);
   if (!options_.lock_prefix.empty()) selection.never.push_back(options_.lock_prefix + "/");
-  WARDEN_RETURN_IF_ERROR(ResolveNames(past_, options_.namespaces, context_.stop, selection));
+  WARDEN_ASSIGN_OR_RETURN(const std::string missing,
+                          ResolveNames(past_, options_.namespaces, context_.stop, selection));
   const CompareTools tools = MakeCompareTools();
   WARDEN_RETURN_IF_ERROR(PlanKeys(tools));
   // Related keys can have further related keys.
@@ -124,10 +125,12 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
   }
   const std::string newer = DescribeNewerValues(source, options_, report_.plan.differences);
   if (!newer.empty()) report_.remarks.insert(report_.remarks.begin(), newer);
-  if (report_.comparison.total.all() == 0) {
+  const bool has_none = report_.comparison.total.all() == 0;
+  if (has_none || !missing.empty()) {
     return {Code::kNotFound,
-            source.name + " has none of these keys at this revision; `etcd-warden snapshot keys " +
-                source.file + "` lists the keys that it has" + (newer.empty() ? "" : "; " + newer)};
+            source.name + (has_none ? " has none of these keys" : " does not have " + missing) +
+                " at this revision; `etcd-warden snapshot keys " + source.file +
+                "` lists the keys that it has" + (newer.empty() ? "" : "; " + newer)};
   }
   WARDEN_ASSIGN_OR_RETURN(report_.losses, FindReplaced(past_, report_.comparison.recreated,
                                                        options_.is_after_deletion, tools));

@@ -8,6 +8,29 @@
 #include "exporter/kubernetes/selector.h"
 
 namespace warden::keys {
+namespace {
+
+Status AddObjects(const Past& past, const kubernetes::Selector& objects,
+                  const std::stop_token& stop, Selection& selection) {
+  const auto add = [&](const mvcc::Entry& entry) {
+    if (!objects.Matches(entry.record.key)) return Status();
+    const auto object = kubernetes::ParseKey(entry.record.key);
+    if (!object) return Status();
+    selection.keys.emplace(entry.record.key);
+    // For kubectl, `deployments jobs` is one Deployment.
+    if (!objects.type.empty() || !objects.names.contains(object->name) ||
+        kubernetes::NamesResource(object->name, *object)) {
+      return Status();
+    }
+    const std::string name(object->name);
+    return Status(Code::kInvalidArgument,
+                  name + " is a type, and also the name of an object; write " + object->Resource() +
+                      "/" + name + " for the object, or restore one type at a time");
+  };
+  return past.ForEach(add, stop);
+}
+
+}  // namespace
 
 bool Selection::Contains(std::string_view key) const {
   const auto begins = [&](const std::string& prefix) { return key.starts_with(prefix); };
@@ -40,34 +63,38 @@ Status AddNamespace(const Past& past, const std::string& name, const std::stop_t
   return {};
 }
 
-Status ResolveNames(const Past& past, std::vector<std::string> namespaces,
-                    const std::stop_token& stop, Selection& selection) {
-  kubernetes::Selector objects{.namespaces = std::move(namespaces)};
-  for (const std::string& name : selection.keys) {
-    if (!name.starts_with('/')) objects.names.insert(name);
-  }
-  if (!objects.names.empty()) {
-    WARDEN_RETURN_IF_ERROR(past.ForEach(
-        [&](const mvcc::Entry& entry) {
-          const auto literal = objects.names.find(entry.record.key);
-          if (literal != objects.names.end()) objects.names.erase(literal);
-          return Status();
-        },
-        stop));
+Result<std::string> ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                                 const std::stop_token& stop, Selection& selection) {
+  if (selection.keys.empty() && namespaces.empty()) return std::string();
+  const kubernetes::Selector given{
+      .names = selection.keys, .namespaces = std::move(namespaces), .type = selection.type};
+  kubernetes::NameCheck check(given);
+  std::set<std::string, std::less<>> literals;
+  WARDEN_RETURN_IF_ERROR(past.ForEach(
+      [&](const mvcc::Entry& entry) {
+        const std::string_view key = entry.record.key;
+        check.See(key);
+        if (given.names.contains(key) || key == given.type) literals.emplace(key);
+        return Status();
+      },
+      stop));
+  const bool is_type_a_key = literals.contains(given.type);
+  if (is_type_a_key) selection.keys.insert(given.type);
+  kubernetes::Selector objects{.namespaces = given.namespaces, .type = given.type};
+  for (const std::string& name : given.names) {
+    const bool has_type = given.HasType(name) && !is_type_a_key;
+    if (has_type) selection.keys.erase(name);
+    if (has_type || (!name.starts_with('/') && !literals.contains(name)))
+      objects.names.insert(name);
   }
   if (objects.has_whole_namespaces()) {
     for (const std::string& name : objects.namespaces) {
       WARDEN_RETURN_IF_ERROR(AddNamespace(past, name, stop, selection));
     }
-    return {};
+  } else if (!objects.names.empty()) {
+    WARDEN_RETURN_IF_ERROR(AddObjects(past, objects, stop, selection));
   }
-  if (objects.names.empty()) return {};
-  return past.ForEach(
-      [&](const mvcc::Entry& entry) {
-        if (objects.Matches(entry.record.key)) selection.keys.emplace(entry.record.key);
-        return Status();
-      },
-      stop);
+  return check.Missing();
 }
 
 }  // namespace warden::keys

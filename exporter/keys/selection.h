@@ -19,6 +19,7 @@ struct Selection {
   std::vector<std::string> prefixes = {};  // all keys with one of these; an empty one: all keys
   std::set<std::string, std::less<>> keys = {};  // and these
   std::vector<std::string> never = {};           // but no key with one of these prefixes
+  std::string type = {};  // as in kubernetes::Selector; only ResolveNames reads it
 
   bool Contains(std::string_view key) const;
 };
@@ -28,8 +29,9 @@ Status AddNamespace(const Past& past, const std::string& name, const std::stop_t
                     Selection& selection);
 
 // Adds the objects that the keys of the selection name as kubectl would, or else the namespaces. A
-// name that is a key of the snapshot means only this key.
-Status ResolveNames(const Past& past, std::vector<std::string> namespaces,
-                    const std::stop_token& stop, Selection& selection);
+// name that is a key of the snapshot means only this key. Returns the names that match nothing,
+// for a message. kInvalidArgument: a word can be a type, and also the name of an object.
+Result<std::string> ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                                 const std::stop_token& stop, Selection& selection);
 
 }  // namespace warden::keys

@@ -16,10 +16,41 @@ struct Selector {
   // an object, the namespaces are selected with all their objects.
   std::vector<std::string> namespaces = {};
 
+  // The TYPE of `TYPE NAME...`: the names without a slash are objects of this type. All these
+  // words can also be keys.
+  std::string type = {};
+
   bool empty() const { return names.empty() && prefixes.empty() && namespaces.empty(); }
   bool has_whole_namespaces() const;
   // An empty selector matches every key.
   bool Matches(std::string_view key) const;
+  // Whether the name is a NAME of `TYPE NAME...`.
+  bool HasType(std::string_view name) const;
+};
+
+// Reads the arguments of a command into `names` and `type`. Several words without a slash are
+// `TYPE NAME...`, unless all are plurals of built-in types, as in `secrets configmaps`.
+Selector ReadNames(const std::vector<std::string>& words);
+
+// Finds the names and the whole namespaces of a selector that match none of the keys that it sees.
+class NameCheck {
+ public:
+  // The selector outlives the check.
+  explicit NameCheck(const Selector& selector);
+
+  void See(std::string_view key);
+  // Whether further keys can change nothing.
+  bool is_done() const;
+  // What has matched no key, for a message; empty: nothing.
+  std::string Missing() const;
+
+ private:
+  const Selector& selector_;
+  std::set<std::string, std::less<>> unseen_;      // names that have matched nothing
+  std::set<std::string, std::less<>> only_keys_;   // NAMEs that are keys, and not objects
+  std::set<std::string, std::less<>> namespaces_;  // that have matched nothing
+  bool is_type_a_key_ = false;
+  bool has_typed_object_ = false;
 };
 
 }  // namespace warden::kubernetes

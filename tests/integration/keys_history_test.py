@@ -150,6 +150,26 @@ class History(ArchiveTest):
         with self.assertRaisesRegex(LabError, "the last deletion is unknown"):
             self.keys("restore", "--before-deletion", "--prefix=/app/")
 
+    def test_every_command_reads_a_type_with_names_and_refuses_unknown_names(self) -> None:
+        self.write("put", WEB, deployment(1, "helm"))
+        self.write("put", SECRET, secret("1"))
+        self.follow()
+        self.write("put", SECRET, secret("2"))
+        last = self.write("put", SECRET.replace("db", "api"), secret("3"))
+        self.newest_is_archived(self.warden, last)
+        self.wait_until_covered(self.warden, time.time())
+        since = f"--since-revision={last - 2}"
+        rows = self.rows("history", "secret", "db", "--namespace=shop", since)
+        self.assertEqual([last - 1], [row["revision"] for row in rows])
+        for command in (
+            ("history",), ("history", "--deleted"), ("show",), ("diff", since), ("top",),
+            ("top", "--space"), ("restore", "--from=latest"),
+        ):  # fmt: skip
+            self.assertNotIn("api\n", self.keys(*command, "secret", "db", "--namespace=shop"))
+            self.keys(*command, "deploy", "web", "--namespace=shop")  # it has not changed
+            with self.assertRaisesRegex(LabError, "does not have secret typo"):
+                self.keys(*command, "secret", "db", "typo", "--namespace=shop")
+
     def test_a_snapshot_and_the_running_cluster_need_no_archive(self) -> None:
         for value in ("1", "22", "333"):
             self.write("put", "/app/key", value)

@@ -49,6 +49,27 @@ TEST_F(RestorerTest, WritesAllKeysButLocksAndUndoesThat) {
   EXPECT_EQ(PrepareAndExecute().code(), Code::kAlreadyExists) << "a receipt is never replaced";
 }
 
+TEST_F(RestorerTest, WritesOnlyTheNamedObjectOfAType) {
+  SetSnapshot({{"/registry/secrets/shop/db"}, {"/registry/secrets/shop/api"}, {"db"}, {"/a"}});
+  options_.selection = {.keys = {"db"}, .type = "secret"};
+  options_.namespaces = {"shop"};
+  options_.settle_time = {};
+  const Status restored = PrepareAndExecute();
+  ASSERT_TRUE(restored.ok()) << restored.message();
+  EXPECT_EQ(edits_.entries.size(), 1U);
+  EXPECT_EQ(edits_.ValueOf("/registry/secrets/shop/db"), "old");
+}
+
+TEST_F(RestorerTest, WritesNothingIfANameMatchesNothingOrIsAmbiguous) {
+  SetSnapshot({{"/registry/secrets/shop/jobs"}, {"/registry/jobs/shop/a"}, {"/a"}, {"/b"}});
+  options_.namespaces = {"shop"};
+  options_.selection = {.keys = {"/a", "secret/jobs", "secret/typo"}};
+  EXPECT_TRUE(PrepareAndExecute().message().starts_with("a.db does not have secret/typo at"));
+  options_.selection = {.keys = {"secrets", "jobs"}};
+  EXPECT_TRUE(PrepareAndExecute().message().starts_with("jobs is a type, and also the name"));
+  EXPECT_TRUE(edits_.entries.empty());
+}
+
 TEST_F(RestorerTest, WritesNothingFromADamagedFile) {
   digest_ = {Code::kDataLoss, "wrong digest"};
   EXPECT_EQ(PrepareAndExecute().code(), Code::kDataLoss);

@@ -26,6 +26,41 @@ TEST(Selector, TakesTheNamesOfKubectl) {
   EXPECT_FALSE(matches("deployment/web", "namespaces/shop"));
 }
 
+TEST(Selector, ReadsATypeWithNames) {
+  const auto matches = [](const std::vector<std::string>& words, const std::string& key) {
+    Selector selector = ReadNames(words);
+    selector.namespaces = {"shop"};
+    return selector.Matches(key);
+  };
+  EXPECT_TRUE(matches({"secret", "db", "api"}, "/registry/secrets/shop/api"));
+  EXPECT_FALSE(matches({"secret", "db"}, "/registry/secrets/shop/api"));
+  EXPECT_FALSE(matches({"secret", "db"}, "/registry/configmaps/shop/db"));
+  EXPECT_TRUE(matches({"ingress", "ingress"}, "/registry/ingress/shop/ingress"));
+  EXPECT_FALSE(matches({"svc", "ingress"}, "/registry/ingress/shop/web"));
+  EXPECT_TRUE(matches({"node", "a"}, "/registry/minions/a"));
+  EXPECT_TRUE(matches({"secrets", "configmaps"}, "/registry/configmaps/shop/db"));
+  EXPECT_TRUE(matches({"one", "two"}, "one"));
+  EXPECT_TRUE(matches({"one", "two"}, "two"));
+}
+
+TEST(NameCheck, NamesWhatHasMatchedNothing) {
+  const auto missing = [](const std::vector<std::string>& words, const char* name_space = "shop") {
+    Selector selector = ReadNames(words);
+    selector.namespaces = {name_space};
+    NameCheck check(selector);
+    for (const char* key : {"one", "two", "/a", "/registry/secrets/shop/db"}) check.See(key);
+    EXPECT_EQ(check.is_done(), check.Missing().empty());
+    return check.Missing();
+  };
+  EXPECT_EQ(missing({"secret", "db"}), "");
+  EXPECT_EQ(missing({"secret", "db", "typo", "two"}), "secret two, secret typo");
+  EXPECT_EQ(missing({"secret/db", "secret/typo", "/a", "/b"}), "/b, secret/typo");
+  EXPECT_EQ(missing({"one", "two"}), "");
+  EXPECT_EQ(missing({"one", "three"}), "three");
+  EXPECT_EQ(missing({"three", "one"}), "three");
+  EXPECT_EQ(missing({}, "blog"), "the namespace blog");
+}
+
 TEST(Selector, ANamespaceHasNoObjectThatOnlySharesItsName) {
   const Selector shop{.namespaces = {"shop"}};
   EXPECT_TRUE(shop.Matches("/registry/namespaces/shop"));
