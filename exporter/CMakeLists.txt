@@ -1,5 +1,5 @@
 # One static library per module, from the lowest layer to the highest. USES names the modules that a module
-# includes and links; tests/tidy_test.cc checks the includes against USES, and USES against the layers.
+# includes and links; tests/unit/tidy_test.cc checks the includes against USES, and USES against the layers.
 #
 # Many sources are compiled as one (CMAKE_UNITY_BUILD), so that what they share is compiled once.
 # The names in their anonymous namespaces are unique in a module, and differ from those in its headers.

@@ -1,4 +1,4 @@
-# One test program per module, sources listed by hand; labels: none for the fast tests, `slow` for those
+# README.md says what is where. Labels: none for the fast tests, `slow` for those
 # that start real servers, `thorough` for those that a normal `tests/run` leaves out.
 find_package(GTest REQUIRED)
 include(GoogleTest)
@@ -26,40 +26,6 @@ endif()
 option(WARDEN_EACH_TEST "Register each test of the test programs with ctest, which starts a process for each" OFF)
 
 option(WARDEN_STALLS "Stall the threads of the C++ tests at random" OFF)
-if(NOT WARDEN_STATIC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  add_library(stalls MODULE support/stalls.cc)
-  target_link_libraries(stalls PRIVATE warden_options ${CMAKE_DL_LIBS})
-endif()
-
-function(warden_test name)
-  cmake_parse_arguments(ARG "SLOW" "" "SOURCES;DEPENDS" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPENDS} warden_options GTest::gtest_main)
-  target_compile_definitions(${name} PRIVATE WARDEN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  if(name STREQUAL base_test)
-    warden_precompile(base_test <gtest/gtest.h>)
-  elseif(NOT name STREQUAL tidy_test)
-    warden_precompile(${name} FROM base_test)
-  endif()
-  set(timeout 600)
-  if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    set(timeout 2400) # the tests that let every operation fail are ten times slower
-  endif()
-  # Huge pages halve the time of tests that keep whole data directories in memory.
-  set(properties TIMEOUT ${timeout} ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
-  if(WARDEN_STALLS)
-    set(properties TIMEOUT 600 ENVIRONMENT LD_PRELOAD=${PROJECT_BINARY_DIR}/tests/libstalls.so)
-  endif()
-  if(ARG_SLOW)
-    list(APPEND properties LABELS slow)
-  endif()
-  if(WARDEN_EACH_TEST)
-    gtest_discover_tests(${name} TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST PROPERTIES ${properties})
-  else()
-    add_test(NAME ${name} COMMAND ${name})
-    set_tests_properties(${name} PROPERTIES ${properties})
-  endif()
-endfunction()
 
 # In ctest's summary the test is one that was not run if its output has one of these words and nothing
 # failed: words alone would hide a failure beside them.
@@ -68,11 +34,6 @@ function(warden_skips test)
   set_tests_properties(${test} PROPERTIES
     SKIP_REGULAR_EXPRESSION "(${words}).*OK \\(skipped=")
 endfunction()
-
-# Databases of etcd's format and a cluster that sends them, for whatever takes or reads snapshots.
-add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc support/fake_cluster.cc)
-target_link_libraries(warden_test_databases PUBLIC warden_etcd PRIVATE warden_options)
-warden_precompile(warden_test_databases FROM warden_bbolt) # has the same optimization in every preset
 
 # For programs without GoogleTest. They cannot use the headers of base_test, because g++ refuses headers that were
 # parsed with macros that the program does not define.
@@ -86,244 +47,23 @@ function(warden_precompile_helper name)
   endif()
 endfunction()
 
-warden_test(tidy_test
-  SOURCES tidy/modules.cc tidy/modules_test.cc tidy/rules.cc tidy/rules_test.cc tidy/source.cc tidy_test.cc
-  DEPENDS re2::re2)
-
-warden_test(base_test
-  SOURCES base/act_as_owner_test.cc base/background_test.cc base/base64_test.cc base/crc32c_test.cc
-          base/files_test.cc base/finding_test.cc base/interruption_test.cc
-          base/ip_address_test.cc base/json_test.cc base/keyed_digest_test.cc base/log_test.cc base/number_test.cc
-          base/openssl_lifetime_test.cc base/process_test.cc base/prompt_test.cc base/record_store_test.cc base/record_test.cc
-          base/redact_test.cc base/task_pool_test.cc base/tree_test.cc base/unified_diff_test.cc
-          base/resolver_test.cc base/service_manager_test.cc base/sha256_test.cc base/tcp_probe_test.cc
-          base/text_file_test.cc base/text_test.cc base/visible_test.cc base/wording_test.cc base/x509_chain_test.cc
-          base/x509_test.cc
-  DEPENDS warden_base)
-
-warden_test(config_test
-  SOURCES config/allowed_targets_test.cc config/bad_backup_config_test.cc config/bad_config_test.cc
-          config/config_test.cc config/cron_property_test.cc config/cron_test.cc
-          config/default_rules_test.cc config/deployed_test.cc config/drill_config_test.cc
-          config/endpoint_test.cc config/inputs_test.cc config/matcher_list_test.cc config/matcher_test.cc
-          config/member_metrics_test.cc
-          config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc config/typed_time_test.cc
-          config/warnings_test.cc config/web_test.cc config/yaml_test.cc
-  DEPENDS warden_config PkgConfig::CRYPT)
-
-warden_test(etcd_test
-  SOURCES etcd/auth_evidence_test.cc etcd/authentication_test.cc etcd/certificate_test.cc etcd/connect_test.cc
-          etcd/convert_test.cc etcd/credentials_test.cc etcd/discover_test.cc etcd/edits_test.cc
-          etcd/errors_test.cc etcd/fan_out_test.cc etcd/handshake_test.cc etcd/hash_kv_test.cc
-          etcd/health_test.cc etcd/lock_test.cc etcd/lock_trouble_test.cc etcd/membership_test.cc
-          etcd/member_metrics_test.cc etcd/network_test.cc etcd/observe_again_test.cc etcd/observe_test.cc
-          etcd/quota_test.cc etcd/read_proof_test.cc etcd/reads_test.cc etcd/rights_test.cc
-          etcd/snapshot_test.cc etcd/survey_test.cc etcd/tokens_test.cc etcd/view_test.cc support/fake_etcd.cc
-          support/fake_etcd_kv.cc
-  DEPENDS warden_diagnosis)
-
-warden_test(diagnosis_test
-  SOURCES diagnosis/causes_test.cc diagnosis/history_test.cc diagnosis/states_test.cc
-  DEPENDS warden_diagnosis)
-
-warden_test(bbolt_test
-  SOURCES bbolt/bucket_test.cc bbolt/database_test.cc bbolt/findings_test.cc bbolt/freelist_test.cc
-          bbolt/reading_test.cc bbolt/tree_test.cc bbolt/walk_test.cc bbolt/writer_test.cc
-          bbolt/writer_trouble_test.cc support/bolt_builder.cc
-  DEPENDS warden_bbolt)
-
-warden_test(mvcc_test
-  SOURCES mvcc/census_test.cc mvcc/contents_test.cc mvcc/diff_test.cc mvcc/hashes_test.cc
-          mvcc/inspect_damage_test.cc mvcc/inspect_test.cc mvcc/key_space_test.cc
-          mvcc/key_table_test.cc mvcc/moment_test.cc mvcc/record_test.cc mvcc/wire_test.cc
-          mvcc/written_test.cc support/bolt_builder.cc
-  DEPENDS warden_mvcc)
-
-warden_test(keys_test
-  SOURCES keys/comparison_test.cc keys/forecast_test.cc keys/objects_test.cc keys/receipt_test.cc
-          keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc kubernetes/decode_test.cc
-          kubernetes/selector_test.cc
-  DEPENDS warden_keys warden_test_databases)
-
-warden_test(http_test
-  SOURCES http/audit_test.cc http/auth_test.cc http/connections_test.cc http/form_guard_test.cc
-          http/gzip_test.cc
-          http/limits_test.cc http/listen_test.cc http/passwords_test.cc http/rate_limit_test.cc
-          http/request_test.cc http/response_test.cc http/router_test.cc http/self_check_test.cc
-          http/server_test.cc http/siege_test.cc http/tls_test.cc
-          http/web_face_test.cc http_client/client_test.cc
-  DEPENDS warden_http warden_http_client)
-
-warden_test(metrics_test
-  SOURCES metrics/page_test.cc metrics/process_test.cc
-  DEPENDS warden_metrics)
-
-warden_test(collector_test
-  SOURCES collector/budget_test.cc collector/certificates_test.cc collector/golden_test.cc
-          collector/hash_checker_test.cc collector/hashkv_test.cc
-          collector/highest_revision_test.cc collector/monitor_test.cc collector/observer_test.cc
-          collector/render_test.cc
-  DEPENDS warden_collector warden_test_databases)
-
-warden_test(snapshot_test
-  SOURCES snapshot/attest_answers_test.cc snapshot/attest_test.cc
-          snapshot/form_test.cc snapshot/members_test.cc snapshot/pace_test.cc snapshot/receive_test.cc
-          snapshot/report_test.cc snapshot/source_test.cc
-          snapshot/stream_check_test.cc snapshot/take_test.cc snapshot/verify_test.cc
-  DEPENDS warden_snapshot warden_test_databases)
-
-warden_test(backup_test
-  SOURCES backup/catalogue_test.cc backup/changes_test.cc backup/client_test.cc backup/crash_test.cc
-          backup/fault_loop_test.cc backup/jobs_test.cc backup/lineage_test.cc backup/manifest_proof_test.cc
-          backup/manifest_test.cc backup/origins_test.cc backup/queue_test.cc backup/render_test.cc
-          backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
-          backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
-          backup/timeline_test.cc
-          backup/worker_claims_test.cc backup/worker_orders_test.cc backup/worker_requests_test.cc
-          backup/worker_restart_test.cc backup/worker_schedule_test.cc backup/worker_space_test.cc
-          backup/worker_test.cc
-  DEPENDS warden_backup warden_test_databases warden_test_retention)
-
-warden_test(archive_test
-  SOURCES archive/copies_test.cc archive/deleted_test.cc archive/follower_test.cc
-          archive/incidents_test.cc archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
-          archive/recorder_test.cc archive/render_test.cc archive/retention_test.cc
-          archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc
-  DEPENDS warden_archive warden_test_databases)
-
-# Thousands of backups.
-warden_test(year_test SLOW
-  SOURCES backup/year_test.cc
-  DEPENDS warden_backup)
-
-warden_test(offsite_test
-  SOURCES offsite/copier_test.cc offsite/fetch_test.cc offsite/mounted_test.cc offsite/pack_test.cc
-          offsite/rclone_errors_test.cc offsite/rclone_test.cc offsite/rebuild_test.cc
-          offsite/rebuild_trouble_test.cc offsite/repair_test.cc offsite/render_test.cc
-          offsite/unpacked_test.cc
-  DEPENDS warden_offsite warden_test_databases)
-
-# A real rclone for every operation that fails.
-warden_test(copy_faults_test SLOW
-  SOURCES offsite/fault_loop_test.cc
-  DEPENDS warden_offsite warden_test_databases)
-
-warden_test(webhook_test
-  SOURCES webhook/decide_space_test.cc webhook/decide_test.cc webhook/notification_test.cc
-  DEPENDS warden_webhook warden_test_databases)
-
-warden_test(datadir_test
-  SOURCES datadir/buckets_test.cc datadir/data_directory_test.cc datadir/data_directory_trouble_test.cc
-          datadir/database_test.cc datadir/edits_test.cc datadir/encode_test.cc datadir/membership_test.cc
-          datadir/snap_file_test.cc datadir/target_test.cc datadir/verify_directory_test.cc
-          datadir/wal_test.cc
-  DEPENDS warden_datadir warden_test_databases)
-
-warden_test(machine_test
-  SOURCES machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
-          machine/preflight_test.cc machine/probes_test.cc machine/service_unit_test.cc
-          machine/static_pod_test.cc machine/unknown_test.cc
-  DEPENDS warden_machine warden_test_databases)
-
-warden_test(recovery_point_test
-  SOURCES recovery_point/recovery_point_test.cc recovery_point/target_test.cc
-          recovery_point/verify_test.cc
-  DEPENDS warden_recovery_point warden_test_databases)
-
-warden_test(restore_test
-  SOURCES restore/check/check_test.cc restore/check/expected_test.cc restore/check/gather_test.cc
-          restore/check/hash_test.cc restore/check/report_test.cc restore/kubeadm/inspect_test.cc
-          restore/kubeadm/kubeadm_test.cc restore/kubeadm/peers_test.cc restore/kubeadm/pods_test.cc
-          restore/kubeadm/trouble_test.cc restore/kubeadm/undo_test.cc restore/run/apart_test.cc
-          restore/run/bump_test.cc restore/run/crashed_test.cc restore/run/down_test.cc
-          restore/run/journal_test.cc restore/run/moment_test.cc restore/run/moves_test.cc
-          restore/run/others_test.cc restore/run/place_test.cc restore/run/plan_members_test.cc
-          restore/run/plan_test.cc restore/run/plan_text_test.cc restore/run/preflight_test.cc
-          restore/run/resume_test.cc restore/run/run_test.cc restore/run/succession_test.cc
-          restore/run/tool_test.cc restore/member_restore_test.cc restore/planner_test.cc
-  DEPENDS warden_restore warden_test_databases)
-
-warden_test(drill_test
-  SOURCES drill/choice_test.cc drill/copy_test.cc drill/drill_test.cc drill/etcd_test.cc
-          drill/expected_test.cc drill/history_test.cc drill/programs_test.cc drill/receipt_test.cc
-          drill/render_test.cc drill/scratch_test.cc drill/worker_test.cc
-  DEPENDS warden_drill warden_test_databases)
-
-warden_test(upkeep_test
-  SOURCES upkeep/defragment_test.cc upkeep/fake_upkeep.cc upkeep/founders_test.cc upkeep/guard_test.cc
-          upkeep/member_change_test.cc upkeep/occupancy_test.cc upkeep/reclaim_test.cc upkeep/render_test.cc
-          upkeep/replace_plan_test.cc upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
-  DEPENDS warden_upkeep warden_test_databases)
-
-warden_test(recover_test
-  SOURCES recover/decide_test.cc
-  DEPENDS warden_recover)
-
-warden_test(health_test
-  SOURCES health/assess_backups_test.cc health/disk_reader_test.cc health/assess_test.cc health/thresholds_test.cc
-  DEPENDS warden_health warden_test_databases)
-
-warden_test(page_test
-  SOURCES page/html_test.cc page/json_test.cc page/page_test.cc
-  DEPENDS warden_page warden_test_databases)
-
-warden_test(manual_test
-  SOURCES manual/markdown_test.cc manual/pages_test.cc manual/render_test.cc manual/values_test.cc
-  DEPENDS warden_manual)
-
-warden_test(doctor_test
-  SOURCES doctor/access_test.cc doctor/backups_test.cc doctor/cluster_test.cc doctor/daemon_test.cc
-          doctor/members_test.cc doctor/setup_test.cc doctor/snippets_test.cc
-  DEPENDS warden_doctor warden_test_databases)
-
-warden_test(app_test
-  SOURCES app/actions_test.cc app/alerts_test.cc app/backups_test.cc app/describe_test.cc
-          app/discovery_test.cc app/drills_test.cc app/endpoint_log_test.cc app/golden_test.cc app/instruments_test.cc
-          app/manual_test.cc app/member_pages_test.cc
-          app/page_test.cc app/probe_test.cc app/public_address_test.cc app/reload_test.cc
-          app/reload_turns_test.cc app/routes_test.cc app/scrape_test.cc app/supervision_test.cc
-          app/targets_test.cc support/fake_etcd.cc support/fake_etcd_kv.cc
-  DEPENDS warden_app warden_test_databases)
-
-warden_test(cli_test
-  SOURCES cli/completion_test.cc cli/connection_test.cc cli/help_test.cc cli/help_text_test.cc
-          cli/output_test.cc cli/program_test.cc cli/progress_test.cc cli/visible_output_test.cc
-          cli/latest_test.cc cli/copies_test.cc cli/spelling_test.cc
-  DEPENDS warden_cli warden_test_databases)
-
-# Long tests that only compute run one after the other from the start. They keep a processor busy while
-# the other tests wait for timers.
+# The properties of long tests that only compute.
 set(warden_computes COST 200 RESOURCE_LOCK computes)
-if(NOT WARDEN_EACH_TEST)
-  set_tests_properties(backup_test restore_test year_test PROPERTIES ${warden_computes})
-  set_tests_properties(copy_faults_test etcd_test http_test offsite_test PROPERTIES COST 50)
-endif()
 
-add_subdirectory(alerts)
-
+add_subdirectory(unit)
 add_subdirectory(checks)
-
-add_subdirectory(campaigns)
-
-add_subdirectory(corruption)
-
-add_subdirectory(dashboards)
-
+add_subdirectory(checks/alerts)
+add_subdirectory(checks/dashboards)
+add_subdirectory(checks/docs)
 add_subdirectory(deploy)
-
-add_subdirectory(docs)
-
-add_subdirectory(fuzz)
-
-add_subdirectory(incidents)
-
-add_subdirectory(install)
-
+add_subdirectory(deploy/install)
+add_subdirectory(deploy/systems)
 add_subdirectory(integration)
-
-add_subdirectory(retention)
-
-add_subdirectory(systems)
+add_subdirectory(long/campaign)
+add_subdirectory(long/corruption)
+add_subdirectory(long/fuzz)
+add_subdirectory(long/incidents)
+add_subdirectory(long/retention)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.

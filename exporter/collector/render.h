@@ -3,8 +3,8 @@
 //
 // To add a family, write one statement `page.Gauge(name, help, value, labels)` in the file of its
 // subject: one sentence of help that teaches, and no sample where the value is not known. Run
-// collector_test with WARDEN_UPDATE_GOLDEN=1, add the name to the list in tests/app/golden_test.cc,
-// and read the difference.
+// collector_test with WARDEN_UPDATE_GOLDEN=1, add the name to the list in
+// tests/unit/app/golden_test.cc, and read the difference.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
-// The limits of the diagnosis. Where an alert has the same limit, tests/health/thresholds_test.cc
-// compares the two.
+// The limits of the diagnosis. Where an alert has the same limit,
+// tests/unit/health/thresholds_test.cc compares the two.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // When the facts of a cluster call for attention. The alerts have the same thresholds:
-// tests/health/thresholds_test.cc compares them with alerts/config.libsonnet.
+// tests/unit/health/thresholds_test.cc compares them with alerts/config.libsonnet.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-# Tests of the checks around the tests: tests/lint, the list of skipped tests, and tests/release.
+# Tests of the checks around the tests: tests/checks/lint, the list of skipped tests, and tests/checks/release.
 
 add_executable(skipping_test skipping_test.cc)
 target_link_libraries(skipping_test PRIVATE warden_options GTest::gtest_main)

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""tests/lint with the real linters, in a small repository whose older files are full of faults."""
+"""Each linter must reject a bad new file, and must not look at an older file."""
 
 import re
 import subprocess
@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-LINT = Path(__file__).resolve().parents[1] / "lint"
+LINT = Path(__file__).resolve().with_name("lint")
 GUARDED = """class __attribute__((capability("mutex"))) Mutex {};
 
 class Counter {
@@ -69,7 +69,9 @@ class LintTest(unittest.TestCase):
         )
         if "run deploy/dependencies --lint" in done.stderr:
             self.skipTest("the linters of Debian 12 are not here")
-        rejected = re.findall(r"^tests/lint: (\S+) rejects (\S+):$", done.stdout, re.MULTILINE)
+        rejected = re.findall(
+            r"^tests/checks/lint: (\S+) rejects (\S+):$", done.stdout, re.MULTILINE
+        )
         return done.returncode, {(name, tool) for tool, name in rejected}
 
     def test_each_tool_rejects_a_new_file_before_and_after_the_commit(self) -> None:

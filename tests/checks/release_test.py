@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""The order, the table and the resumption of tests/release, with parts that write to a file."""
+"""The order, the table and the resumption of a release run, with parts that write to a file."""
 
 import io
 import runpy
@@ -8,7 +8,7 @@ import unittest
 from contextlib import redirect_stdout
 from pathlib import Path
 
-RELEASE = runpy.run_path(str(Path(__file__).resolve().parents[1] / "release"))
+RELEASE = runpy.run_path(str(Path(__file__).resolve().with_name("release")))
 
 
 class ReleaseTest(unittest.TestCase):

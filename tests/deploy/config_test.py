@@ -24,7 +24,7 @@ from support import (
     values,
 )
 
-sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+sys.path.insert(0, str(ROOT / "tests"))
 
 from lab.certificates import Certificates  # noqa: E402
 

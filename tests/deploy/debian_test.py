@@ -14,7 +14,7 @@ from pathlib import Path
 from debian_machine import BINARY, ROOT, Machine, await_true, build_package
 from terminal import Terminal
 
-sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+sys.path.insert(0, str(ROOT / "tests"))
 
 from lab.certificates import Certificates  # noqa: E402
 

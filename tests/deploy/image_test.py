@@ -17,7 +17,7 @@ from typing import Any, ClassVar
 
 from support import BINARY, KUBERNETES, ROOT, load
 
-sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+sys.path.insert(0, str(ROOT / "tests"))
 
 from lab import ports  # noqa: E402
 from lab.etcd import EtcdCluster, Ports  # noqa: E402

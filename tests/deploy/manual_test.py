@@ -17,7 +17,7 @@ from typing import Any
 from debian_machine import ROOT, Machine, await_true, build_package, stripped_binary
 from transcripts import type_page
 
-sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+sys.path.insert(0, str(ROOT / "tests"))
 
 from lab.process import Process
 

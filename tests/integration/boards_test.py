@@ -100,7 +100,7 @@ class Pictures(LabTest):
     @classmethod
     def setUpClass(cls) -> None:
         if not PAGE.exists():
-            raise unittest.SkipTest("Perses is not here: tests/dashboards/tools/build makes it")
+            raise unittest.SkipTest("Perses is not here: tests/checks/dashboards/tools/build makes it")
         super().setUpClass()
         cls.browser = cls.enterClassContext(Browser(cls.state / "browser"))
         cls.site = cls._serve()

@@ -174,7 +174,7 @@ class Configuration(CommandLineTest):
         self.assertFalse((self.state / "created-by-nobody").exists())
 
     def test_a_bad_file_is_refused_with_the_place(self) -> None:
-        """tests/config/bad_config_test.cc has the kinds of mistakes."""
+        """tests/unit/config/bad_config_test.cc has the kinds of mistakes."""
         file = self.write("clusters: 7\n")
         serve = ("serve", f"--config.file={file}", "--web.listen-address=127.0.0.1:0")
         for arguments in (("check-config", file), serve):

@@ -14,7 +14,7 @@ NEWEST = ROOT / "build" / "rclone"
 def setUpModule() -> None:
     """It comes first for everything that this process starts."""
     if not (NEWEST / "rclone").exists():
-        raise unittest.SkipTest("no newer rclone is here: tests/servers/rclone/build made none")
+        raise unittest.SkipTest("no newer rclone is here: tests/lab/servers/rclone/build made none")
     os.environ["PATH"] = f"{NEWEST}:{os.environ['PATH']}"
 
 

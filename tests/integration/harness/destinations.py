@@ -98,7 +98,7 @@ class S3(Server):
     def or_skip(cls, directory: Path) -> "S3":
         """One in that directory; skips what needs it if the program is not on this machine."""
         if not S3_SERVER.exists():
-            raise unittest.SkipTest("no S3 server is here: tests/servers/s3/build made none")
+            raise unittest.SkipTest("no S3 server is here: tests/lab/servers/s3/build made none")
         return cls(directory)
 
     def start(self) -> None:

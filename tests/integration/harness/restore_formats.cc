@@ -18,7 +18,7 @@
 #include "exporter/datadir/snap_file.h"
 #include "exporter/datadir/wal.h"
 #include "exporter/mvcc/inspect.h"
-#include "tests/support/bolt_builder.h"
+#include "tests/unit/support/bolt_builder.h"
 
 namespace warden::restore {
 namespace {

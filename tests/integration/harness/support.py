@@ -13,7 +13,7 @@ from typing import Any
 from harness.leftovers import drop_databases, drop_large_files
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "deploy" / "quickstart"))
+sys.path.insert(0, str(ROOT / "tests"))
 
 from lab import ports  # noqa: E402
 from lab.certificates import Certificates  # noqa: E402
@@ -41,7 +41,7 @@ def etcd_release(version: str) -> Release:
     if f"{(found := INSTALLED.version)}.".startswith(f"{version}."):
         return INSTALLED
     raise unittest.SkipTest(
-        f"etcd {version} is not here: PATH has {found}, and tests/servers/etcd/build made none"
+        f"etcd {version} is not here: PATH has {found}, and tests/lab/servers/etcd/build made none"
     )
 
 

@@ -65,7 +65,7 @@ class LabCertificates(Certificates):
 
 
 def newest_release() -> Release:
-    """The newest etcd of those that tests/servers/etcd/build made, else the installed one."""
+    """The newest etcd of those that tests/lab/servers/etcd/build made, else the installed one."""
     for minor in reversed(MINORS):
         with suppress(unittest.SkipTest):
             return etcd_release(minor)

@@ -1,0 +1,143 @@
+#!/usr/bin/env -S python3 -B
+"""`cmake --install`, and a clone of the repository that is built by the documented commands: the installed
+program answers a scrape and takes a backup."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+REPOSITORY = Path(__file__).resolve().parents[3]
+sys.path[:0] = [str(REPOSITORY / each) for each in ("tests/integration", "tests")]
+
+from lab import ports
+from lab.etcd import EtcdCluster
+from lab.warden import Warden
+from harness.support import BINARY, ROOT, LabTest, cluster_section, write_config
+
+INSTALLED = [
+    "bin/etcd-warden",
+    "share/man/man1/etcd-warden.1",
+    "share/bash-completion/completions/etcd-warden",
+    "share/zsh/site-functions/_etcd-warden",
+    "share/fish/vendor_completions.d/etcd-warden.fish",
+    "share/doc/etcd-warden/examples/etcd-warden.example.yaml",
+    "share/etcd-warden/rules/etcd-native.rules.yml",
+    "share/etcd-warden/dashboards/etcd-warden-cluster.json",
+    "share/etcd-warden/runbooks/EtcdQuotaHigh.md",
+    "lib/systemd/system/etcd-warden.service",
+    "etc/etcd-warden/etcd-warden.yaml",
+    "etc/default/etcd-warden",
+]
+
+
+def run(*command: str | Path, cwd: Path = ROOT, **environment: str) -> str:
+    """Returns the output of a command that has to succeed."""
+    done = subprocess.run(
+        command, cwd=cwd, env=os.environ | environment, check=False, text=True,
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+    )  # fmt: skip
+    if done.returncode != 0:
+        raise AssertionError(f"{' '.join(map(str, command))}: {done.returncode}\n{done.stdout}")
+    return done.stdout
+
+
+class InstallTest(LabTest):
+    cluster: EtcdCluster
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.cluster = cls.start_cluster(size=1)
+
+    def install(self, prefix: Path, build: Path = BINARY.parent, **environment: str) -> str:
+        return run("cmake", "--install", build, "--strip", "--prefix", prefix, **environment)
+
+    def assert_scrape_and_backup(self, program: Path, name: str) -> None:
+        directory = self.state / name
+        section = cluster_section(self.cluster, backup={"directory": str(directory / "backups")})
+        directory.mkdir()
+        config = write_config(directory / "warden.yaml", [section])
+        with Warden(program, config, directory / "log", ports.claim(1)[0]) as warden:
+            warden.wait_ready()
+            self.assertEqual([1], [up.value for up in warden.page().select("member_up")])
+            warden.command.output("backup", "take", f"--config.file={config}")
+            (backup,) = warden.backups()
+            warden.command.output("snapshot", "verify", directory / "backups" / backup["file"])
+
+
+class Prefix(InstallTest):
+    def test_a_moved_installation_works(self) -> None:
+        self.install(self.state / "first")
+        for file in INSTALLED:
+            self.assertGreater((self.state / "first" / file).stat().st_size, 0, file)
+        moved = (self.state / "first").rename(self.state / "moved")
+        self.assert_scrape_and_backup(moved / "bin" / "etcd-warden", "of-moved")
+
+    def test_the_unit_names_the_files_of_the_installation(self) -> None:
+        prefix = self.state / "unit"
+        self.install(prefix)
+        unit = (prefix / "lib" / "systemd" / "system" / "etcd-warden.service").read_text()
+        named = set(re.findall(rf"{prefix}/[\w./-]+", unit))
+        self.assertIn(str(prefix / "bin" / "etcd-warden"), named)
+        self.assertIn(str(prefix / "etc" / "etcd-warden" / "etcd-warden.yaml"), named)
+        for path in named:
+            self.assertTrue(Path(path).exists(), path)
+        self.assertNotIn(" /usr/", unit)
+        run(
+            prefix / "bin" / "etcd-warden",
+            "check-config",
+            prefix / "etc/etcd-warden/etcd-warden.yaml",
+        )
+
+    def test_a_changed_configuration_stays(self) -> None:
+        prefix = self.state / "again"
+        self.install(prefix)
+        config = prefix / "etc" / "etcd-warden" / "etcd-warden.yaml"
+        config.write_text("mine\n")
+        self.assertIn(f"Kept: {config}", self.install(prefix))
+        self.assertEqual("mine\n", config.read_text())
+
+    def test_destdir_is_in_front_of_every_path_and_in_no_file(self) -> None:
+        stage = self.state / "stage"
+        self.install(Path("/usr"), DESTDIR=str(stage))
+        self.assertEqual({"usr", "etc"}, {each.name for each in stage.iterdir()})
+        unit = (stage / "usr/lib/systemd/system/etcd-warden.service").read_text()
+        self.assertIn("ExecStart=/usr/bin/etcd-warden serve --config.file /etc/etcd-warden/", unit)
+        self.assertTrue((stage / "etc/etcd-warden/etcd-warden.yaml").exists())
+
+    def test_a_directory_that_cannot_be_written_is_an_error(self) -> None:
+        (self.state / "file").write_text("")
+        with self.assertRaisesRegex(AssertionError, "file"):
+            self.install(self.state / "file" / "below")
+
+
+class Clone(InstallTest):
+    def test_a_clone_is_built_and_installed_by_the_documented_commands(self) -> None:
+        if not shutil.which("ccache"):
+            self.skipTest("no ccache is here, and without it the clone takes minutes")
+        clone = self.state / "clone"
+        run("git", "clone", "--quiet", ROOT.as_uri(), clone)
+        # The download of ./deploy/dependencies.
+        civetweb = (ROOT / "build" / "dependencies").resolve()
+        shutil.copytree(civetweb, clone / "build" / "dependencies", symlinks=True)
+        run("./deploy/dependencies", cwd=clone)
+        # The same objects as in this build, if paths do not count.
+        cache = {"CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "yes"}
+        cache |= {f"CMAKE_{each}_COMPILER_LAUNCHER": "ccache" for each in ("C", "CXX")}
+        preset = BINARY.parent.name
+        run("cmake", "--preset", preset, cwd=clone, **cache)
+        run("cmake", "--build", "--preset", preset, "--target", "etcd-warden", cwd=clone, **cache)
+        prefix = self.state / "of-clone"
+        self.install(prefix, clone / "build" / preset)
+        program = prefix / "bin" / "etcd-warden"
+        commit = run("git", "rev-parse", "--short=12", "HEAD").strip()
+        self.assertIn(commit, run(program, "version"))
+        self.assert_scrape_and_backup(program, "by-clone")
+
+
+if __name__ == "__main__":
+    unittest.main()

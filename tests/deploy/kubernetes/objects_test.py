@@ -1,0 +1,195 @@
+#!/usr/bin/env -S python3 -B
+"""Does Kubernetes keep what `keys restore` brings back, and is `keys show` what kubectl prints?
+
+kubectl judges. The first run builds Kubernetes from its Go modules, in a quarter of an hour.
+WARDEN_ROUNDS is the number of deletions and restores of the namespace (default: 20).
+"""
+
+import json
+import os
+import subprocess
+import sys
+import time
+import unittest
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[3]
+sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
+
+import shop
+from control_plane import ControlPlane
+from harness.support import LabTest, cluster_section, etcd_release, write_config
+
+from lab.waiting import LabError, wait_until
+
+PROGRAMS = ROOT / "build" / "kubernetes" / "programs"
+ROUNDS = int(os.environ.get("WARDEN_ROUNDS", "20"))
+KEY = {"keys": [{"name": "key1", "secret": "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="}]}
+
+
+def name_of(item: dict[str, Any]) -> tuple[str, ...]:
+    return item["kind"], item["metadata"].get("namespace", ""), item["metadata"].get("name", "")
+
+
+def without_additions(served: dict[str, Any], stored: dict[str, Any]) -> dict[str, Any]:
+    """Leaves out the differences that the manual lists."""
+    if served["kind"] == "CustomResourceDefinition":
+        return stored | {"metadata": served["metadata"]}
+    for template in served.get("spec", {}).get("volumeClaimTemplates", []):
+        del template["apiVersion"], template["kind"]
+    return served | {"apiVersion": stored["apiVersion"]}
+
+
+class Clear(LabTest):
+    encrypted: tuple[dict[str, Any], ...] = ()
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        if not (PROGRAMS / "kube-apiserver").exists():
+            subprocess.run([ROOT / "tests/lab/servers/kubernetes/build", PROGRAMS], check=True)
+        etcd = cls.start_cluster("etcd", 1, release=etcd_release("3.6"))
+        file = cls.state / "encryption.yaml"
+        file.write_text(json.dumps({
+            "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
+            "resources": cls.encrypted,
+        }))  # fmt: skip
+        cls.opening = [f"--encryption-config={file}"] if cls.encrypted else []
+        flags = [f"--encryption-provider-config={file}"] if cls.encrypted else []
+        cls.kube = cls.enterClassContext(
+            ControlPlane(cls.state / "kube", PROGRAMS, etcd.endpoints[0], flags)
+        )
+        cls.kube.start()
+        backup = {"directory": str(cls.state / "backups"), "archive": {}}
+        cls.config = write_config(cls.state / "warden.yaml", [cluster_section(etcd, backup=backup)])
+        cls.warden = cls.start_warden(cls.config)
+        wait_until(cls.warden.backups, 60, "the archive has a backup")
+        cls.kube.create(
+            *shop.of_cluster(),
+            shop.make("v1", "Secret", "stays", metadata={"namespace": "default"}),
+        )
+        cls.kube.kubectl("wait", "--for=condition=Established", "crd/widgets.example.com")
+        cls.kube.create(*shop.of_namespace())
+        cls.resources = ",".join(cls.kube.resources("--namespaced"))
+        wait_until(lambda: len(cls.bindings()) == shop.VOLUMES, 120, "the claims are bound")
+        wait_until(lambda: len(cls.kube.get("pods", "-nshop")) == 7, 120, "the pods exist")
+
+    @classmethod
+    def bindings(cls) -> dict[str, str]:
+        """The uid of the claim of each bound volume."""
+        volumes = [each for each in cls.kube.get("pv") if each["status"]["phase"] == "Bound"]
+        return {each["metadata"]["name"]: each["spec"]["claimRef"]["uid"] for each in volumes}
+
+    def uids(self) -> dict[tuple[str, ...], str]:
+        items = self.kube.get(self.resources, "-nshop") + self.kube.get("namespace/shop")
+        return {name_of(each): each["metadata"]["uid"] for each in items}
+
+    def keys(self, *arguments: str) -> str:
+        return self.command.output("keys", *arguments, f"--config.file={self.config}", timeout=300)
+
+    def restore(self, *arguments: str) -> None:
+        receipt = f"--receipt={self.state / str(time.time())}.receipt"
+        self.keys("restore", "--before-deletion", "--apply", receipt, *arguments)
+
+    def wait_for_archive(self) -> None:
+        now = time.time()
+        covered = "archive_covered_timestamp_seconds"
+        wait_until(lambda: self.warden.page().value(covered) > now, 60, "the archive has all")
+
+    def test_a_deleted_namespace_comes_back_with_every_uid_and_volume(self) -> None:
+        uids, bindings = self.uids(), self.bindings()
+        self.assertGreater(len(uids), 500)
+        for number in range(ROUNDS):
+            self.kube.kubectl("delete", "namespace", "shop")
+            time.sleep(0.5)  # the archive syncs four times a second
+            listed = self.keys("history", "--deleted", "--since=2h")
+            self.assertEqual(
+                number + 1, listed.count(f"namespace shop, {len(uids)} objects"), listed
+            )
+            self.restore("--namespace=shop", *self.opening[: number % 2])
+            wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
+            # A controller that has not seen its pods yet creates more, and deletes them again.
+            with suppress(LabError):
+                wait_until(lambda: self.uids() == uids, 30, "the objects are the old ones")
+            self.assertEqual(uids, self.uids(), f"round {number + 1}")
+
+    def test_claims_win_against_their_controller_in_a_living_namespace(self) -> None:
+        bindings = self.bindings()
+        self.kube.kubectl("delete", "statefulsets,persistentvolumeclaims", "--all", "-nshop")
+        self.wait_for_archive()
+        self.restore("statefulsets", "pvc", "-nshop")
+        wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
+
+    def test_every_object_is_shown_as_kubectl_prints_it(self) -> None:
+        resources = ",".join(self.kube.resources())
+
+        def compare() -> bool:
+            served = self.kube.get(resources, "--all-namespaces")
+            self.wait_for_archive()
+            shown = self.keys("show", "--prefix=/registry/", "-w=json", "--show-secrets",
+                              "--show-managed-fields", *self.opening)  # fmt: skip
+            stored = {name_of(each): each for each in json.loads(shown)["items"]}
+            self.assertNotIn("unknownField", shown)
+            for each in served:
+                own = stored[name_of(each)]
+                if own["metadata"]["resourceVersion"] != each["metadata"]["resourceVersion"]:
+                    return False
+                with self.subTest(name_of(each)):
+                    self.assertEqual(without_additions(each, own), own)
+            print(f"{len(served)} objects of {len({each['kind'] for each in served})} kinds")
+            return True
+
+        self.maxDiff = None
+        wait_until(compare, 120, "no controller changes an object during the comparison")
+
+    def test_kubectl_takes_the_cleaned_yaml_and_secrets_are_hidden(self) -> None:
+        for name in ("configmap/texts", "deployment/idle", "widget/w1", "secret/s1", "job/job"):
+            [before] = self.kube.get(name, "-nshop")
+            self.kube.kubectl("delete", name, "-nshop")
+            self.wait_for_archive()
+            show = ("show", name, "-nshop", "--before-deletion", *self.opening)
+            self.assertNotRegex(self.keys(*show), "PRIVATE|UFJJVkFURS")
+            self.kube.kubectl("apply", "-f-", text=self.keys(*show, "--clean", "--show-secrets"))
+            [after] = self.kube.get(name, "-nshop")
+            for part in ("spec", "data", "binaryData", "immutable") * (name != "job/job"):
+                self.assertEqual(before.get(part), after.get(part), name)
+
+    def test_related_objects_come_back_with_their_definition(self) -> None:
+        widgets = {each["metadata"]["uid"] for each in self.kube.get("widgets", "-nshop")}
+        for selection in (["crd/widgets.example.com"], ["widgets", "-nshop"]):
+            self.kube.kubectl("delete", "crd/widgets.example.com")
+            self.restore(*selection, "--with-related", *self.opening)
+            found = wait_until(lambda: self.kube.get("widgets", "-nshop"), 60, "widgets are served")
+            self.assertEqual(widgets, {each["metadata"]["uid"] for each in found})
+
+    def test_an_object_that_waits_for_its_finalizer_is_not_called_restored(self) -> None:
+        metadata = {"namespace": "default", "finalizers": ["example.com/hold"]}
+        self.kube.create(shop.make("v1", "ConfigMap", "held", metadata=metadata))
+        self.kube.kubectl("delete", "configmap/held", "--wait=false")
+        with self.assertRaisesRegex(LabError, "still being deleted"):
+            self.restore("cm/held", *self.opening)
+        self.restore("cm/held", "--changed", *self.opening)
+        self.assertNotIn("deletionTimestamp", self.kube.get("configmap/held")[0]["metadata"])
+
+    def test_the_history_names_the_field_and_its_manager(self) -> None:
+        patch = '--patch={"data": {"number": "0"}}'
+        self.kube.kubectl("patch", "configmap/c1", "-nshop", patch, "--field-manager=tester")
+        self.wait_for_archive()
+        [row] = json.loads(
+            self.keys("history", "cm/c1", "-nshop", "--limit=1", "-w=json", *self.opening)
+        )
+        self.assertEqual((["data.number"], "tester"), (row["fields"], row["manager"]))
+
+
+class Encrypted(Clear):
+    encrypted = (
+        {"resources": ["secrets", "persistentvolumeclaims"], "providers": [{"aescbc": KEY}]},
+        {"resources": ["configmaps", "serviceaccounts", "namespaces", "widgets.example.com"],
+         "providers": [{"aesgcm": KEY}]},
+    )  # fmt: skip
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,3 +1,0 @@
-"""Real faults with the member and the cause that etcd-warden must name: see README.md."""
-
-import campaigns  # noqa: F401 (makes the package `lab` importable)

@@ -1,0 +1,223 @@
+"""The client that writes through every member and logs what etcd acknowledged."""
+
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from random import Random
+from typing import Any
+
+from lab.attempts import NOTICE_TIME, Attempt, was_blocked, was_writable
+from lab.cluster import Cluster, Member
+from lab.gateway import LONG_TIMEOUT, TIMEOUT, EtcdError, Gateway, encode
+from lab.history import Acknowledgement, Change, Delete, History, Put, State
+from lab.sandbox import LOGS
+from lab.waiting import LabError, wait_until
+
+WRITES_PER_SECOND = 5  # of all members together
+SHORT_LIFE, LONG_LIFE = 5, 30 * 86400
+STEADY_TIME = 3.0
+LIMIT = 60
+# One value that never changes, so that faults can find it in files.
+LEDGER = Put(b"/ledger", b"ledger-of-the-witness;" * 400)
+
+
+def _operation(change: Change) -> Any:
+    key = encode(change.key)
+    if isinstance(change, Put):
+        return {"request_put": {"key": key, "value": encode(change.value), "lease": change.lease}}
+    end = change.key[:-1] + bytes([change.key[-1] + 1]) if change.is_prefix else b""
+    return {"request_delete_range": {"key": key, "range_end": encode(end)}}
+
+
+class Witness:
+    def __init__(self, cluster: Cluster, seed: int) -> None:
+        self._cluster = cluster
+        self._seed = seed
+        self.histories = [History()]
+        self.leases: dict[int, int] = {}  # the granted seconds by id
+        self.attempts: dict[Member, list[Attempt]] = {member: [] for member in cluster.members}
+        self._gateways = {member: member.connect() for member in cluster.members}
+        self._turns = {each: threading.Lock() for each in [*cluster.members, None]}
+        self._log = (LOGS / "witness.log").open("a", buffering=1)
+
+    def start(self) -> None:
+        self.write(self._cluster.members[0].connect(), [LEDGER])
+        for member in self._cluster.members:
+            threading.Thread(target=self._keep_writing, args=[member], daemon=True).start()
+        threading.Thread(target=self._keep_filling_gaps, daemon=True).start()
+
+    @property
+    def history(self) -> History:
+        return self.histories[-1]
+
+    def history_at(self, moment: float) -> History:
+        return [each for each in self.histories if each.begins <= moment][-1]
+
+    def write(self, gateway: Gateway, changes: Sequence[Change], timeout: float = TIMEOUT) -> None:
+        """Writes one revision: a single put as it is, and everything else as a transaction."""
+        operations = [_operation(change) for change in changes]
+        sent = time.time()
+        if len(changes) == 1 and isinstance(changes[0], Put):
+            answer = gateway.call("kv/put", timeout, **operations[0]["request_put"])
+        else:
+            answer = gateway.call("kv/txn", timeout, success=operations)
+            results = [each.get("response_delete_range") for each in answer["responses"]]
+            if all(each is not None and "deleted" not in each for each in results):
+                return  # nothing was deleted, so there is no new revision
+        done = Acknowledgement(int(answer["header"]["revision"]), sent, time.time())
+        self.history.acknowledge(done, changes)
+        first = f"{type(changes[0]).__name__} {changes[0].key.decode()}"
+        self._log.write(
+            f"{done.answered:.3f} revision {done.revision}: {first} of {len(changes)}\n"
+        )
+
+    def write_with_lease(self, gateway: Gateway, key: bytes, seconds: int) -> None:
+        lease = int(gateway.call("lease/grant", TTL=seconds)["ID"])
+        self.leases[lease] = seconds
+        self.write(gateway, [Put(key, b"leased", lease)])
+
+    def _keep_writing(self, member: Member) -> None:
+        random = Random(f"{self._seed}/{member.name}")
+        gateway = self._gateways[member]
+        while True:
+            with self._turns[member]:
+                sent, error = time.time(), None
+                try:
+                    self.write(gateway, [self._random_put(random)])
+                except EtcdError as failure:
+                    error = str(failure)
+                    self._log.write(f"{time.time():.3f} {member.name} failed: {error}\n")
+                self.attempts[member].append(Attempt(sent, time.time(), error))
+                if not error:
+                    with suppress(EtcdError):
+                        self._write_something_else(gateway, random)
+            time.sleep(len(self.attempts) / WRITES_PER_SECOND)
+
+    @staticmethod
+    def _random_put(random: Random) -> Put:
+        return Put(b"/plain/%d" % random.randrange(50), random.randbytes(random.randrange(40)))
+
+    def _write_something_else(self, gateway: Gateway, random: Random) -> None:
+        chance, number = random.random(), random.randrange(1000)
+        if chance < 0.1:
+            deleted = Delete(self._random_put(random).key)
+            pair = [Put(b"/pair/%d/%d" % (number % 5, side), b"%d" % number) for side in (0, 1)]
+            self.write(gateway, [*pair, deleted])
+        elif chance < 0.14:
+            self.write_with_lease(gateway, b"/short/%d" % number, SHORT_LIFE)
+        elif chance < 0.16:
+            self.write_with_lease(gateway, b"/long/%d" % number, LONG_LIFE)
+        elif chance < 0.165:
+            self.write(gateway, [Put(b"/large/%d" % (number % 2), random.randbytes(200_000))])
+
+    def _keep_filling_gaps(self) -> None:
+        """Asks etcd for the revisions that were not acknowledged to the witness.
+
+        These are writes that timed out, leases that expired, and the writes of etcd-warden.
+        """
+        while True:
+            history, newest = self.history, self.history.newest
+            time.sleep(2)  # most gaps are writes whose answers are on their way
+            with self._turns[None], suppress(EtcdError):
+                if history is self.history:
+                    # Leases also expire while no write succeeds.
+                    self._fill_gaps(
+                        newest if history.newest > newest else self.connect().revision()
+                    )
+
+    def _fill_gaps(self, until: int) -> None:
+        if gaps := self.history.gaps(until):
+            for revision, changes in self.connect().changes(gaps[0], gaps[-1]).items():
+                self.history.changes.setdefault(revision, changes)
+
+    def state(self, history: History, revision: int) -> State:
+        """Raises UnknownStateError if the log has a gap that etcd cannot fill any more."""
+        if history is self.history:
+            with suppress(EtcdError):
+                self._fill_gaps(revision)
+        return history.state(revision)
+
+    def connect(self) -> Gateway:
+        """Connects to the undamaged member that acknowledged a write most recently."""
+
+        def last_success(member: Member) -> float:
+            return max((each.ended for each in self.attempts[member] if not each.error), default=0)
+
+        whole = [member for member in self.attempts if not member.is_damaged]
+        return max(whole, key=last_success).connect()
+
+    def compact(self) -> None:
+        revision = self.history.newest
+        with suppress(EtcdError):
+            self._fill_gaps(revision)
+        try:
+            self.connect().call("kv/compaction", LONG_TIMEOUT, revision=revision, physical=True)
+        except EtcdError as error:
+            if "has been compacted" not in str(error):
+                raise
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Stops the writes for a restore of the cluster. Call `fork` before they continue."""
+        with ExitStack() as stack:
+            for turn in self._turns.values():
+                stack.enter_context(turn)
+            with suppress(EtcdError):
+                self._fill_gaps(self.connect().revision())
+            yield
+            for gateway in self._gateways.values():
+                gateway.reset()
+
+    def fork(self, history: History, revision: int) -> None:
+        self.histories.append(history.fork(revision, time.time()))
+        self._log.write(f"{time.time():.3f} the cluster is restored to revision {revision}\n")
+
+    def blocked(self, first: float, last: float) -> set[Member]:
+        self._await_attempts(last)
+        return {each for each, log in self.attempts.items() if was_blocked(log, first, last)}
+
+    def writable(self, first: float, last: float) -> set[Member]:
+        self._await_attempts(last)
+        return {each for each, log in self.attempts.items() if was_writable(log, first, last)}
+
+    def _await_attempts(self, since: float) -> None:
+        wait_until(
+            lambda: all(log and log[-1].sent >= since for log in self.attempts.values()),
+            LIMIT,
+            "the witness tries every member",
+        )
+
+    def wrote_since(self, since: float) -> set[Member]:
+        return {
+            member
+            for member, log in self.attempts.items()
+            if any(each.sent >= since and not each.error for each in log)
+        }
+
+    def await_writes(self, members: set[Member], limit: float = LIMIT) -> set[Member]:
+        """Waits for a new write through each member. Returns the members that took none."""
+        since = time.time()
+        with suppress(LabError):
+            wait_until(lambda: members <= self.wrote_since(since), limit, "writes succeed")
+        return members - self.wrote_since(since)
+
+    def settle(self, since: float) -> set[Member]:
+        """Waits until each member takes all writes or none. Returns those that take all."""
+
+        def is_working(log: list[Attempt]) -> bool:
+            first = log[-1].sent - STEADY_TIME
+            return first >= since and was_writable(log, first, log[-1].sent)
+
+        def is_steady() -> bool:
+            working = {each for each, log in self.attempts.items() if is_working(log)}
+            return working | self.blocked_lately() == set(self.attempts)
+
+        self._await_attempts(since)
+        with suppress(LabError):  # a member can alternate for as long as a fault lasts
+            wait_until(is_steady, 2 * NOTICE_TIME, "the members are steady")
+        return {each for each, log in self.attempts.items() if is_working(log)}
+
+    def blocked_lately(self) -> set[Member]:
+        logs = self.attempts.items()
+        return {each for each, log in logs if was_blocked(log, log[-1].sent, log[-1].sent)}

@@ -1,0 +1,24 @@
+# The campaign: README.md. `tests/campaign --minutes N` plays new seeds.
+
+function(warden_campaign_test name)
+  add_test(NAME campaign.${name}
+           COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.campaign.${name}_test
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
+endfunction()
+
+warden_campaign_test(judges)
+warden_campaign_test(plan)
+
+warden_campaign_test(liar)
+warden_campaign_test(seeds)
+warden_campaign_test(disasters)
+set_tests_properties(campaign.liar campaign.seeds campaign.disasters PROPERTIES
+  LABELS slow
+  TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
+  ENVIRONMENT WARDEN_BINARY=${warden_program})
+# The checks allow the program a few seconds of delay, which other tests could use up.
+set_tests_properties(campaign.seeds campaign.disasters PROPERTIES RUN_SERIAL TRUE)
+warden_skips(campaign.liar "only root can make namespaces")
+warden_skips(campaign.disasters "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
+warden_skips(campaign.seeds
+  "only root can make namespaces" "no etcd 3\\.[0-9]+ is here" "no S3 server is here")

@@ -1,0 +1,169 @@
+"""The claims about members: ok, alerts, and the number of failures that are tolerated."""
+
+import json
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from lab.cluster import Member
+from lab.gateway import TIMEOUT
+from lab.report import NotCheckedError
+from lab.service import Warden
+from lab.waiting import LabError, wait_until
+from lab.world import World
+
+ALERT_LIMIT = 45
+FAILOVER_LIMIT = 40
+# Alerts of these groups do not say that writes fail.
+OTHER_GROUPS = ("archive", "backups", "certificates", "drills", "exporter", "webhook")
+
+
+class Opinion(NamedTuple):
+    cluster_is_ok: bool
+    ok_members: set[str]
+
+
+def _status(warden: Warden) -> Opinion:
+    result = warden.run("status", "-w", "json")
+    rows = json.loads(result.out or "[]")
+    return Opinion(result.code == 0, {row.get("name") for row in rows if row["healthy"]})
+
+
+def _health(warden: Warden) -> Opinion:
+    return Opinion(warden.run("health").code == 0, set())
+
+
+def _page(warden: Warden) -> Opinion:
+    page = warden.page()
+    fine = {each["name"] for each in page["members"] if each["answers"] and not each["faults"]}
+    # A member without faults of its own is not called ok while its cluster is called down.
+    return Opinion(page["state"] == "ok", set() if page["state"] == "down" else fine)
+
+
+OPINIONS: dict[str, Callable[[Warden], Opinion]] = {
+    "status": _status,
+    "health": _health,
+    "the page": _page,
+}
+
+
+def contradiction(opinion: Opinion, blocked: set[str]) -> str | None:
+    if wrong := sorted(opinion.ok_members & blocked):
+        return f"calls {', '.join(wrong)} ok"
+    if opinion.cluster_is_ok and blocked:
+        return f"calls the cluster ok despite {', '.join(sorted(blocked))}"
+    return None
+
+
+def _last_error(world: World, members: set[Member]) -> str:
+    first = min(members, key=str)
+    return [each.error for each in world.witness.attempts[first] if each.error][-1]
+
+
+def _warden(world: World) -> Warden:
+    if present := world.present_wardens():
+        return world.random.choice(present)
+    raise NotCheckedError("a fault keeps every daemon from answering")
+
+
+def check_ok(world: World) -> None:
+    warden = _warden(world)
+    readings = []
+    for source, read in OPINIONS.items():
+        first = time.time()
+        readings.append((source, read(warden), first, time.time()))
+    for source, opinion, first, last in readings:
+        blocked = world.witness.blocked(first, last)
+        if wrong := contradiction(opinion, {member.name for member in blocked}):
+            named = {member for member in blocked if member.name in opinion.ok_members}
+            evidence = f"{source} {wrong}, but writes fail: {_last_error(world, named or blocked)}"
+            world.report.judge("ok", evidence, world.tags())
+        elif blocked | world.witness.writable(first, last) == set(world.cluster.members):
+            world.report.judge("ok", None)
+        else:
+            world.report.skip(f"ok by {source}", "some writes succeeded and some failed")
+
+
+def is_reported(alerts: list[dict[str, Any]], blocked_ids: set[int], is_outage: bool) -> bool:
+    """An outage needs a critical alert. Otherwise, each blocked member needs an alert."""
+    alerts = [each for each in alerts if not each["group"].endswith(OTHER_GROUPS)]
+    if is_outage:
+        return any(each["severity"] == "critical" for each in alerts)
+    named = {each.get("member_id") for each in alerts if each["severity"] != "info"}
+    return {f"{each:x}" for each in blocked_ids} <= named
+
+
+def check_alerts(world: World) -> None:
+    first = time.time()
+    blocked = world.witness.blocked_lately()
+    if not blocked:
+        return
+    _warden(world)
+    is_outage = blocked == set(world.cluster.members)
+    alerts: list[dict[str, Any]] = []
+
+    def fires() -> bool:
+        alerts[:] = world.monitoring.firing()
+        return is_reported(alerts, {member.id for member in blocked}, is_outage)
+
+    with suppress(LabError):
+        wait_until(fires, ALERT_LIMIT, "an alert fires", interval=2)
+    if fires():
+        world.report.note(f"firing: {sorted({each['alertname'] for each in alerts})}")
+        world.report.judge("alert", None)
+        return
+    if world.witness.blocked(first, time.time()) != blocked:
+        raise NotCheckedError("other members took writes while the alert was awaited")
+    if world.tags() & {"during:warden-cut-off:members", "during:warden-cut-off:leader"}:
+        raise NotCheckedError("a fault hides members from the daemon")
+    missing = "no critical alert fires" if is_outage else "no alert names the member"
+    names = sorted({each["alertname"] for each in alerts})
+    evidence = f"writes fail through {sorted(blocked, key=str)}, and {missing}; firing: {names}"
+    world.report.judge("alert", evidence, world.tags())
+
+
+def check_tolerance(world: World) -> None:
+    """Kills as many working members as the program says the cluster can lose."""
+    warden = _warden(world)
+    members = world.cluster.members
+    working = world.settle()
+    first = time.time()
+    metrics = warden.metrics()
+    claimed = metrics.value("cluster_failure_tolerance")
+    last = time.time()
+    if claimed is None or claimed < 0:
+        return
+    blocked = world.witness.blocked(first, last)
+    if blocked | (working & world.witness.writable(first, last)) != set(members):
+        raise NotCheckedError("some writes succeeded and some failed")
+    # A value that an interruption has changed stays so after the command, until the repair.
+    is_changed = "after:member-value-changed" in world.tags() and any(
+        each.is_damaged for each in members
+    )
+    if is_changed or "during:quota-exceeded" in world.tags():
+        raise NotCheckedError("an alarm can stop the writes, however many members work")
+    if "during:link-cut:one" in world.tags() and not metrics.select("finding", cause="link_cut"):
+        raise NotCheckedError(
+            "etcd has not noticed the cut link; see the limits in docs/diagnosis.md"
+        )
+    victims = [each for each in world.ranks if each in working][: int(claimed)]
+    event = world.record("members-stopped") if victims else None
+    for member in victims:
+        member.kill()
+    since = time.time()
+    with suppress(LabError):
+        # Without a majority of working members, a long wait cannot change the result.
+        limit = FAILOVER_LIMIT if len(working) - len(victims) > len(members) // 2 else TIMEOUT
+        wait_until(lambda: world.witness.wrote_since(since), limit, "writes continue")
+    evidence = None
+    if not world.witness.wrote_since(since):
+        evidence = (
+            f"the failure tolerance is {claimed:g}, but no write succeeds after {len(victims)} of "
+            f"the {len(working)} working members were killed"
+        )
+    world.report.judge("tolerance", evidence, world.tags())
+    for member in victims:
+        member.start()
+    if event:
+        event.ends = time.time()

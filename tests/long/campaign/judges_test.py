@@ -1,0 +1,168 @@
+"""Each judge accepts the truth and rejects a lie. No server runs."""
+
+import json
+import re
+import unittest
+
+from lab import ROOT, alerting, known
+from lab.attempts import Attempt, was_blocked, was_writable
+from lab.history import (
+    Acknowledgement,
+    Delete,
+    History,
+    Put,
+    Record,
+    UnknownStateError,
+    describe_difference,
+)
+from lab.known import KnownFault
+from lab.report import Report, Violation
+from lab.runner import Outcome
+from lab.witness import LONG_LIFE, SHORT_LIFE
+from long.campaign.health_claims import Opinion, contradiction, is_reported
+from long.campaign.plan import Plan
+from long.campaign.restore_claims import describe_revision
+from long.campaign.trial import RestorePlan, describe_leases
+
+
+def make_history() -> History:
+    """Revision N is written at the time 10 N."""
+    history = History()
+    writes = [
+        [Put(b"/a/1", b"one")],
+        [Put(b"/a/1", b"two"), Put(b"/b", b"leased", 7)],
+        [Delete(b"/a/", is_prefix=True)],
+        [Put(b"/a/1", b"three")],
+    ]
+    for revision, changes in enumerate(writes, 2):
+        history.acknowledge(Acknowledgement(revision, 10 * revision, 10 * revision + 0.1), changes)
+    return history
+
+
+def make_plan(revision: int, remark: str = "", is_risk: bool = True) -> RestorePlan:
+    fields = {
+        "snapshot": {"file": "backup.db", "revision": revision},
+        "cluster": {"id": "1"},
+        "remarks": [{"risk": is_risk, "about": "backup", "text": remark}],
+    }
+    return RestorePlan(json.dumps(fields))
+
+
+class HistoryTest(unittest.TestCase):
+    def test_replays_values_revisions_and_leases(self) -> None:
+        leased = Record(b"leased", 3, 3, 1, 7)
+        history = make_history()
+        self.assertEqual(history.state(3), {b"/a/1": Record(b"two", 2, 3, 2, 0), b"/b": leased})
+        self.assertEqual(history.state(4), {b"/b": leased})
+        self.assertEqual(history.state(5)[b"/a/1"], Record(b"three", 5, 5, 1, 0))
+
+    def test_a_gap_makes_later_states_unknown(self) -> None:
+        history = make_history()
+        del history.changes[4]
+        self.assertEqual(len(history.state(3)), 2)
+        self.assertRaises(UnknownStateError, history.state, 5)
+
+    def test_a_restore_abandons_later_revisions(self) -> None:
+        restored = make_history().fork(3, at=60)
+        self.assertEqual(restored.revisions_at(70, 1)[0], 3)
+        self.assertRaises(UnknownStateError, restored.state, 4)
+
+
+class RestoreTest(unittest.TestCase):
+    def test_each_field_of_a_key_counts(self) -> None:
+        state = make_history().state(3)
+        self.assertIsNone(describe_difference(state, dict(state)))
+        for name, wrong in zip(Record._fields, (b"Two", 9, 9, 9, 9), strict=True):
+            found = state | {b"/a/1": state[b"/a/1"]._replace(**{name: wrong})}
+            self.assertIn(f"/a/1 has the {name}", describe_difference(state, found))
+
+    def test_missing_and_extra_keys_count(self) -> None:
+        before, after = (make_history().state(revision) for revision in (3, 4))
+        self.assertIn("/a/1 is missing", describe_difference(before, after))
+        self.assertIn("/a/1 should not exist", describe_difference(after, before))
+
+    def test_no_risk_excuses_another_revision(self) -> None:
+        history, told = make_history(), "the archive ends earlier"
+        self.assertIsNone(describe_revision(make_plan(3), history, 35))
+        self.assertIn("an older", describe_revision(make_plan(2), history, 35))
+        self.assertIn("a newer", describe_revision(make_plan(4), history, 35))
+        self.assertIsNotNone(describe_revision(make_plan(2, told), history, 35))
+
+    def test_a_shortened_lease_needs_a_risk(self) -> None:
+        state, plan = make_history().state(3), make_plan(3)
+        self.assertIsNone(describe_leases(state, {7: LONG_LIFE}, {7: LONG_LIFE}, plan))
+        self.assertIn("a life of 60 s", describe_leases(state, {7: LONG_LIFE}, {7: 60}, plan))
+        self.assertIn("a life of 0 s", describe_leases(state, {7: LONG_LIFE}, {7: 0}, plan))
+        self.assertIsNone(describe_leases(state, {7: SHORT_LIFE}, {7: 0}, plan))
+        told = make_plan(3, "the life of 1 lease is unknown")
+        self.assertIsNone(describe_leases(state, {7: LONG_LIFE}, {7: 60}, told))
+
+
+class HealthTest(unittest.TestCase):
+    def test_evidence_must_enclose_the_claim(self) -> None:
+        attempts = [Attempt(at, at + 1, "timeout" if 20 <= at < 60 else None) for at in range(70)]
+        self.assertTrue(was_blocked(attempts, 40, 45))
+        self.assertFalse(was_blocked(attempts, 25, 30), "the program had no time to notice")
+        self.assertFalse(was_blocked(attempts, 55, 59.5), "the next write succeeded")
+        self.assertFalse(was_blocked(attempts[:42], 40, 45), "no write followed")
+        self.assertTrue(was_writable(attempts, 5, 10))
+        self.assertFalse(was_writable(attempts, 15, 19.5))
+        self.assertFalse(was_writable([], 5, 10))
+
+    def test_a_blocked_member_contradicts_ok(self) -> None:
+        self.assertIsNone(contradiction(Opinion(True, {"m1", "m2"}), set()))
+        self.assertIsNone(contradiction(Opinion(False, {"m1"}), {"m2"}))
+        self.assertIn("calls m2 ok", contradiction(Opinion(False, {"m1", "m2"}), {"m2"}))
+        self.assertIn("the cluster ok", contradiction(Opinion(True, set()), {"m2"}))
+
+    def test_only_a_fitting_alert_reports_failing_writes(self) -> None:
+        member = {"group": "etcd-warden-membership", "severity": "warning", "member_id": "ab"}
+        quorum = {"group": "etcd-warden-membership", "severity": "critical"}
+        backup = {"group": "etcd-warden-backups", "severity": "critical"}
+        self.assertTrue(is_reported([member], {0xAB}, is_outage=False))
+        self.assertFalse(is_reported([member, quorum], {0xAB, 0xCD}, is_outage=False))
+        self.assertTrue(is_reported([quorum], {0xAB}, is_outage=True))
+        self.assertFalse(is_reported([member, backup], {0xAB}, is_outage=True))
+
+    def test_only_the_waiting_times_of_the_shipped_rules_change(self) -> None:
+        self.assertEqual(alerting.shorten("  for: 1h30m\n"), "  for: 180s\n")
+        for name in alerting.RULE_FILES:
+            rules = (ROOT / "alerts" / name).read_text()
+            pairs = zip(rules.splitlines(), alerting.shorten(rules).splitlines(), strict=True)
+            for shipped, used in pairs:
+                self.assertEqual(shipped != used, shipped.lstrip().startswith("for:"), shipped)
+
+
+class OutcomeTest(unittest.TestCase):
+    KNOWN = KnownFault("hung", "members", "a hung disk is ok", "ok", "calls m. ok", ["during:hang"])
+    VIOLATION = Violation("ok", "status calls m1 ok", ["during:hang"])
+
+    def failures(self, report: Report, strict: bool = False) -> list[str]:
+        return Outcome(Plan.choose(1), report, [self.KNOWN], strict).failures()
+
+    def test_a_known_fault_fails_only_with_strict(self) -> None:
+        self.assertEqual(self.failures(Report(violations=[self.VIOLATION])), [])
+        self.assertIn("[known: hung]", self.failures(Report(violations=[self.VIOLATION]), True)[0])
+
+    def test_a_known_fault_hides_no_other(self) -> None:
+        for other in (
+            Violation("alert", "status calls m1 ok", ["during:hang"]),
+            Violation("ok", "health calls the cluster ok", ["during:hang"]),
+            Violation("ok", "status calls m1 ok", ["after:hang", "during:hang-up"]),
+        ):
+            self.assertEqual(len(self.failures(Report(violations=[self.VIOLATION, other]))), 1)
+
+    def test_a_seed_that_checked_nothing_fails(self) -> None:
+        report = Report(not_checked=["no daemon answers"])
+        self.assertEqual(self.failures(report), ["nothing was checked"])
+
+    def test_a_failure_prints_the_seed_the_installation_and_the_steps(self) -> None:
+        plan = Plan.choose(1)
+        text = str(Outcome(plan, Report(error="etcd did not start"), []))
+        for part in ("--seed 1", "etcd did not start", plan.installation, *plan.steps):
+            self.assertIn(str(part), text)
+
+    def test_every_known_fault_has_a_valid_condition(self) -> None:
+        for fault in known.load():
+            for pattern in (fault.evidence, *fault.when):
+                self.assertIsNone(re.search(pattern, ""), f"{fault.name} matches everything")

@@ -1,0 +1,110 @@
+"""The steps that a seed chooses. Nothing but the seed has an influence on them."""
+
+import itertools
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from random import Random
+from typing import TypeVar
+
+from lab.faults import FAULTS, Fault
+from lab.installation import Installation
+from long.campaign.actions import ACTIONS, Action
+
+Kind = TypeVar("Kind", bound=type)
+
+
+@dataclass(frozen=True)
+class Interruption:
+    """Happens while the command of the step runs: a fault, or the command is killed."""
+
+    after_seconds: float
+    fault: Fault | None
+
+
+@dataclass(frozen=True)
+class Step:
+    faults: tuple[Fault, ...] = ()
+    action: Action | None = None
+    interruption: Interruption | None = None
+    tests_tolerance: bool = False
+    awaits_recovery: bool = False
+
+    def all_faults(self) -> list[Fault]:
+        late = self.interruption and self.interruption.fault
+        return [*self.faults, late] if late else list(self.faults)
+
+    def __str__(self) -> str:
+        parts = [" + ".join(map(str, self.faults)) or "no fault"]
+        if self.action:
+            parts.append(f"then {self.action}")
+        if self.interruption:
+            what = self.interruption.fault or "kill -9"
+            parts.append(f"interrupted after {self.interruption.after_seconds} s by {what}")
+        parts += ["test the tolerance"] * self.tests_tolerance
+        return ", ".join(parts + ["await the recovery"] * self.awaits_recovery)
+
+
+@dataclass(frozen=True)
+class Plan:
+    seed: int
+    installation: Installation
+    steps: tuple[Step, ...]
+
+    player = "long.campaign.play"
+    flag = ""  # of tests/campaign
+
+    @classmethod
+    def choose(cls, seed: int) -> "Plan":
+        installation = Installation.choose(seed)
+        count = Random(f"{seed}/steps").randint(2, 4)
+        steps = (_step(f"{seed}/{n}", installation, n == count - 1) for n in range(count))
+        return cls(seed, installation, tuple(steps))
+
+    def etcd_settings(self) -> dict[str, str]:
+        faults = [fault for step in self.steps for fault in step.all_faults()]
+        return {k: v for each in faults for k, v in each.etcd_settings(self.installation).items()}
+
+    def __str__(self) -> str:
+        steps = [f"  step {number}: {step}" for number, step in enumerate(self.steps, 1)]
+        return "\n".join([f"  installation: {self.installation}", *steps])
+
+
+def _shuffled(key: str, weights: Mapping[Kind, float]) -> Iterator[tuple[Kind, Random]]:
+    """The kinds in a weighted random order, each with a generator for its details.
+
+    Each kind draws its own lot. So a new kind changes only the steps for which it is chosen.
+    """
+    randoms = {kind: Random(f"{key}/{kind.__name__}") for kind in weights}
+    lots = {kind: randoms[kind].expovariate(weight) for kind, weight in weights.items()}
+    return ((kind, randoms[kind]) for kind in sorted(lots, key=lots.__getitem__))
+
+
+def _fault(key: str, installation: Installation, others: list[Fault]) -> Fault | None:
+    taken = set(itertools.chain.from_iterable(each.targets() for each in others))
+    damaged = sum(each.damages_member for each in others)
+    for kind, random in _shuffled(key, {kind: kind.weight for kind in FAULTS}):
+        fault = kind.choose(random, installation)
+        if not fault or fault in others or fault.targets() & taken:
+            continue
+        # A quorum keeps its data, so that the log of the witness stays true.
+        if damaged + fault.damages_member <= installation.members // 2:
+            return fault
+    return None
+
+
+def _step(key: str, installation: Installation, is_last: bool) -> Step:
+    random = Random(key)
+    count = random.choice((0, 1, 1, 1, 1, 2, 2, 3))
+    has_action, is_interrupted, kills, tolerance, recovery = (random.random() for _ in range(5))
+    faults: list[Fault] = []
+    for slot in range(count):
+        if fault := _fault(f"{key}/{slot}", installation, faults):
+            faults.append(fault)
+    action = interruption = None
+    if has_action < 0.7 or not faults:
+        kinds = _shuffled(key, {kind: kind.weight_with(faults) for kind in ACTIONS})
+        action = next(filter(None, (k.choose(own, installation, faults) for k, own in kinds)))
+    if action and action.is_command and is_interrupted < 0.4:
+        fault = None if kills < 0.3 else _fault(f"{key}/late", installation, faults)
+        interruption = Interruption(random.choice(action.interrupt_after), fault)
+    return Step(tuple(faults), action, interruption, tolerance < 0.5, is_last or recovery < 0.3)

@@ -1,0 +1,111 @@
+"""Restores a plan on the spare machine, and compares a restored etcd with the log."""
+
+import json
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from lab.cluster import PEER_PORT
+from lab.gateway import PORT, Gateway
+from lab.history import History, State, describe_difference
+from lab.machine import START_LIMIT
+from lab.sandbox import LOGS, TOP
+from lab.waiting import LabError, wait_until
+from lab.witness import LONG_LIFE
+from lab.world import World
+
+DATA = TOP / "trial"
+PLAN = TOP / "trial.json"
+
+
+class RestorePlan:
+    """The output of `restore plan -w json`."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        fields: Any = json.loads(text)
+        self.file: str = fields["snapshot"]["file"]
+        self.revision: int = (fields.get("moment") or fields["snapshot"])["revision"]
+        self.cluster_id = int(fields["cluster"]["id"], 16)
+        self._remarks = fields["remarks"]
+
+    def names(self, pattern: str) -> bool:
+        """Whether a RISK of the plan has these words."""
+        risks = [each for each in self._remarks if each["risk"]]
+        return any(re.search(pattern, f"{each['about']}: {each['text']}") for each in risks)
+
+
+def plan_flags(world: World) -> list[str]:
+    """The flags of `restore plan` for a cluster of one member on the spare machine."""
+    member = f"trial=http://{world.spare.address}:{PEER_PORT}"
+    return [f"--initial-cluster={member}", f"--data-dir={DATA}", "-w", "json"]
+
+
+@contextmanager
+def _serve(world: World) -> Iterator[Gateway]:
+    url = f"http://{world.spare.address}"
+    world.spare.spawn(
+        *(LOGS / "trial.log", "etcd", "--name=trial", f"--data-dir={DATA}"),
+        *(f"--listen-client-urls={url}:{PORT}", f"--advertise-client-urls={url}:{PORT}"),
+        *(f"--listen-peer-urls={url}:{PEER_PORT}", "--heartbeat-interval=50"),
+        "--election-timeout=250",
+    )
+    gateway = Gateway(world.spare.address, None, world.cluster.password)
+    try:
+        yield gateway
+    finally:
+        world.spare.kill("etcd")
+        shutil.rmtree(DATA, ignore_errors=True)
+
+
+def try_plan(world: World, plan: RestorePlan, history: History, title: str, tags: set[str]) -> None:
+    PLAN.write_text(plan.text)
+    result = world.spare.run(
+        *("etcd-warden", "restore", "run", f"--plan={PLAN}", "--member=trial"),
+        f"--snapshot={plan.file}",
+    )
+    if result.code != 0:
+        world.report.judge("restorable", f"{title}: `restore run` ends with {result}", tags)
+        shutil.rmtree(DATA, ignore_errors=True)
+        return
+    with _serve(world) as gateway:
+        compare(world, gateway, plan, history, title, tags)
+
+
+def describe_leases(
+    state: State, granted: dict[int, int], found: dict[int, int], plan: RestorePlan
+) -> str | None:
+    """A lease must not live shorter than it was granted, and a long lease must be as it was."""
+    wrong = [
+        lease
+        for lease in sorted({record.lease for record in state.values()} & granted.keys())
+        # A short lease may have expired since the restored etcd started.
+        if (granted[lease] == LONG_LIFE and found[lease] != LONG_LIFE)
+        or 0 < found[lease] < granted[lease]
+    ]
+    if not wrong or plan.names("lease"):
+        return None
+    return f"{len(wrong)} leases of {granted[wrong[0]]} s have a life of {found[wrong[0]]} s"
+
+
+def compare(
+    world: World, gateway: Gateway, plan: RestorePlan, history: History, title: str, tags: set[str]
+) -> bool:
+    """Returns whether the etcd has the keys that the cluster had at the revision of the plan."""
+    try:
+        wait_until(gateway.revision, START_LIMIT, "the restored etcd answers")
+        found = gateway.state(plan.revision)
+    except (LabError, OSError) as error:
+        return world.report.judge("restored-keys", f"{title}: {error}", tags)
+    expected = world.witness.state(history, plan.revision)
+    difference = describe_difference(expected, found)
+    if not world.report.judge("restored-keys", difference and f"{title}: {difference}", tags):
+        return False
+    granted = dict(world.witness.leases)
+    used = {record.lease for record in expected.values()} & granted.keys()
+    lives = {lease: gateway.lease_life(lease) for lease in used}
+    difference = describe_leases(expected, granted, lives, plan)
+    world.report.judge("restored-leases", difference and f"{title}: {difference}", tags)
+    return True

@@ -1,0 +1,1 @@
+"""Real faults with the member and the cause that etcd-warden must name: see README.md."""

@@ -1,0 +1,41 @@
+// The manual over HTTP.
+#include <gtest/gtest.h>
+
+#include "tests/unit/app/page_fixture.h"
+
+namespace warden::app {
+namespace {
+
+TEST_F(PageTest, ServesTheManual) {
+  Serve();
+  const HttpReply contents = Get(port_, "/docs/");
+  EXPECT_EQ(contents.code, 200);
+  EXPECT_EQ(contents.headers.at("content-type"), "text/html; charset=utf-8");
+  EXPECT_TRUE(Has(contents.body, "href=\"../docs/configuration\"")) << contents.body;
+  EXPECT_EQ(Get(port_, "/docs/CONFIG").code, 200);
+  EXPECT_TRUE(Has(Get(port_, "/docs/EtcdQuotaHigh").body, "<h1 id=\"etcdquotahigh\">"));
+  // As runbook_url of the alerts may name it.
+  const HttpReply deeper = Get(port_, "/docs/runbooks/EtcdQuotaHigh.md");
+  EXPECT_EQ(deeper.code, 200);
+  EXPECT_TRUE(Has(deeper.body, "href=\"../../docs/runbooks#environment\"")) << deeper.body;
+}
+
+TEST_F(PageTest, FillsTheClusterIntoTheCommandsOfTheManual) {
+  Serve();
+  const std::string page = Get(port_, "/docs/EtcdMemberUnreachable?cluster=watched").body;
+  EXPECT_TRUE(Has(page, "export CLUSTER=watched")) << page;
+  EXPECT_TRUE(Has(page, "--cluster watched"));
+  EXPECT_TRUE(Has(page, "etcd_cluster=&quot;watched&quot;"));
+  EXPECT_FALSE(Has(page, "$CLUSTER"));
+  EXPECT_TRUE(Has(Get(port_, "/docs/EtcdMemberUnreachable?cluster=nobody").body, "$CLUSTER"));
+}
+
+TEST_F(PageTest, SaysWhichPagesTheManualHas) {
+  Serve();
+  const HttpReply reply = Get(port_, "/docs/nothing");
+  EXPECT_EQ(reply.code, 404);
+  EXPECT_TRUE(Has(reply.body, "href=\"../docs/\"")) << reply.body;
+}
+
+}  // namespace
+}  // namespace warden::app

@@ -1,0 +1,243 @@
+// The archive at a destination, which is a real directory that rclone writes to.
+#include "exporter/archive/copies.h"
+
+#include <filesystem>
+
+#include "tests/unit/archive/recorded.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::archive {
+namespace {
+
+struct FilesOnDisk {
+  testing::TempDir dir_;
+  PosixFiles files_;
+};
+
+class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protected ArchiveWriter {
+ protected:
+  ArchiveCopiesTest() : ArchiveWriter(files_, dir_ / "backups") {
+    keys_ = *DigestKeys::Read(dir_.Write("key", "a key that is long enough\n"));
+    destination_.name = "far";
+    MoveTo("far");
+    history_.Play(10);
+    const backup::Manifest base = AddBackup(history_, clock_.Now());
+    history_.Play(12);
+    Record(history_, *base.revision - 1, 1);
+    segments_ = store_.List()->segments;
+    EXPECT_GE(segments_.size(), 3U);
+    Copy();
+  }
+
+  void MoveTo(const std::string& name) {
+    std::filesystem::create_directory(dir_ / name);
+    destination_.remote = (dir_ / name).string();
+  }
+  // One round of a copier that has just started.
+  void Copy() {
+    SegmentCopier copier(
+        {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
+        destination_);
+    const Status round = copier.Look({});
+    EXPECT_TRUE(round.ok()) << round.message();
+  }
+  Deadline InAMinute() const { return {.at = real_clock_.Steady() + Seconds(60)}; }
+  CheckReport Check() const {
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    const Result<CheckReport> report = there.Check(there.LoadState(), {}, InAMinute());
+    EXPECT_TRUE(report.ok()) << report.status().message();
+    return report.ok() ? *report : CheckReport();
+  }
+  // As a new machine, which has only the backup.
+  Result<std::int64_t> RestoreFromThere(std::int64_t revision, offsite::Unproven unproven) {
+    WARDEN_ASSIGN_OR_RETURN(const auto there,
+                            RemoteArchive::Open(files_, {.destination = destination_,
+                                                         .keys = keys_,
+                                                         .fetch = {.unproven = unproven},
+                                                         .scratch = dir_ / "scratch",
+                                                         .deadline = InAMinute()}));
+    WARDEN_ASSIGN_OR_RETURN(const auto reader, ArchiveReader::Open(nullptr, there.get(), keys_));
+    WARDEN_ASSIGN_OR_RETURN(const FoundMoment found, Find(reader, {.revision = revision}));
+    return found.revision;
+  }
+  Result<std::int64_t> RestoreFromThere() { return RestoreFromThere(history_.last(), {}); }
+  // Merges all segments but the newest.
+  SegmentFile MergeHere() {
+    clock_.Advance(std::chrono::hours(48));
+    EXPECT_TRUE(MergeAll(store_).ok());
+    EXPECT_EQ(store_.List()->segments.size(), 2U);
+    return store_.List()->segments[0];
+  }
+  Status ReplaceParts() const {
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    return there.ReplaceParts(there.LoadState(), InAMinute()).status();
+  }
+  std::unique_ptr<RemoteArchive> OpenThere(bool lists_on_demand) {
+    return *RemoteArchive::Open(files_, {.destination = destination_,
+                                         .keys = keys_,
+                                         .scratch = dir_ / "scratch",
+                                         .deadline = InAMinute(),
+                                         .lists_on_demand = lists_on_demand});
+  }
+  Files::Path Here(std::size_t i) const { return store_.directory() / segments_[i].name; }
+  Files::Path There(std::size_t i) const {
+    return Files::Path(destination_.remote) / "archive" / segments_[i].name;
+  }
+
+  SystemClock real_clock_;
+  testing::RecordingLogger log_;
+  StandingBoard board_;
+  config::DestinationConfig destination_;
+  testing::History history_{3};
+  std::vector<SegmentFile> segments_;
+};
+
+TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
+  MoveTo("other");
+  Copy();
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
+  MoveTo("other");
+  SegmentCopier copier(
+      {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
+      destination_);
+  Chain later = store_.List()->chains[0];
+  later.ended.clear();
+  Chain first = later;
+  first.periods.clear();
+  first.covered = {};
+  first.covered_revision = 0;
+  later.covered_revision += 1;  // this revision is still in the open segment
+  for (const Chain& each : {first, later}) {
+    ASSERT_TRUE(store_.Save(each).ok());
+    board_.SetRecorded({.chain = each.id, .covered = each.covered});
+    ASSERT_TRUE(copier.Look({}).ok());
+  }
+  EXPECT_TRUE(std::filesystem::exists(There(0)));
+  EXPECT_TRUE(OpenThere(false)->listing().chains.empty());
+}
+
+TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
+  Damage(There(0));
+  std::filesystem::remove(There(1));
+  Damage(Here(2));
+  EXPECT_FALSE(RestoreFromThere().ok());
+  const CheckReport report = Check();
+  EXPECT_EQ(report.repairs.size(), 3U);
+  EXPECT_TRUE(report.faults.empty());
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(Find({})->revision, history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, TheRecordOfAChainIsRepairedOnEitherSide) {
+  const std::string name = backup::ManifestName(segments_[0].chain);
+  Damage(There(0).parent_path() / name);
+  EXPECT_EQ(Check().repairs.size(), 1U);
+  std::filesystem::remove(store_.directory() / name);
+  EXPECT_EQ(Check().repairs.size(), 1U);
+  EXPECT_TRUE(Check().repairs.empty());
+  EXPECT_EQ(Find({.time = clock_.Now()})->revision, history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, ASegmentThatBothSidesLackIsAHole) {
+  Damage(Here(1));
+  std::filesystem::remove(There(1));
+  EXPECT_EQ(Check().holes.at(0).first, segments_[1].first);
+  EXPECT_EQ(*RestoreFromThere(segments_[0].last, {}), segments_[0].last);
+}
+
+TEST_F(ArchiveCopiesTest, AMergedSegmentReplacesItsPartsAlsoForAReaderThatHasListedThem) {
+  const SegmentFile merged = MergeHere();
+  EXPECT_TRUE(Check().repairs.empty()) << "the parts are as good";
+  const std::unique_ptr<RemoteArchive> early = OpenThere(false);
+  ASSERT_EQ(ReplaceParts().message(), "");
+  EXPECT_EQ(OpenThere(false)->listing().segments.size(), 2U);
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(early->Read(segments_[1])->last(), merged.last);
+  EXPECT_TRUE(Check().repairs.empty());
+}
+
+TEST_F(ArchiveCopiesTest, ThePartsThereRepairADamagedMergedSegment) {
+  Damage(store_.directory() / MergeHere().name);
+  ASSERT_TRUE(ReplaceParts().ok());
+  EXPECT_EQ(OpenThere(false)->listing().segments.size(), segments_.size());
+  EXPECT_TRUE(Check().faults.empty());
+  EXPECT_EQ(Find({})->revision, history_.last());
+  EXPECT_TRUE(store_.Read(MergeHere()).ok());
+}
+
+TEST_F(ArchiveCopiesTest, AMergedSegmentRepairsItsPartsThere) {
+  const SegmentFile merged = MergeHere();
+  Damage(There(0));
+  EXPECT_TRUE(Check().faults.empty());
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  // A part that both sides lack is a hole, although a file here has its name.
+  std::filesystem::remove(There(0).parent_path() / merged.name);
+  Damage(store_.directory() / merged.name);
+  EXPECT_EQ(Check().holes.at(0).last, segments_[0].last);
+}
+
+TEST_F(ArchiveCopiesTest, ADestinationThatIsPutOnlyHasAFolderForEachLaterDay) {
+  MoveTo("append");
+  destination_.put_only = true;
+  testing::FakeClock days;
+  days.Advance(real_clock_.Steady() - days.Steady());
+  for (const SegmentFile& each : segments_) {
+    std::filesystem::rename(store_.directory() / each.name, dir_ / each.name);
+  }
+  for (const SegmentFile& each : segments_) {
+    std::filesystem::rename(dir_ / each.name, store_.directory() / each.name);
+    SegmentCopier copier({"prod", catalogue_, days, log_, board_, [&] { return keys_; }, [] {}},
+                         store_, destination_);
+    ASSERT_EQ(copier.Look({}).message(), "");
+    days.Advance(std::chrono::hours(25));
+  }
+  EXPECT_FALSE(std::filesystem::exists(There(1)));
+  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  const std::unique_ptr<RemoteArchive> there = OpenThere(true);
+  const SegmentFile folder = there->listing().segments[1];
+  ASSERT_TRUE(folder.is_folder);
+  EXPECT_EQ(folder.last, segments_[1].last);
+  EXPECT_EQ(there->Read(folder).status().code(), Code::kAborted);
+  EXPECT_TRUE(*there->ListWanted());
+  EXPECT_EQ(there->listing().segments[1].name, segments_[1].name);
+  EXPECT_FALSE(*there->ListWanted());
+}
+
+TEST_F(ArchiveCopiesTest, AFolderThatBeginsWithAMergedSegmentFollowsTheEarlierFolders) {
+  SegmentFile segment = segments_[0];
+  segment.first = 78;
+  const UploadFolder first = UploadFolder().For(segment, 77, clock_.Now());
+  segment.first = 45;
+  const UploadFolder second = first.For(segment, 120, clock_.Now() + std::chrono::hours(25));
+  const std::vector<SegmentFile> folders = ParseFolders({first.name, second.name});
+  ASSERT_EQ(folders.size(), 2U);
+  EXPECT_EQ(folders[0].last, 120);
+  EXPECT_EQ(folders[1].name, second.name);
+}
+
+TEST_F(ArchiveCopiesTest, AQuarantineReachesTheDestination) {
+  Chain chain = *store_.Load(segments_[0].chain);
+  chain.quarantined = "a backup has other data";
+  ASSERT_TRUE(store_.Save(chain).ok());
+  Copy();
+  EXPECT_TRUE(Mentions(RestoreFromThere().status().message(), "quarantine"));
+}
+
+TEST_F(ArchiveCopiesTest, AWrongSignatureIsRefusedWithEveryFlag) {
+  const auto sign_with = [&](const DigestKeys& keys) {
+    return WriteAtomically(files_, There(1), *Compress(store_.Read(segments_[1])->Finish(keys)));
+  };
+  ASSERT_TRUE(sign_with({}).ok());
+  EXPECT_EQ(RestoreFromThere().status().code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).ok());
+  ASSERT_TRUE(sign_with(*DigestKeys::Read(dir_.Write("other", "another key that is long\n"))).ok());
+  EXPECT_EQ(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).status().code(),
+            Code::kUnauthenticated);
+}
+
+}  // namespace
+}  // namespace warden::archive

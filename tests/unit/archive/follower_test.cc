@@ -1,0 +1,184 @@
+// Tests the follower at the end of a watch. archive_faults_test.py has faults of real members.
+#include "exporter/archive/follower.h"
+
+#include "tests/unit/archive/recorded.h"
+#include "tests/unit/support/recording_logger.h"
+
+namespace warden::archive {
+namespace {
+
+// Sends the history, and then ends or hangs.
+class ScriptedWatcher final : public etcd::Watcher {
+ public:
+  ScriptedWatcher(testing::FakeClock& clock, StandingBoard& board) : clock_(clock), board_(board) {}
+
+  class Stream final : public etcd::WatchStream {
+   public:
+    Stream(ScriptedWatcher& script, std::int64_t from) : script_(script), from_(from) {}
+
+    std::optional<etcd::RpcError> Deliver(const Visitor& visitor,
+                                          const std::stop_token& /*stop*/) override {
+      const testing::History& all = script_.history;
+      Status status =
+          std::exchange(has_begun_, true) ? Status() : visitor(FirstMessage(all.last()));
+      if (status.ok() && script_.hangs) {
+        testing::FakeClock& clock = script_.clock_;
+        clock.Advance(Seconds(1));
+        script_.board_.AddPulse(kClusterId, {all.last(), clock.Now(), clock.Steady()});
+        return std::nullopt;
+      }
+      if (status.ok()) status = visitor(MessageWith(all, from_, all.last()));
+      if (status.ok()) return etcd::RpcError{.code = script_.end, .message = "the watch has ended"};
+      return etcd::RpcError{
+          .reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
+    }
+
+   private:
+    ScriptedWatcher& script_;
+    const std::int64_t from_;
+    bool has_begun_ = false;
+  };
+
+  std::unique_ptr<etcd::WatchStream> Watch(const config::Endpoint& member,
+                                           etcd::WatchOptions options) override {
+    url = member.url;
+    in_fragments = options.in_fragments;
+    return std::make_unique<Stream>(*this, options.from);
+  }
+  Result<std::int64_t> Newest(std::uint64_t /*cluster_id*/, const Deadline& /*until*/) override {
+    return history.last();
+  }
+  Result<std::uint64_t> AuthRevision(const Deadline& /*until*/) override { return 1U; }
+  Result<std::int64_t> LeaseLife(std::int64_t /*lease*/, const Deadline& /*until*/) override {
+    return 0;
+  }
+
+  testing::History history{1};
+  bool hangs = false;
+  Code end = Code::kUnavailable;
+  std::string url;  // of the last watch
+  bool in_fragments = false;
+
+ private:
+  testing::FakeClock& clock_;
+  StandingBoard& board_;
+};
+
+class FollowerTest : public ArchiveTest {
+ protected:
+  FollowerTest() { Play(10); }
+
+  std::vector<snapshot::Source> ListMembers() const {
+    std::vector<snapshot::Source> members;
+    for (const std::string url : {"first", "second"}) {
+      snapshot::Source& member = members.emplace_back();
+      member.endpoint.url = url;
+      member.status.cluster_id = kClusterId;
+      member.status.revision = watcher_.history.last();
+      member.status.raft_index = 1'000;
+      member.works = url != broken_;
+    }
+    return members;
+  }
+  // The cluster writes, and one watch runs.
+  void Play(int transactions) {
+    watcher_.history.Play(transactions);
+    clock_.Advance(Seconds(1));
+    std::optional<Status> end;
+    while (!end) end = follower_.Follow({});
+    EXPECT_FALSE(end->ok());
+  }
+  std::vector<Chain> Chains() const { return store_.List()->chains; }
+  void ExpectAllInCompleteSegments() const {
+    const SegmentFile last = store_.List()->segments.back();
+    EXPECT_FALSE(last.is_open);
+    EXPECT_EQ(last.last, watcher_.history.last());
+  }
+
+  StandingBoard board_;
+  ScriptedWatcher watcher_{clock_, board_};
+  testing::RecordingLogger log_;
+  std::string broken_;
+  Follower follower_{{.cluster = "prod",
+                      .find_members = [this](const Deadline&) { return ListMembers(); },
+                      .watcher = watcher_,
+                      .files = files_,
+                      .clock = clock_,
+                      .log = log_,
+                      .board = board_},
+                     store_,
+                     {}};
+};
+
+TEST_F(FollowerTest, CompletesItsSegmentWhenTheWatchEnds) {
+  Play(5);
+  ExpectAllInCompleteSegments();
+}
+
+TEST_F(FollowerTest, LeavesAHungMemberAndContinuesTheChain) {
+  watcher_.hangs = true;
+  Play(5);
+  const std::string hung = watcher_.url;
+  watcher_.hangs = false;
+  Play(5);
+  EXPECT_NE(watcher_.url, hung);
+  ExpectAllInCompleteSegments();
+  EXPECT_EQ(Chains().size(), 1U);
+}
+
+TEST_F(FollowerTest, WatchesOnlyMembersThatWork) {
+  broken_ = "first";
+  for (int i = 0; i < 3; ++i) {
+    Play(0);
+    EXPECT_EQ(watcher_.url, "second");
+  }
+}
+
+TEST_F(FollowerTest, AsksForFragmentsOnlyAfterAMessageWasTooLarge) {
+  watcher_.end = Code::kResourceExhausted;
+  Play(1);
+  EXPECT_FALSE(watcher_.in_fragments);
+  Play(1);
+  EXPECT_TRUE(watcher_.in_fragments);
+}
+
+TEST_F(FollowerTest, ACompactionEndsTheChainButNotTheHistory) {
+  watcher_.end = Code::kOutOfRange;
+  Play(1);
+  EXPECT_FALSE(Chains().front().is_open());
+  EXPECT_FALSE(Chains().front().is_abandoned);
+}
+
+TEST_F(FollowerTest, AbandonsTheHistoryOfAClusterThatWentBack) {
+  watcher_.history = testing::History(1);
+  Play(5);
+  ASSERT_EQ(Chains().size(), 2U);
+  EXPECT_TRUE(Chains().front().is_abandoned);
+}
+
+TEST_F(FollowerTest, AbandonsTheHistoryIfARestoreHasRaisedTheRevision) {
+  watcher_.history.Raise(1'000'000, true);
+  Play(1);
+  EXPECT_TRUE(Chains().front().is_abandoned);
+}
+
+TEST_F(FollowerTest, NeverReplaysTheRevisionThatIsOlderThanItsChain) {
+  testing::History before(1);
+  before.Play(9);
+  AddBackup(before, clock_.Now());
+  Play(5);
+  EXPECT_EQ(Find({})->revision, before.last());
+  EXPECT_TRUE(HasRisk(Find({})->remarks, "archive"));
+  before.Play(1);
+  AddBackup(before, clock_.Now());
+  EXPECT_EQ(Find({})->revision, watcher_.history.last());
+}
+
+TEST_F(FollowerTest, AbandonsTheHistoryIfTheSameRevisionHasOtherContent) {
+  watcher_.history = testing::History(2);
+  Play(20);
+  EXPECT_TRUE(Chains().front().is_abandoned);
+}
+
+}  // namespace
+}  // namespace warden::archive

@@ -1,0 +1,113 @@
+#include "exporter/archive/retention.h"
+
+#include <gtest/gtest.h>
+
+#include "exporter/archive/bases.h"
+#include "tests/unit/backup/backups.h"
+
+namespace warden::archive {
+namespace {
+
+using backup::Manifest;
+
+constexpr Seconds kDay{24L * 3600};
+constexpr Seconds kHour{3600};
+
+Manifest BackupAt(int hour) {
+  Manifest manifest;
+  manifest.id = backup::IdOfBackup(hour);
+  manifest.cluster_id = 1;
+  manifest.verification_level = 2;
+  manifest.revision = 1'000 + 10 * hour;
+  manifest.created = backup::kNow + hour * kHour;
+  return manifest;
+}
+
+Period PeriodOf(int first_hour, int last_hour) {
+  return {.from = backup::kNow + first_hour * kHour,
+          .to = backup::kNow + last_hour * kHour,
+          .first_revision = 1'000 + 10 * first_hour,
+          .last_revision = 1'000 + 10 * last_hour};
+}
+
+SegmentFile SegmentOf(const std::string& chain, std::int64_t first) {
+  return {.name = SegmentName(chain, first, first + 9),
+          .chain = chain,
+          .first = first,
+          .last = first + 9};
+}
+
+// A week with a backup and a segment each hour, of which retention keeps only the last six backups
+// and those that are held.
+TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
+  const std::string chain = backup::IdOfBackup(0);
+  ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}},
+                         .segments = {}};
+  std::vector<Manifest> backups;
+  for (int hour = 0; hour < 24 * 7; ++hour) {
+    const WallTime now = backup::kNow + hour * kHour;
+    backups.insert(backups.begin(), BackupAt(hour));
+    archive.chains.front().periods = {PeriodOf(0, hour)};
+    const KeepPlan plan = PlanKeeping(backups, archive, {}, kDay, now);
+    for (Manifest& backup : backups) {
+      if (std::ranges::find(plan.hold, backup.id) != plan.hold.end()) {
+        backup.holds = {{.by = "archive"}};
+      }
+      if (std::ranges::find(plan.release, backup.id) != plan.release.end()) backup.holds.clear();
+    }
+    for (const SegmentFile& old : plan.old_segments) {
+      std::erase_if(archive.segments, [&](const auto& each) { return each.name == old.name; });
+    }
+    const Manifest newest = backups.front();
+    std::erase_if(backups, [&](const Manifest& backup) {
+      return backup.holds.empty() && newest.created - backup.created > 6 * kHour;
+    });
+    archive.segments.push_back(SegmentOf(chain, 1'001 + 10 * hour));
+    if (hour < 25) continue;
+    // The newest backup from before the day, and every segment behind it.
+    const auto base = std::ranges::find_if(
+        backups, [&](const Manifest& backup) { return backup.created <= now - kDay; });
+    ASSERT_NE(base, backups.end()) << hour;
+    EXPECT_LE(archive.segments.front().first, *base->revision + 1) << hour;
+    EXPECT_LT(archive.segments.size(), 24U + 6 + 3) << hour;
+    EXPECT_LT(backups.size(), 6U + 1 + 6) << hour;
+  }
+}
+
+TEST(Keeping, AnEndedChainGoesWhenTheNextChainHasTheWholeTime) {
+  const std::string chain = backup::IdOfBackup(0);
+  ArchiveListing archive{.chains = {{.id = chain,
+                                     .cluster_id = 1,
+                                     .after = 1'000,
+                                     .ended = "a gap",
+                                     .periods = {PeriodOf(0, 1)}},
+                                    {.id = backup::IdOfBackup(2 * 3'600),
+                                     .cluster_id = 1,
+                                     .after = 1'020,
+                                     .periods = {PeriodOf(2, 25)}}},
+                         .segments = {SegmentOf(chain, 1'001)}};
+  Manifest held = BackupAt(0);
+  held.holds = {{.by = "archive"}};
+  // Neither a clock that jumps nor a long outage makes the chain old.
+  KeepPlan plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 100 * kDay);
+  EXPECT_TRUE(plan.old_segments.empty() && plan.old_chains.empty() && plan.release.empty());
+  archive.chains.back().periods = {PeriodOf(2, 27)};
+  plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 27 * kHour);
+  EXPECT_EQ(plan.old_segments.size(), 1U);
+  EXPECT_EQ(plan.old_chains.size(), 1U);
+  EXPECT_EQ(plan.release, std::vector<std::string>{held.id});
+}
+
+TEST(Keeping, AnAssembledBackupProvesNothing) {
+  const Chain chain{.id = backup::IdOfBackup(0), .cluster_id = 1, .after = 1'000};
+  const Manifest taken = BackupAt(0);
+  Manifest assembled = BackupAt(1);
+  assembled.attestation.reason = "it was assembled from a backup and the archive";
+  const std::vector<Manifest> backups{assembled, taken};
+  const auto on_chain = BackupsOn(chain, 2'000, backups, {});
+  ASSERT_EQ(on_chain.size(), 1U);
+  EXPECT_EQ(on_chain.front()->id, taken.id);
+}
+
+}  // namespace
+}  // namespace warden::archive

@@ -1,0 +1,136 @@
+// Which clusters may follow which in one catalogue.
+#include "exporter/backup/lineage.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "tests/unit/backup/backups.h"
+#include "tests/unit/backup/worker_fixture.h"
+#include "tests/unit/support/memory_files.h"
+
+namespace warden::backup {
+namespace {
+
+RestoredCluster From(std::uint64_t from, std::uint64_t cluster_id, std::int64_t revision = 0) {
+  return {.cluster_id = cluster_id, .from = from, .revision = revision, .plan_id = "p", .at = {}};
+}
+
+TEST(Lineage, RelatesWhatWasRestoredFromEachOther) {
+  // 2 and 3 were made from 1, 4 from 3; 6 from 5.
+  const Lineage lineage({From(1, 2), From(3, 4), From(1, 3), From(5, 6)});
+  for (const std::uint64_t one : {1, 2, 3, 4}) {
+    for (const std::uint64_t other : {1, 2, 3, 4}) EXPECT_TRUE(lineage.AreRelated(one, other));
+    for (const std::uint64_t other : {0, 5, 6, 7}) EXPECT_FALSE(lineage.AreRelated(one, other));
+  }
+  EXPECT_TRUE(lineage.AreRelated(6, 5));
+  EXPECT_TRUE(Lineage().AreRelated(7, 7));
+}
+
+TEST(Lineage, RefusesAForeignClusterAndSaysWhatToDo) {
+  const Lineage lineage({From(1, 2, 1'000)});
+  EXPECT_TRUE(lineage.CheckFollows(1, 2, 1'000).ok());
+  EXPECT_TRUE(lineage.CheckFollows(2, 1, 5).ok()) << "the restore was taken back";
+  const Status foreign = lineage.CheckFollows(1, 0xab, 1'000);
+  EXPECT_EQ(foreign.code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(foreign.message().starts_with(
+      "the endpoints belong to cluster ab, but the newest backup belongs to cluster 1. "))
+      << foreign.message();
+  EXPECT_NE(foreign.message().find("`backup adopt --cluster-id ab`"), std::string::npos);
+  // Set up anew with the URLs and the token of the restored one.
+  const Status twin = lineage.CheckFollows(1, 2, 999);
+  EXPECT_EQ(twin.code(), Code::kFailedPrecondition);
+  EXPECT_NE(twin.message().find("another cluster with the same id"), std::string::npos);
+}
+
+class LineageFile : public ::testing::Test {
+ protected:
+  LineageFile() { EXPECT_TRUE(files_.MakeDirectories(kDirectory).ok()); }
+  std::vector<RestoredCluster> Load() { return Lineage::Load(files_, kDirectory)->restores(); }
+  testing::MemoryFiles files_;
+};
+
+TEST_F(LineageFile, KeepsTheLatest) {
+  EXPECT_TRUE(Load().empty());
+  const RestoredCluster first{1, 2, 3, "20261123T101500042Z-3fa9c1d2", WallTime(Seconds(5))};
+  ASSERT_TRUE(AddRestored(files_, kDirectory, first).ok());
+  EXPECT_EQ(Load(), std::vector{first});
+  ASSERT_TRUE(AddRestored(files_, kDirectory, From(2, 1, 7)).ok());
+  EXPECT_EQ(Load(), std::vector{From(2, 1, 7)}) << "the same restore, made again";
+  for (std::uint64_t id = 10; id < 10 + kRestoresMax; ++id) {
+    ASSERT_TRUE(AddRestored(files_, kDirectory, From(2, id)).ok());
+  }
+  EXPECT_EQ(Load().size(), kRestoresMax);
+  EXPECT_EQ(Load().back().cluster_id, 10U);
+  EXPECT_TRUE(ListBackups(files_, kDirectory)->strangers.empty());
+}
+
+TEST_F(LineageFile, IsWrittenAnewWhereItMakesNoSense) {
+  for (const char* text : {"no JSON", "{}", R"({"restores": [7]})", R"({"restores": [{}]})"}) {
+    ASSERT_TRUE(WriteAtomically(files_, kDirectory / kRestoresName, text).ok());
+    EXPECT_EQ(Lineage::Load(files_, kDirectory).status().code(), Code::kDataLoss) << text;
+    ASSERT_TRUE(AddRestored(files_, kDirectory, From(1, 2)).ok());
+    EXPECT_EQ(Load(), std::vector{From(1, 2)});
+  }
+}
+
+class RestoredWorker : public WorkerTest {
+ protected:
+  void AnswerAs(std::uint64_t cluster_id, std::int64_t revision) {
+    etcd::ClusterView view = testing::MakeView();
+    for (etcd::EndpointView& endpoint : view.endpoints) {
+      endpoint.status.value->cluster_id = cluster_id;
+      endpoint.status.value->revision = revision;
+    }
+    cluster_.SetView(view);
+  }
+};
+
+TEST_F(RestoredWorker, GoesOnWithAClusterThatWasRestored) {
+  Start();
+  ASSERT_EQ(Await(Request()).state, JobState::kSucceeded);
+  AnswerAs(testing::kForeignClusterId, 100);
+  Job job = Await(Request(AlertTrigger("f2")));
+  EXPECT_EQ(job.state, JobState::kFailed);
+  EXPECT_NE(job.error.find("backup adopt"), std::string::npos) << job.error;
+  // The worker runs on, and its revision is below that of the newest backup.
+  ASSERT_TRUE(
+      AddRestored(disk_, kDirectory, From(testing::kClusterId, testing::kForeignClusterId, 100))
+          .ok());
+  clock_.Advance(Seconds(1));  // the newest backup is known by its time
+  job = Await(Request(AlertTrigger("f3")));
+  ASSERT_EQ(job.state, JobState::kSucceeded) << job.error;
+  const std::vector<Manifest> backups = worker_->List()->backups;
+  ASSERT_EQ(backups.size(), 2U);
+  EXPECT_EQ(backups[0].cluster_id, testing::kForeignClusterId);
+  EXPECT_EQ(backups[1].cluster_id, testing::kClusterId);
+  const auto notes_with = [&](const std::string& text) {
+    return std::ranges::count_if(backups[0].notes, [&](const std::string& note) {
+      return note.find(text) != std::string::npos;
+    });
+  };
+  EXPECT_EQ(notes_with("the cluster was restored and now has the id"), 1);
+  EXPECT_EQ(notes_with("but the newest backup is at"), 0);
+  clock_.Advance(Seconds(1));
+  job = Await(Request(AlertTrigger("f4")));
+  ASSERT_EQ(job.state, JobState::kSucceeded) << job.error;
+  EXPECT_TRUE(job.notes.empty()) << "it is said once";
+}
+
+// Two of three members are not restored yet.
+TEST_F(RestoredWorker, NeedsNoMajorityOfARestoredCluster) {
+  Start();
+  ASSERT_EQ(Await(Request()).state, JobState::kSucceeded);
+  ASSERT_TRUE(
+      AddRestored(disk_, kDirectory, From(testing::kClusterId, testing::kForeignClusterId)).ok());
+  etcd::ClusterView view = testing::MakeView();
+  testing::FailStatus(view.endpoints[0]);
+  testing::FailStatus(view.endpoints[1]);
+  view.endpoints[2].status.value->cluster_id = testing::kForeignClusterId;
+  cluster_.SetView(view);
+  const Job job = Await(Request(AlertTrigger("f2")));
+  EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
+}
+
+}  // namespace
+}  // namespace warden::backup

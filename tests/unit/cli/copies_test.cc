@@ -1,0 +1,60 @@
+// The commands on copies: their choices and their output.
+#include <gtest/gtest.h>
+
+#include "exporter/base/text.h"
+#include "tests/unit/cli/commands.h"
+
+namespace warden::cli {
+namespace {
+
+class CopyCommandTest : public CommandTest {};
+
+TEST_F(CopyCommandTest, CountsCopies) {
+  const backup::Manifest first = Store(1);
+  EXPECT_EQ(Run({"backup", "copy"}).out, "far: 1 copy\n");
+  Store(2);
+  EXPECT_EQ(Run({"backup", "copy"}).out, "far: 2 copies\n");
+  std::filesystem::remove(dir_ / "far" / backup::ManifestName(first.id));
+  const Output rebuilt = Run({"backup", "rebuild"});
+  EXPECT_EQ(rebuilt.exit_code, kSuccess) << rebuilt.err;
+  EXPECT_EQ(rebuilt.out,
+            "far: 1 copy, 0 new, 1 record removed, because the copy is missing or wrong\n");
+}
+
+TEST_F(CopyCommandTest, ForgetsAllCopiesOnlyOnRequest) {
+  Send(1);
+  std::filesystem::remove_all(dir_ / "far");
+  std::filesystem::create_directory(dir_ / "far");
+  const Output refused = Run({"backup", "rebuild"});
+  EXPECT_EQ(refused.exit_code, kFailed);
+  EXPECT_NE(refused.err.find("`backup rebuild --forget-all`"), std::string::npos) << refused.err;
+  EXPECT_EQ(Run({"backup", "rebuild", "--forget-all"}).exit_code, kSuccess);
+  EXPECT_EQ(Known(), offsite::Ids());
+}
+
+// The clock of the machine that took the backup was wrong.
+TEST_F(CopyCommandTest, FetchesTheLatestCopyThatIsNotFromTheFuture) {
+  const backup::Manifest good = Store(1);
+  const backup::Manifest future = Store(2);
+  Change(good.id,
+         [](backup::Manifest& manifest) { manifest.created = *ParseTime("2001-01-01T00:00:00Z"); });
+  Change(future.id,
+         [](backup::Manifest& manifest) { manifest.created = *ParseTime("2099-01-01T00:00:00Z"); });
+  ASSERT_TRUE(Copy().ok());
+  RemoveLocal(good);
+  RemoveLocal(future);
+  const Output fetched = Run({"backup", "fetch", "latest"});
+  EXPECT_EQ(fetched.out, (source_.directory / good.file).string() + "\n") << fetched.err;
+}
+
+TEST_F(CopyCommandTest, SaysWhereIdsAre) {
+  const Output refused = Run({"backup", "fetch", "newest"});
+  EXPECT_EQ(refused.exit_code, kUsage);
+  EXPECT_EQ(
+      refused.err,
+      "etcd-warden: newest is not the id of a backup\nhint: `backup list --destination far` shows "
+      "the ids\n");
+}
+
+}  // namespace
+}  // namespace warden::cli

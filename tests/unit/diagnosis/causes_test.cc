@@ -1,0 +1,348 @@
+// The causes that the members' pages show. tests/long/incidents makes the same faults in real
+// servers.
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <iterator>
+#include <string>
+
+#include "exporter/etcd/errors.h"
+#include "tests/unit/support/incident.h"
+
+namespace warden::diagnosis {
+namespace {
+
+using testing::FailRead;
+using testing::kMemberIds;
+
+constexpr Seconds kOneReading{15};
+constexpr Seconds kTwoReadings{30};
+constexpr Seconds kFiveMinutes{300};
+
+class Causes : public ::testing::Test, public testing::Incident {
+ protected:
+  Causes() { Pass(kTwoReadings); }
+
+  // "cause member" of each finding, the worst first.
+  std::string Summary() const {
+    std::string text;
+    for (const Finding& finding : verdict.findings) {
+      text += (text.empty() ? "" : ", ") + std::string(CauseName(finding.cause));
+      if (!finding.member.empty()) text += " " + finding.member;
+    }
+    return text;
+  }
+  std::string Text() const { return verdict.findings.empty() ? "" : verdict.findings[0].text; }
+  etcd::MemberStatus& StatusOf(std::size_t index) { return *view.endpoints[index].status.value; }
+
+  void Cut(std::size_t one, std::size_t other) {
+    pages.at(one).peers[kMemberIds.at(other + 1)].is_active = false;
+    pages.at(other).peers[kMemberIds.at(one + 1)].is_active = false;
+  }
+};
+
+TEST_F(Causes, AnIdleClusterHasNone) {
+  sync_seconds = {};
+  Pass(Seconds(3600));
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, ASilentTlsServerHangsAlsoBetweenTwoReadings) {
+  testing::FailStatus(view.endpoints[1], etcd::Reason::kConnect);
+  view.endpoints[1].status.error = etcd::NoAnswerInTime();
+  view.endpoints[1].status.error->reason = etcd::Reason::kConnect;
+  view.endpoints[1].is_connected = false;
+  view.began += kOneReading;
+  const auto cause_of = [&](const char* detail) {
+    view.endpoints[1].status.error->detail = detail;
+    return CauseName(DiagnoseNow().findings.at(0).cause);
+  };
+  EXPECT_EQ(cause_of("Handshake read failed"), "call_hangs");
+  EXPECT_EQ(cause_of("timed out before receiving SETTINGS frame"), "call_hangs");
+  EXPECT_EQ(cause_of("Failed to connect to remote host: Connection timed out"), "no_connection");
+}
+
+TEST_F(Causes, AServerWhoseHandshakeFailsIsNotFrozen) {
+  testing::FailStatus(view.endpoints[1], etcd::Reason::kTimeout);
+  history.readings[view.endpoints[1].endpoint.url].Add(
+      {.finished = view.began,
+       .metrics = Status(Code::kUnavailable, "TLS: certificate verify failed"),
+       .is_at_client_port = true,
+       .was_connected = true,
+       .has_handshake_failed = true});
+  verdict = DiagnoseNow();
+  EXPECT_EQ(Summary(), "handshake_refused m2, no_tolerance");
+  EXPECT_TRUE(Text().ends_with("TLS: certificate verify failed")) << Text();
+}
+
+TEST_F(Causes, ADiskHangs) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 0;
+  pages[1].pending = 41;
+  Pass(Seconds(180));
+  EXPECT_EQ(Summary(), "disk_hangs m2, no_tolerance");
+  EXPECT_EQ(Text(),
+            "m2 does not work: its disk has finished no sync for 3 min, and 41 proposals wait. The "
+            "other 2 members have a quorum");
+}
+
+TEST_F(Causes, ADiskWithoutWaitingWritesOnlyProbablyHangs) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 0;
+  Pass(kOneReading);
+  EXPECT_TRUE(Text().starts_with("m2 does not work: its disk probably hangs")) << Text();
+}
+
+TEST_F(Causes, TheApplyLoopIsStuck) {
+  testing::FailStatus(view.endpoints[0]);
+  pages[0].committed = 5006;
+  Pass(kTwoReadings);
+  EXPECT_EQ(Summary(), "apply_stuck m1, no_tolerance");
+  EXPECT_NE(Text().find("(committed 5006, applied 5000)"), std::string::npos) << Text();
+}
+
+TEST_F(Causes, APageFromBeforeTheViewProvesNoLife) {
+  testing::FailStatus(view.endpoints[0]);
+  view.began += Seconds(1);
+  const Verdict later = Diagnose({.view = view, .members = &members, .history = &history});
+  EXPECT_EQ(later.Find(kMemberIds[1])->state, MemberState::kUnreachable);
+}
+
+TEST_F(Causes, ADefragmentationIsNotCritical) {
+  FailRead(view.endpoints[0]);
+  pages[0].defragmenting = 1;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "defragmenting m1, no_tolerance");
+  EXPECT_EQ(verdict.findings[0].severity, Severity::kWarning);
+}
+
+TEST_F(Causes, DisksAreSlow) {
+  sync_seconds[2] = 1.2;
+  Pass(kOneReading);
+  EXPECT_EQ(Text(), "m3 has a slow disk: a sync takes 1.2 s, the mean of 10");
+  EXPECT_EQ(verdict.findings[0].severity, Severity::kError);
+  sync_seconds = {0.2, 0.2, 0.2};
+  Pass(kOneReading);
+  EXPECT_EQ(verdict.findings.size(), 3U);
+  EXPECT_TRUE(Text().ends_with("The disks of all members are slow")) << Text();
+  EXPECT_EQ(verdict.findings[0].severity, Severity::kWarning);
+}
+
+TEST_F(Causes, OneStallIsNoSlowDisk) {
+  Pass(kFiveMinutes);
+  pages[0].syncs.seconds += 14;
+  pages[0].syncs.slow += 1;
+  pages[0].syncs.sluggish += 1;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, ACutLinkNamesBothMembers) {
+  Cut(1, 2);
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "") << "a member that was paused looks alike for one reading";
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "link_cut m2, no_tolerance");
+  EXPECT_EQ(verdict.findings.at(0).peer, "m3");
+  EXPECT_EQ(verdict.FailureTolerance(), 0) << "m2 and m3 cannot elect a leader without m1";
+  Cut(0, 2);
+  StatusOf(2).leader_id = 0;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "link_cut m3, no_tolerance");
+  EXPECT_EQ(verdict.findings[0].peer, "m1,m2");
+  history.peer_certificate_until[kMemberIds[3]] = view.started;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "peer_certificate_expired m3, no_tolerance");
+}
+
+TEST_F(Causes, MessagesThatDoNotArriveShowACutLinkAndNoHungDisk) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 0;
+  etcd::PeerMetrics& to_leader = pages[1].peers[kMemberIds[1]];
+  Pass(kTwoReadings, [&] { to_leader.sent_bytes += 540; });  // the heartbeats of two streams
+  EXPECT_EQ(Summary(), "disk_hangs m2, no_tolerance");
+  Pass(kOneReading, [&] { to_leader.sent_bytes += 7000; });
+  EXPECT_EQ(Summary(), "link_cut m2, no_tolerance");
+  EXPECT_EQ(verdict.findings[0].peer, "m1");
+}
+
+TEST_F(Causes, TheLateCountersOfAMemberWithASlowDiskShowNoCutLink) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 1.2;
+  Pass(kTwoReadings, [&] { pages[2].peers[kMemberIds[2]].sent_bytes += 7000; });
+  EXPECT_EQ(Summary(), "disk_slow m2, no_tolerance");
+}
+
+TEST_F(Causes, AMemberThatGetsNoEntriesHasNoHungDisk) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 0;
+  StatusOf(1).raft_applied_index -= 70;
+  const auto answer_heartbeats = [&] {
+    pages[1].peers[kMemberIds[1]].sent_bytes += 7000;
+    pages[0].peers[kMemberIds[2]].received_bytes += 7000;
+  };
+  Pass(kTwoReadings, answer_heartbeats);
+  EXPECT_EQ(Summary(), "replication_stuck m2, no_tolerance");
+  pages[1].receiving_snapshots = 1;
+  Pass(kOneReading, answer_heartbeats);
+  EXPECT_EQ(Summary(), "receiving_snapshot m2, no_tolerance");
+  EXPECT_EQ(verdict.findings[0].severity, Severity::kWarning);
+}
+
+TEST_F(Causes, AMemberThatGetsNoHeartbeatsHasNoHungDisk) {
+  FailRead(view.endpoints[1]);
+  sync_seconds[1] = 0;
+  Pass(kTwoReadings, [&] { pages[1].peers[kMemberIds[1]].received_bytes = 0; });
+  EXPECT_EQ(Summary(), "read_fails m2, no_tolerance");
+}
+
+TEST_F(Causes, WritesStallAlthoughReadsSucceed) {
+  pages[1].pending = 3;
+  Pass(kFiveMinutes, [&] { pages[1].committed = pages[1].applied += 1; });
+  EXPECT_EQ(Summary(), "") << "a busy member always has waiting writes";
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "writes_stall m2");
+  EXPECT_FALSE(verdict.Find(kMemberIds[2])->is_healthy());
+  pages[1].pending = 0;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, FollowersAreNotBlamedForTheirLeader) {
+  testing::FailStatus(view.endpoints[0], etcd::Reason::kConnect);
+  sends_page[0] = false;
+  sync_seconds = {};
+  for (const std::size_t i : {1U, 2U}) FailRead(view.endpoints[i]);
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "no_quorum, no_connection m1");
+  Pass(kOneReading);
+  EXPECT_TRUE(verdict.Has(Cause::kDiskHangs)) << "they would have begun an election by now";
+}
+
+TEST_F(Causes, AMemberThatIsGoneCutsNoLink) {
+  testing::FailStatus(view.endpoints[2], etcd::Reason::kConnect);
+  sends_page[2] = false;
+  Cut(0, 2);
+  Cut(1, 2);
+  Pass(kFiveMinutes);
+  EXPECT_EQ(Summary(), "no_connection m3, no_tolerance");
+}
+
+TEST_F(Causes, ALinkIsSlow) {
+  etcd::Durations& trips = pages[0].peers[kMemberIds[2]].round_trips;
+  Pass(kFiveMinutes, [&] { trips = {trips.count + 1, trips.seconds + 0.3, trips.slow + 1}; });
+  EXPECT_EQ(Summary(), "link_slow m1");
+  EXPECT_EQ(verdict.findings.at(0).peer, "m2");
+}
+
+TEST_F(Causes, ElectionsNameTheMemberThatLosesThem) {
+  for (const std::size_t leader : {2U, 1U, 3U, 1U, 2U}) {
+    for (std::size_t i = 0; i < 3; ++i) {
+      StatusOf(i).leader_id = kMemberIds.at(leader);
+      ++StatusOf(i).raft_term;
+    }
+    Pass(kOneReading);
+  }
+  Pass(kOneReading);
+  EXPECT_EQ(Text(),
+            "the cluster had 5 elections within 15 min, and m1 lost the leadership in 3 of them");
+  Pass(Seconds(900));
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, TheQuotaComesFromThePageAndHasThreeCauses) {
+  pages[0].quota_bytes = 21'300'000;
+  StatusOf(0).db_bytes = 20'480'000;
+  for (const std::size_t i : {0U, 1U, 2U}) StatusOf(i).db_in_use_bytes = 20'000'000;
+  Pass(kOneReading);
+  EXPECT_EQ(Text(), "m1 uses 96 % of its quota, with 4000 keys");
+  EXPECT_EQ(verdict.findings.at(0).alert, "EtcdQuotaCritical");
+  pages[0].compact_revision = -1;
+  pages[0].revision = 900'000;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "no_compaction m1");
+  StatusOf(0).db_in_use_bytes = 12'288'000;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "free_pages m1");
+}
+
+TEST_F(Causes, RequestsAreExpensiveOrOnlySlow) {
+  Pass(kOneReading, [&] {
+    pages[0].slow_requests += 5;
+    pages[0].ranges += 5;
+    pages[0].sent_bytes += 200e6;
+  });
+  EXPECT_EQ(Summary(), "expensive_requests m1");
+  Pass(kFiveMinutes, [&] { pages[0].slow_requests += 5; });
+  EXPECT_EQ(Summary(), "slow_requests m1");
+}
+
+TEST_F(Causes, RequestsFail) {
+  etcd::CallMetrics& calls = pages[1].calls["Txn"];
+  Pass(kFiveMinutes, [&] { calls = {.all = calls.all + 100, .failed = calls.failed + 5}; });
+  EXPECT_EQ(Summary(), "failing_requests m2");
+}
+
+TEST_F(Causes, OnlyGrowthWithoutDecreaseIsALeak) {
+  Pass(kTwoReadings, [&] {
+    pages[1].watchers += 10'000;
+    for (etcd::MemberMetrics& page : pages) page.leases_granted += 1500;
+  });
+  EXPECT_EQ(Summary(), "leases_grow m3, watchers_grow m2");
+  pages[1].watchers = 300;
+  for (etcd::MemberMetrics& page : pages) page.leases_revoked += 3000;
+  Pass(kFiveMinutes);
+  pages[1].watchers = 20'000;  // an API server has moved to this member
+  Pass(kFiveMinutes);
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, MemoryAndDescriptorsRunOut) {
+  pages[0].open_files = 1000;
+  pages[1].heap_limit_bytes = 52e6;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "descriptors_low m1, memory_low m2");
+}
+
+TEST_F(Causes, SteepGrowthBeforeARestartSuggestsAKill) {
+  Pass(kTwoReadings, [&] { pages[2].resident_bytes += 500e6; });
+  EXPECT_EQ(Summary(), "");
+  pages[2] = testing::MakeMetrics(3);
+  pages[2].started = ToUnixSeconds(view.started);
+  Pass(kOneReading);
+  EXPECT_TRUE(Text().starts_with("m3 may have been killed for lack of memory")) << Text();
+  EXPECT_EQ(verdict.findings.at(0).alert, "") << "an orderly restart looks the same";
+}
+
+TEST_F(Causes, AllClocksOffPointAtThisMachine) {
+  clock_offsets = {Seconds(-600), Seconds(-600), Seconds(-600)};
+  Pass(kOneReading);
+  EXPECT_TRUE(Text().ends_with("the clock of this machine is probably wrong")) << Text();
+}
+
+TEST_F(Causes, AnUnreadPageSwitchesChecksOffAndSaysSo) {
+  sends_page[0] = false;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "quota_unknown m1, metrics_unreadable m1");
+  EXPECT_EQ(LevelName(verdict.findings.at(0).severity), "unknown");
+  EXPECT_TRUE(verdict.Works(kMemberIds[1]));
+}
+
+TEST_F(Causes, ThePageOfAnotherMemberIsNoEvidence) {
+  pages[0].member_id = kMemberIds[2];
+  sync_seconds[0] = 2;
+  Pass(kTwoReadings);
+  EXPECT_EQ(Summary(), "quota_unknown m1, metrics_unreadable m1");
+}
+
+TEST(CauseName, IsInTheManualForEachCause) {
+  std::ifstream file(std::string(WARDEN_SOURCE_DIR) + "/docs/diagnosis.md");
+  const std::string manual{std::istreambuf_iterator<char>(file), {}};
+  for (int cause = 0; cause < kCauseCount; ++cause) {
+    const std::string row = "\n| `" + std::string(CauseName(static_cast<Cause>(cause))) + "` |";
+    EXPECT_NE(manual.find(row), std::string::npos) << row;
+  }
+}
+
+}  // namespace
+}  // namespace warden::diagnosis

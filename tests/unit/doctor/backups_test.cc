@@ -1,0 +1,204 @@
+#include "exporter/doctor/backups.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "exporter/backup/jobs.h"
+#include "exporter/offsite/store.h"
+#include "tests/unit/backup/backups.h"
+#include "tests/unit/support/fake_clock.h"
+#include "tests/unit/support/faulty_files.h"
+#include "tests/unit/support/memory_files.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::doctor {
+namespace {
+
+using backup::kNow;
+
+class BackupCheck : public ::testing::Test {
+ protected:
+  BackupCheck() {
+    cluster_.backup.emplace();
+    cluster_.backup->directory = "/backups/prod";
+    EXPECT_TRUE(disk_.MakeDirectories("/backups/prod").ok());
+  }
+  Findings Check(Seconds after, std::uint64_t database_bytes = 0) {
+    const testing::FakeClock clock(kNow + after);
+    testing::RecordingLogger log;
+    collector::CertificateFiles certificates{config::TlsConfig()};
+    return CheckCatalogue({.config = cluster_,
+                           .files = files_,
+                           .clock = clock,
+                           .log = log,
+                           .certificates = certificates},
+                          database_bytes);
+  }
+  // "severity subject" of each.
+  std::string Verdicts(std::uint64_t database_bytes = 0) {
+    std::string text;
+    for (const Finding& check : Check(Seconds(0), database_bytes)) {
+      text += std::string(SeverityName(check.severity)) + " " + check.subject + "; ";
+    }
+    return text;
+  }
+  void Publish(int n) {
+    const std::string file = backup::SnapshotFile();
+    const std::string id = backup::IdOfBackup(n);
+    const Files::Path& directory = cluster_.backup->directory;
+    ASSERT_TRUE(WriteAtomically(disk_, directory / backup::SnapshotName(id), file).ok());
+    ASSERT_TRUE(backup::WriteManifest(disk_, directory, backup::MakeManifest(id, file)).ok());
+  }
+  // A run an hour from now that took no backup, since another warden does.
+  void Skip() {
+    const backup::Job job{.id = backup::IdOfBackup(2),
+                          .cluster = "prod",
+                          .state = backup::JobState::kSkipped,
+                          .trigger = {.kind = backup::TriggerKind::kSchedule,
+                                      .tick = FormatTime(kNow + Seconds(3600))},
+                          .created = kNow,
+                          .finished = kNow + Seconds(3600)};
+    const auto jobs = backup::JobStore::Open(disk_, cluster_.backup->directory / backup::kJobsName);
+    ASSERT_TRUE(jobs->Save(job).ok());
+  }
+
+  config::ClusterConfig cluster_{.name = "prod"};
+  testing::MemoryFiles disk_;
+  testing::FaultyFiles files_{disk_, Code::kPermissionDenied};
+};
+
+TEST_F(BackupCheck, IsContentWithAGoodBackup) {
+  Publish(1);
+  EXPECT_EQ(Verdicts(), "ok backup directory; ok backups; ");
+  cluster_.backup->objective = Seconds(1);
+  const Findings checks = Check(Seconds(3600));
+  EXPECT_EQ(checks.back().severity, Severity::kError);
+  EXPECT_EQ(checks.back().advice, "see the runbook of EtcdBackupTooOld");
+}
+
+TEST_F(BackupCheck, SaysThatAnotherWardenHasTheNewest) {
+  Skip();
+  const Finding check = Check(Seconds(3600)).back();
+  EXPECT_EQ(check.severity, Severity::kNote);
+  EXPECT_TRUE(
+      check.found.starts_with("0 backups on this machine; according to its record in etcd, another "
+                              "etcd-warden has the newest"))
+      << check.found;
+  Publish(1);
+  EXPECT_EQ(Check(Seconds(3600)).back().severity, Severity::kOk);
+}
+
+TEST_F(BackupCheck, LeavesNothingInTheDirectory) {
+  EXPECT_EQ(Verdicts(), "ok backup directory; warning backups; ");
+  EXPECT_TRUE(disk_.List("/backups/prod")->empty());
+  cluster_.backup->directory = "/backups/new/deeper";
+  EXPECT_EQ(Verdicts(), "ok backup directory; warning backups; ");
+  EXPECT_EQ(disk_.List("/backups")->size(), 1U) << "and makes none";
+}
+
+TEST_F(BackupCheck, NoticesADirectoryThatCannotBeWritten) {
+  files_.FailWhere([](testing::FileOperation operation, const Files::Path& /*path*/) {
+    return operation == testing::FileOperation::kCreate;
+  });
+  EXPECT_EQ(Verdicts(), "error backup directory; warning backups; ");
+}
+
+TEST_F(BackupCheck, WantsRoomForMoreThanOneBackup) {
+  disk_.SetFreeBytes(1000);
+  EXPECT_EQ(Verdicts(300), "ok backup directory; ok room for backups; warning backups; ");
+  EXPECT_EQ(Verdicts(400), "ok backup directory; warning room for backups; warning backups; ");
+  EXPECT_EQ(Verdicts(1001), "ok backup directory; error room for backups; warning backups; ");
+}
+
+TEST(BackupPolicy, NamesWhatIsMissing) {
+  config::ClusterConfig cluster{.name = "prod"};
+  EXPECT_EQ(CheckBackupPolicy(cluster, true).front().found, "no backups are configured");
+  cluster.backup.emplace();
+  EXPECT_EQ(CheckBackupPolicy(cluster, true).size(), 4U);
+  EXPECT_EQ(WorstOf(CheckBackupPolicy(cluster, true)), Severity::kNote);
+  EXPECT_EQ(WorstOf(CheckBackupPolicy(cluster, false)), Severity::kWarning) << "nobody takes any";
+  cluster.backup->schedules.emplace_back();
+  cluster.backup->retention.emplace();
+  cluster.backup->destinations.emplace_back();
+  cluster.backup->drill.emplace();
+  EXPECT_TRUE(CheckBackupPolicy(cluster, false).empty());
+}
+
+class DestinationCheck : public ::testing::Test {
+ protected:
+  DestinationCheck() { cluster_.backup.emplace(); }
+  Finding CheckOne(const config::DestinationConfig& destination) {
+    cluster_.backup->destinations = {destination};
+    return CheckDestinations(cluster_, files_, Seconds(20), clock_).front();
+  }
+
+  config::ClusterConfig cluster_{.name = "prod"};
+  PosixFiles files_;
+  const SystemClock clock_;
+  const testing::TempDir dir_;
+};
+
+TEST_F(DestinationCheck, WritesReadsAndRemoves) {
+  const std::string there = (dir_ / "copies").string();
+  std::filesystem::create_directory(there);
+  const Finding good = CheckOne({.name = "nas", .remote = there});
+  EXPECT_EQ(good.severity, Severity::kOk) << good.found;
+  EXPECT_TRUE(std::filesystem::is_empty(there));
+}
+
+TEST_F(DestinationCheck, MakesNoDirectoryWhereADiskMayHaveToBeMounted) {
+  const std::string there = (dir_ / "mnt").string();
+  const Finding absent = CheckOne({.name = "nas", .remote = there});
+  EXPECT_EQ(absent.severity, Severity::kWarning) << absent.found;
+  EXPECT_FALSE(std::filesystem::exists(there));
+}
+
+TEST_F(DestinationCheck, SeesThatADiskIsNotMounted) {
+  cluster_.backup->directory = dir_ / "backups";
+  backup::Manifest copy = backup::MakeManifest(backup::IdOfBackup(1), backup::SnapshotFile());
+  copy.stored = {.file = copy.file, .compression = "none", .encryption = "none"};
+  ASSERT_TRUE(offsite::DestinationStore(files_, dir_ / "backups", "nas").Record(copy).ok());
+  const std::string there = (dir_ / "mnt").string();
+  std::filesystem::create_directory(there);
+  const Finding check = CheckOne({.name = "nas", .remote = there});
+  EXPECT_EQ(check.severity, Severity::kError);
+  EXPECT_NE(check.found.find("had 1 copy and has none now"), std::string::npos) << check.found;
+}
+
+TEST_F(DestinationCheck, SaysWhyACopyWouldFail) {
+  const Finding unknown = CheckOne({.name = "s3", .remote = "nowhere:bucket"});
+  EXPECT_EQ(unknown.severity, Severity::kError);
+  EXPECT_NE(unknown.found.find("remote nowhere is not in rclone's configuration"),
+            std::string::npos)
+      << unknown.found;
+  // Where the directory should be is a file.
+  const Finding blocked = CheckOne({.name = "nas", .remote = dir_.Write("file", "").string()});
+  EXPECT_EQ(blocked.severity, Severity::kError) << blocked.found;
+}
+
+TEST_F(DestinationCheck, LeavesNothingWhereItMayNotRemoveIt) {
+  const std::string there = (dir_ / "copies").string();
+  EXPECT_EQ(CheckOne({.name = "nas", .remote = there, .put_only = true}).severity, Severity::kNote);
+  EXPECT_FALSE(std::filesystem::exists(there));
+}
+
+TEST(DrillCheck, LooksForAnEtcdThatIsNewEnough) {
+  config::ClusterConfig cluster{.name = "prod"};
+  cluster.backup.emplace();
+  const Deadline deadline{.at = SystemClock().Steady() + Seconds(20), .stop = {}};
+  EXPECT_TRUE(CheckDrills(cluster, "3.4.23", deadline).empty()) << "no drills are configured";
+  cluster.backup->drill.emplace();
+  const testing::TempDir dir;
+  const Files::Path old = dir.Write("etcd", "#!/bin/sh\necho 'etcd Version: 3.5.21'\n");
+  std::filesystem::permissions(old, std::filesystem::perms::owner_all);
+  cluster.backup->drill->etcd = {old};
+  EXPECT_EQ(CheckDrills(cluster, "3.4.23", deadline).front().found,
+            old.string() + " 3.5.21 will run the drills");
+  EXPECT_EQ(CheckDrills(cluster, "3.6.1", deadline).front().severity, Severity::kWarning);
+}
+
+}  // namespace
+}  // namespace warden::doctor

@@ -1,0 +1,222 @@
+#include "exporter/doctor/cluster.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "exporter/health/assess.h"
+#include "tests/unit/support/fake_clock.h"
+#include "tests/unit/support/incident.h"
+#include "tests/unit/support/view_builder.h"
+
+namespace warden::doctor {
+namespace {
+
+using testing::FailStatus;
+using testing::FakeClock;
+using testing::kForeignClusterId;
+using testing::kViewTime;
+using testing::MakeList;
+using testing::MakeView;
+
+// "severity subject: found -> advice", a line each.
+std::string Text(const Findings& checks) {
+  std::string text;
+  for (const Finding& check : checks) {
+    text += std::string(SeverityName(check.severity)) + " " + check.subject + ": " + check.found +
+            (check.advice.empty() ? "" : " -> " + check.advice) + "\n";
+  }
+  return text;
+}
+
+class ClusterCheck : public ::testing::Test {
+ protected:
+  ClusterFacts Facts() const {
+    const FakeClock clock{kViewTime};
+    const auto log = MakeStderrLogger(LogLevel::kError, LogFormat::kLogfmt);
+    PosixFiles files;
+    collector::CertificateFiles none{config::TlsConfig()};
+    health::EtcdFacts facts = health::GatherEtcd(
+        {.config = config_, .files = files, .clock = clock, .log = *log, .certificates = none},
+        view_, {});
+    facts.subject.certificates = certificates_;
+    if (history_) {
+      facts.subject.verdict = diagnosis::Diagnose(
+          {.view = view_, .history = &*history_, .configured_quota = config_.quota_backend_bytes});
+    }
+    return {
+        .config = config_, .view = view_, .health = health::AssessEtcd(facts), .now = kViewTime};
+  }
+  void FindAsDiscovered(std::size_t index) { view_.endpoints[index].discovered = true; }
+
+  config::ClusterConfig config_{.name = "prod"};
+  etcd::ClusterView view_ = MakeView(3, "3.6.1");
+  collector::CertificateTimes certificates_;
+  std::optional<diagnosis::History> history_;
+};
+
+TEST_F(ClusterCheck, SaysWhoAnswersAtEachEndpoint) {
+  EXPECT_EQ(Text(CheckEndpoints(Facts())),
+            "ok endpoint https://10.0.0.11:2379: m1, etcd 3.6.1, leader, answers in 2ms\n"
+            "ok endpoint https://10.0.0.12:2379: m2, etcd 3.6.1, follower, answers in 4ms\n"
+            "ok endpoint https://10.0.0.13:2379: m3, etcd 3.6.1, follower, answers in 6ms\n");
+  EXPECT_EQ(Text(CheckCoverage(Facts())),
+            "ok members: 3 members, and the endpoints reach all of them\n");
+  EXPECT_EQ(
+      Text(CheckHealth(Facts())),
+      "ok health: the cluster has a quorum and no alarms, and the databases are below the quota\n");
+}
+
+TEST_F(ClusterCheck, HasAnAdviceForEveryReasonButOurOwnStop) {
+  for (int reason = 0; reason < etcd::kReasonCount; ++reason) {
+    FailStatus(view_.endpoints[1], static_cast<etcd::Reason>(reason));
+    const Finding check = CheckEndpoints(Facts())[1];
+    EXPECT_EQ(check.severity, Severity::kError) << check.found;
+    EXPECT_FALSE(check.advice.empty()) << check.found;
+  }
+}
+
+TEST_F(ClusterCheck, NoticesAnEndpointOfAnotherCluster) {
+  view_.endpoints[2].status.value->cluster_id = kForeignClusterId;
+  const Finding check = CheckEndpoints(Facts())[2];
+  EXPECT_EQ(check.severity, Severity::kError);
+  EXPECT_EQ(check.found,
+            "the endpoint belongs to another cluster than the other endpoints, cdf818194e3a8c32");
+}
+
+TEST_F(ClusterCheck, NamesMembersThatNoEndpointReaches) {
+  FindAsDiscovered(2);
+  EXPECT_EQ(
+      Text(CheckCoverage(Facts())),
+      "warning member m3 (a5c40fe21b7d396): no configured endpoint reaches this member, so it is "
+      "not monitored -> add https://10.0.0.13:2379 to the endpoints, or set `discover: true`\n");
+  config_.discover = true;
+  EXPECT_EQ(Text(CheckCoverage(Facts())),
+            "ok member m3 (a5c40fe21b7d396): was found by `discover` at https://10.0.0.13:2379\n");
+  FailStatus(view_.endpoints[2]);
+  EXPECT_EQ(CheckCoverage(Facts()).front().severity, Severity::kError);
+}
+
+// It is one endpoint's trouble, and said there.
+TEST_F(ClusterCheck, DoesNotCallASilentEndpointsMemberUncovered) {
+  FailStatus(view_.endpoints[2]);
+  EXPECT_EQ(Text(CheckCoverage(Facts())),
+            "ok members: 3 members, and the endpoints reach all of them\n");
+}
+
+TEST_F(ClusterCheck, KnowsAMemberThatWasNeverStarted) {
+  etcd::MemberList list = MakeList(3);
+  list.push_back({.id = 0xffffffffffffffff, .peer_urls = {"https://10.0.0.14:2380"}});
+  testing::SetList(view_, list);
+  EXPECT_EQ(
+      Text(CheckCoverage(Facts())),
+      "warning member ffffffffffffffff: was added to the cluster, but has never started -> start "
+      "the member, or remove it from the cluster, because it counts towards the quorum\n");
+}
+
+TEST_F(ClusterCheck, SaysOfHealthWhatTheStatusPageSays) {
+  testing::ReportError(view_, "memberID:9372538179322589801 alarm:NOSPACE ");
+  const Findings checks = CheckHealth(Facts());
+  ASSERT_FALSE(checks.empty());
+  EXPECT_EQ(checks.front().severity, Severity::kError);
+  EXPECT_NE(checks.front().found.find("NOSPACE"), std::string::npos);
+  EXPECT_EQ(checks.front().advice, "see the runbook of EtcdAlarmNoSpace");
+}
+
+TEST_F(ClusterCheck, CountsTheDaysOfCertificates) {
+  EXPECT_TRUE(CheckCertificates(Facts()).empty()) << "there are none";
+  certificates_ = {.client = kViewTime + Seconds(90L * 24 * 3600),
+                   .ca = kViewTime + Seconds(3000L * 24 * 3600)};
+  view_.endpoints[0].certificate =
+      etcd::ServerCertificate{.leaf_not_after = kViewTime + Seconds(40L * 24 * 3600),
+                              .chain_not_after = kViewTime + Seconds(40L * 24 * 3600)};
+  EXPECT_EQ(Text(CheckCertificates(Facts())),
+            "ok certificates: the client certificate expires in 3 months, the certificate of the "
+            "CA expires in 100 months, the certificate of m1 expires in 40 days\n");
+  certificates_.client = kViewTime + Seconds(5L * 24 * 3600);
+  EXPECT_EQ(CheckCertificates(Facts()).front().severity, Severity::kWarning);
+  certificates_.client = kViewTime - Seconds(5L * 24 * 3600);
+  const Finding over = CheckCertificates(Facts()).front();
+  EXPECT_EQ(over.severity, Severity::kError);
+  EXPECT_TRUE(over.found.starts_with("the client certificate expired 5 days ago")) << over.found;
+}
+
+TEST_F(ClusterCheck, SaysWhyTlsKeepsUsOut) {
+  for (const std::size_t i : {0U, 1U}) {
+    FailStatus(view_.endpoints[i], etcd::Reason::kTls);
+    view_.endpoints[i].status.error->message = "the server's certificate expired on 2026-01-01";
+    view_.endpoints[i].status.error->tls_fault = etcd::TlsFault::kExpired;
+    view_.endpoints[i].status.error->remedy = "renew it";
+  }
+  const Findings checks = CheckCertificates(Facts());
+  ASSERT_EQ(checks.size(), 1U);
+  EXPECT_EQ(checks[0].severity, Severity::kError);
+  EXPECT_EQ(checks[0].found, view_.endpoints[0].endpoint.url + ", " +
+                                 view_.endpoints[1].endpoint.url +
+                                 ": the server's certificate expired on 2026-01-01");
+  EXPECT_EQ(checks[0].advice, "renew it");
+}
+
+TEST_F(ClusterCheck, SaysWhenNobodyKnowsTheQuota) {
+  const auto quota = [&] {
+    std::string found;
+    for (const Finding& check : CheckHealth(Facts())) {
+      if (check.subject == "quota") found = check.found;
+    }
+    return found;
+  };
+  history_.emplace();
+  config_.quota_backend_bytes = 2'000'000'000;
+  EXPECT_EQ(quota(), "");
+  config_.quota_backend_bytes.reset();
+  for (auto& endpoint : view_.endpoints) endpoint.status.value->quota_bytes.reset();
+  EXPECT_TRUE(quota().starts_with("m2 has an unknown quota")) << quota();
+}
+
+TEST_F(ClusterCheck, TellsWhomThisVersionAnswers) {
+  view_.auth_enabled = false;
+  EXPECT_EQ(Text(CheckRights(Facts(), Status())),
+            "ok users: authentication is off in etcd\n"
+            "ok snapshots: etcd sends snapshots to this user (one was started and cancelled)\n");
+  view_.auth_enabled = true;
+  EXPECT_EQ(Text(CheckRights(Facts(), std::nullopt)),
+            "ok users: authentication is on in etcd; etcd 3.6.1 shows its status to root, the "
+            "member list to everybody, and sends snapshots to root only\n");
+  for (auto& endpoint : view_.endpoints) FailStatus(endpoint, etcd::Reason::kUnauthenticated);
+  const Finding without = CheckRights(Facts(), std::nullopt).front();
+  EXPECT_EQ(without.severity, Severity::kError);
+  EXPECT_EQ(without.advice, "set a user with `auth` in the configuration, or with --user");
+  config_.auth = config::AuthConfig{.username = "monitor", .password = Secret::Literal("x")};
+  EXPECT_NE(CheckRights(Facts(), std::nullopt).front().advice.find("grant-role monitor root"),
+            std::string::npos);
+}
+
+TEST_F(ClusterCheck, WantsSnapshotsWhereBackupsAreTaken) {
+  const Status refused(Code::kPermissionDenied, "permission denied");
+  EXPECT_EQ(CheckRights(Facts(), refused).back().severity, Severity::kNote);
+  config_.backup = config::BackupConfig{};
+  EXPECT_EQ(CheckRights(Facts(), refused).back().severity, Severity::kError);
+}
+
+TEST_F(ClusterCheck, TellsWhoseClockIsWrongAndHow) {
+  EXPECT_TRUE(CheckClocks(Facts()).empty()) << "no page was read";
+  testing::Incident incident;
+  incident.clock_offsets = {Seconds(37), Seconds(0), Seconds(0)};
+  incident.Pass(Seconds(15));
+  view_ = incident.view;
+  history_ = incident.history;
+  EXPECT_EQ(Text(CheckClocks(Facts())),
+            "warning clock: m1 has a clock that is at least 37 s ahead of this machine -> "
+            "synchronize both machines with NTP, because the age of backups and the validity of "
+            "certificates depend on the clocks; see the runbook of EtcdMemberAtRisk\n"
+            "ok clock: the clock of 2 members agrees with the clock of this machine\n");
+}
+
+TEST_F(ClusterCheck, CallsNoEndpointOkWhoseMemberDoesNotWork) {
+  testing::FailRead(view_.endpoints[1]);
+  EXPECT_EQ(CheckEndpoints(Facts())[1].severity, Severity::kError);
+  EXPECT_EQ(CheckHealth(Facts()).front().member, "m2");
+}
+
+}  // namespace
+}  // namespace warden::doctor

@@ -1,0 +1,59 @@
+#include "exporter/etcd/survey.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+
+#include "tests/unit/etcd/fixture.h"
+
+namespace warden::etcd {
+namespace {
+
+using testing::Rpc;
+
+// Member 1 leads, and only its endpoint is given.
+class SurveyTest : public ::testing::Test {
+ protected:
+  SurveyTest() {
+    auto list = testing::MakeMemberListResponse({1, 2});
+    for (int i = 0; i < 2; ++i) {
+      list.mutable_members(i)->clear_clienturls();
+      list.mutable_members(i)->add_clienturls(servers_.at(i).endpoint().url);
+    }
+    for (int i = 0; i < 2; ++i) {
+      servers_.at(i).SetStatus(testing::MakeStatusResponse(i + 1, 1, "3.6.4"));
+      servers_.at(i).SetMembers(list);
+    }
+  }
+
+  std::array<testing::FakeEtcd, 2> servers_;
+  const ClusterOptions options_ = OptionsFor({servers_[0].endpoint()});
+  const std::unique_ptr<Cluster> cluster_ = MakeCluster(options_, TestClock());
+  const grpc::Status failure_{grpc::StatusCode::INTERNAL, "the disk is broken"};
+};
+
+TEST_F(SurveyTest, AsksAMemberThatOnlyTheListNames) {
+  std::vector<std::vector<config::Endpoint>> rounds;
+  const auto survey = [&] {
+    const ClusterView view = SurveyMembers(options_, TestClock(), Within(kPlenty),
+                                           [&](const auto& round) { rounds.push_back(round); });
+    return diagnosis::Diagnose({.view = view});
+  };
+  EXPECT_EQ(survey().voters_working, 2);
+  EXPECT_EQ(rounds, (decltype(rounds){{servers_[0].endpoint()}, {servers_[1].endpoint()}}));
+  EXPECT_EQ(servers_[0].Count(Rpc::kStatus), 1);
+  EXPECT_EQ(servers_[1].Count(Rpc::kStatus), 1);
+  servers_[1].Fail(Rpc::kStatus, failure_);
+  EXPECT_EQ(survey().voters_working, 1);
+}
+
+TEST_F(SurveyTest, SaysWhyThereIsNoMemberList) {
+  EXPECT_EQ(ListMembers(*cluster_, Within(kPlenty))->size(), 2U);
+  servers_[0].Fail(Rpc::kMemberList, failure_);
+  const Status failed = ListMembers(*cluster_, Within(kPlenty)).status();
+  EXPECT_EQ(failed.code(), Code::kUnavailable);
+  EXPECT_NE(failed.message().find("the disk is broken"), std::string::npos) << failed.message();
+}
+
+}  // namespace
+}  // namespace warden::etcd

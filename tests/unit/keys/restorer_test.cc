@@ -1,0 +1,110 @@
+#include "exporter/keys/restorer.h"
+
+#include "tests/unit/keys/fixture.h"
+#include "tests/unit/support/fake_cluster.h"
+#include "tests/unit/support/recorded_progress.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::keys {
+namespace {
+
+class RestorerTest : public KeysTest {
+ protected:
+  RestorerTest() { SetSnapshot({{"/a"}, {"/b"}, {"/etcd-warden/members"}, {"/locks/backup"}}); }
+
+  Status PrepareAndExecute() {
+    const RestoreSource source{.keys = *key_space_,
+                               .revision = 5,
+                               .name = "a.db",
+                               .file = "a.db",
+                               .cluster_id = source_id_,
+                               .verify = [this] { return digest_; }};
+    WARDEN_ASSIGN_OR_RETURN(KeyRestorer restorer, KeyRestorer::Prepare(source, options_, context_));
+    remarks_ = restorer.report().remarks;
+    return restorer.Execute();
+  }
+
+  const testing::TempDir directory_;
+  PosixFiles files_;
+  testing::FakeCluster cluster_;
+  testing::RecordedProgress progress_;
+  const Context context_{cluster_, edits_, files_, clock_, progress_, {}};
+  RestoreOptions options_{.selection = {.prefixes = {""}},
+                          .is_preview = false,
+                          .lock_prefix = "/locks",
+                          .receipt = directory_ / "receipt.json"};
+  std::uint64_t source_id_ = testing::FakeEdits::kClusterId;
+  Status digest_;
+  Names remarks_;
+};
+
+TEST_F(RestorerTest, WritesAllKeysButLocksAndUndoesThat) {
+  ASSERT_TRUE(PrepareAndExecute().ok());
+  EXPECT_EQ(edits_.entries.size(), 2U);
+  EXPECT_EQ(edits_.ValueOf("/b"), "old");
+  const Result<UndoReport> undone = UndoRestore(options_.receipt, 0, context_);
+  ASSERT_TRUE(undone.ok() && undone->status.ok());
+  EXPECT_EQ(undone->warning, "");
+  EXPECT_TRUE(edits_.entries.empty());
+  EXPECT_EQ(PrepareAndExecute().code(), Code::kAlreadyExists) << "a receipt is never replaced";
+}
+
+TEST_F(RestorerTest, WritesOnlyTheNamedObjectOfAType) {
+  SetSnapshot({{"/registry/secrets/shop/db"}, {"/registry/secrets/shop/api"}, {"db"}, {"/a"}});
+  options_.selection = {.keys = {"db"}, .type = "secret"};
+  options_.namespaces = {"shop"};
+  options_.settle_time = {};
+  const Status restored = PrepareAndExecute();
+  ASSERT_TRUE(restored.ok()) << restored.message();
+  EXPECT_EQ(edits_.entries.size(), 1U);
+  EXPECT_EQ(edits_.ValueOf("/registry/secrets/shop/db"), "old");
+}
+
+TEST_F(RestorerTest, WritesNothingIfANameMatchesNothingOrIsAmbiguous) {
+  SetSnapshot({{"/registry/secrets/shop/jobs"}, {"/registry/jobs/shop/a"}, {"/a"}, {"/b"}});
+  options_.namespaces = {"shop"};
+  options_.selection = {.keys = {"/a", "secret/jobs", "secret/typo"}};
+  EXPECT_TRUE(PrepareAndExecute().message().starts_with("a.db does not have secret/typo at"));
+  options_.selection = {.keys = {"secrets", "jobs"}};
+  EXPECT_TRUE(PrepareAndExecute().message().starts_with("jobs is a type, and also the name"));
+  EXPECT_TRUE(edits_.entries.empty());
+}
+
+TEST_F(RestorerTest, WritesNothingFromADamagedFile) {
+  digest_ = {Code::kDataLoss, "wrong digest"};
+  EXPECT_EQ(PrepareAndExecute().code(), Code::kDataLoss);
+  EXPECT_TRUE(edits_.entries.empty());
+}
+
+TEST_F(RestorerTest, WritesIntoAnotherClusterOnlyIfAllowed) {
+  source_id_ = 8;
+  EXPECT_EQ(PrepareAndExecute().code(), Code::kFailedPrecondition);
+  source_id_ = 0;  // only the members in the snapshot tell its cluster
+  EXPECT_TRUE(PrepareAndExecute().message().starts_with("the cluster has none of the members"));
+  EXPECT_TRUE(edits_.entries.empty());
+  options_.allows_other_cluster = true;
+  EXPECT_TRUE(PrepareAndExecute().ok());
+  EXPECT_EQ(edits_.ValueOf("/a"), "old");
+}
+
+TEST_F(RestorerTest, ALackOfSpaceIsAFailureOrARemarkOfAPreview) {
+  options_.configured_quota = 1'000;
+  EXPECT_EQ(PrepareAndExecute().code(), Code::kResourceExhausted);
+  options_.is_preview = true;
+  EXPECT_TRUE(PrepareAndExecute().ok());
+  EXPECT_TRUE(remarks_.at(0).starts_with("the keys need about"));
+  EXPECT_TRUE(edits_.entries.empty());
+  EXPECT_FALSE(std::filesystem::exists(options_.receipt));
+}
+
+TEST_F(RestorerTest, AnUndoThatStopsIsAFailure) {
+  ASSERT_TRUE(PrepareAndExecute().ok());
+  edits_.applies_left = 0;
+  const Result<UndoReport> undone = UndoRestore(options_.receipt, 0, context_);
+  ASSERT_TRUE(undone.ok());
+  EXPECT_TRUE(undone->status.message().starts_with("not everything was taken back"));
+  EXPECT_EQ(edits_.entries.size(), 2U);
+}
+
+}  // namespace
+}  // namespace warden::keys

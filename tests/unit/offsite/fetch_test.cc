@@ -1,0 +1,118 @@
+// The way back from a directory: one backup, and what is known of all.
+#include "exporter/offsite/fetch.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/offsite/copies.h"
+
+namespace warden::offsite {
+namespace {
+
+class FetchTest : public CopiesTest {};
+
+TEST_F(FetchTest, BringsABackupBackAsItWas) {
+  for (const bool compress : {true, false}) {
+    destination_.compress = compress;
+    destination_.name = compress ? "packed" : "plain";
+    destination_.remote = (dir_ / "far").string();
+    const backup::Manifest sent = Send(compress ? 1 : 2);
+    const auto fetched = Fetch(sent.id);
+    ASSERT_TRUE(fetched.ok()) << fetched.status().message();
+    EXPECT_EQ(backup::WholeBackups(posix_, source_.directory).front(), sent.id);
+    const auto manifest = backup::ReadManifest(posix_, source_.directory, sent.id);
+    ASSERT_TRUE(manifest.ok());
+    EXPECT_FALSE(manifest->stored) << "it is no copy";
+    ASSERT_EQ(manifest->holds.size(), 1U) << "or retention would take it again at once";
+    EXPECT_EQ(manifest->holds[0].by, "fetch");
+    EXPECT_EQ(manifest->holds[0].until, clock_.Now() + kFetchedHold);
+    EXPECT_EQ(Fetch(sent.id).status().code(), Code::kAlreadyExists);
+    EXPECT_EQ(NamesIn(source_.directory / "spool" / destination_.name), Ids());
+  }
+}
+
+TEST_F(FetchTest, RefusesWhatIsNotKnownOrNotWhatItSays) {
+  EXPECT_EQ(Fetch(backup::IdOfBackup(1)).status().code(), Code::kNotFound);
+  const backup::Manifest other = Send(1);
+  const backup::Manifest sent = Send(2);
+  const std::filesystem::path file = dir_ / "far" / (sent.file + ".zst");
+  const std::string whole = *posix_.ReadAll(file, 1 << 24);
+  const std::string another = *posix_.ReadAll(dir_ / "far" / (other.file + ".zst"), 1 << 24);
+  for (const std::string& content : {whole.substr(0, 100), another, std::string("no zstd")}) {
+    dir_.Write("far/" + file.filename().string(), content);
+    EXPECT_EQ(Fetch(sent.id).status().code(), Code::kDataLoss);
+    EXPECT_TRUE(backup::ListBackups(posix_, source_.directory)->backups.empty());
+    EXPECT_TRUE(backup::ListBackups(posix_, source_.directory)->strangers.empty());
+  }
+  std::filesystem::remove(file);
+  EXPECT_EQ(Fetch(sent.id).status().code(), Code::kNotFound);
+}
+
+TEST_F(FetchTest, LeavesNothingBehindWhateverFails) {
+  const backup::Manifest sent = Send(1);
+  for (int n = 1;; ++n) {
+    const std::string when = "operation " + std::to_string(n);
+    files_.FailNth(n);
+    const auto fetched = Fetch(sent.id);
+    const bool failed = files_.failed();
+    files_.FailNever();
+    const auto listing = backup::ListBackups(posix_, source_.directory);
+    EXPECT_TRUE(listing->strangers.empty()) << when;
+    EXPECT_EQ(backup::WholeBackups(posix_, source_.directory).size(), fetched.ok() ? 1U : 0U)
+        << when << fetched.status().message();
+    if (!failed) {
+      EXPECT_GT(n, 15);
+      return;
+    }
+    if (fetched.ok()) RemoveLocal(sent);
+    EXPECT_EQ(Known(), Ids{sent.id}) << when;
+  }
+}
+
+TEST_F(FetchTest, RepairsADamagedBackupAndKeepsItsPinWhateverFails) {
+  const backup::Manifest sent = Send(1);
+  ASSERT_TRUE(Fetch(sent.id).ok());
+  const auto path = source_.directory / sent.file;
+  const std::string whole = *posix_.ReadAll(path, 1 << 24);
+  std::string damaged = whole;
+  damaged[damaged.size() / 2] ^= 1;
+  const auto pin = [](backup::Manifest& manifest) {
+    manifest.holds = {{.by = "manual", .since = {}, .until = {}, .reason = "important"}};
+    manifest.quarantined = "a drill found damage";
+  };
+  for (int n = 1;; ++n) {
+    const std::string when = "operation " + std::to_string(n);
+    dir_.Write(std::filesystem::relative(path, dir_.path()).string(), damaged);
+    ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, sent.id, pin).ok());
+    files_.FailNth(n);
+    const auto fetched = Fetch(sent.id);
+    const bool failed = files_.failed();
+    files_.FailNever();
+    const auto manifest = backup::ReadManifest(posix_, source_.directory, sent.id);
+    ASSERT_TRUE(manifest.ok()) << when;
+    ASSERT_FALSE(manifest->holds.empty()) << when;
+    EXPECT_EQ(manifest->holds[0].reason, "important") << when;
+    const std::string now = *posix_.ReadAll(path, 1 << 24);
+    EXPECT_TRUE(now == whole || now == damaged) << when;
+    if (fetched.ok()) {
+      EXPECT_EQ(now, whole) << when;
+      EXPECT_EQ(manifest->quarantined, "") << when;
+      EXPECT_EQ(manifest->holds.size(), 2U) << when;
+    }
+    if (!failed) {
+      EXPECT_TRUE(fetched.ok()) << fetched.status().message();
+      return;
+    }
+  }
+}
+
+TEST_F(FetchTest, LeavesABackupInQuarantineWhoseCopyIsTheSame) {
+  const backup::Manifest sent = Send(1);
+  ASSERT_TRUE(Fetch(sent.id).ok());
+  const auto quarantine = [](backup::Manifest& manifest) { manifest.quarantined = "bad"; };
+  ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, sent.id, quarantine).ok());
+  EXPECT_EQ(Fetch(sent.id).status().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(backup::ReadManifest(posix_, source_.directory, sent.id)->quarantined, "bad");
+}
+
+}  // namespace
+}  // namespace warden::offsite

@@ -1,0 +1,381 @@
+#include "exporter/page/page.h"
+
+#include <gtest/gtest.h>
+
+#include "exporter/page/assets.h"
+#include "tests/unit/page/markup.h"
+#include "tests/unit/page/models.h"
+#include "tests/unit/support/incident.h"
+
+namespace warden::page {
+namespace {
+
+using testing::BackupsOf;
+using testing::ClusterOf;
+using testing::Has;
+using testing::HealthyCluster;
+using testing::kNow;
+using testing::Markup;
+using testing::ModelOf;
+using testing::Operator;
+using testing::ReadMarkup;
+using testing::Visitor;
+using warden::testing::FailStatus;
+using warden::testing::MakeView;
+
+// Every page must be sound, whatever is on it.
+std::string SoundPage(const Model& model, const Reader& reader) {
+  std::string page = Render(model, reader);
+  const Markup markup = ReadMarkup(page);
+  EXPECT_TRUE(markup.problems.empty()) << ::testing::PrintToString(markup.problems);
+  for (const char* name : {"html", "head", "body", "header", "main", "footer", "h1"}) {
+    EXPECT_EQ(markup.Count(name), 1U) << name;
+  }
+  int level = 1;
+  for (const testing::Element& element : markup.elements) {
+    if (element.name == "table") {
+      EXPECT_TRUE(element.attributes.contains("id"));
+    }
+    if (element.name == "th") {
+      EXPECT_TRUE(element.attributes.contains("scope"));
+    }
+    if (element.name.size() != 2 || element.name[0] != 'h' || element.name[1] < '1' ||
+        element.name[1] > '6') {
+      continue;
+    }
+    EXPECT_LE(element.name[1] - '0', level + 1) << "a heading was left out";
+    level = element.name[1] - '0';
+  }
+  EXPECT_EQ(markup.Count("table"), markup.Count("caption"));
+  return page;
+}
+
+Cluster DegradedCluster(const std::string& name = "prod") {
+  etcd::ClusterView view = MakeView(3, "3.6.1");
+  FailStatus(view.endpoints[2]);
+  Cluster cluster = ClusterOf(view, name);
+  BackupsOf backups(12);
+  backups.listing.backups[1].quarantined = "other data on m2";
+  backups.listing.backups[2].verification_level = 2;
+  backups.listing.backups[3].verification_level = 1;
+  backups.listing.backups[4].holds = {{.by = "manual", .since = kNow, .reason = "before upgrade"}};
+  backups.destinations = {{.name = "s3",
+                           .state = {.last_attempt = kNow, .failures = 3, .error = "403 Forbidden"},
+                           .copies = backup::Summarize({.backups = {backups.listing.backups[2]}}),
+                           .pending = 2}};
+  backups.jobs = {{.id = backup::IdOfBackup(48),
+                   .state = backup::JobState::kSucceeded,
+                   .order = {.action = config::RuleAction::kFreeSpace},
+                   .created = kNow - Seconds(900),
+                   .backup_ids = {backup::IdOfBackup(2)},
+                   .freed_bytes = 1'200'000'000},
+                  {.id = backup::IdOfBackup(49),
+                   .state = backup::JobState::kRunning,
+                   .order = {.action = config::RuleAction::kFreeSpace},
+                   .created = kNow - Seconds(800),
+                   .backup_ids = {backup::IdOfBackup(2)},
+                   .notes = {"defragment m2"}},
+                  {.id = backup::IdOfBackup(50),
+                   .state = backup::JobState::kFailed,
+                   .created = kNow - Seconds(700),
+                   .finished = kNow - Seconds(690),
+                   .stage = "stream",
+                   .error = "no member could be reached"},
+                  {.id = backup::IdOfBackup(51),
+                   .state = backup::JobState::kRunning,
+                   .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = "EtcdDown"},
+                   .created = kNow - Seconds(10),
+                   .started = kNow - Seconds(8)}};
+  backups.drills = std::vector<drill::DrillReceipt>{{.id = backup::IdOfBackup(70),
+                                                     .backup_id = backup::IdOfBackup(2),
+                                                     .finished = kNow - Seconds(4000),
+                                                     .succeeded = true,
+                                                     .etcd_version = "3.6.1",
+                                                     .restore_duration = Milliseconds(2140)}};
+  backups.AddTo(cluster);
+  return cluster;
+}
+
+TEST(Page, WithoutClustersThereIsAPage) {
+  const std::string page = SoundPage(ModelOf({}), Visitor());
+  EXPECT_TRUE(Has(page, "No cluster is configured.")) << page;
+}
+
+TEST(Page, AHealthyClusterIsAllRight) {
+  const std::string page = SoundPage(ModelOf({HealthyCluster()}), Visitor());
+  EXPECT_TRUE(Has(page, "<h1>prod is all right</h1>")) << page;
+  EXPECT_TRUE(Has(page, "<title>prod is all right – etcd-warden</title>"));
+  EXPECT_TRUE(Has(page, "3 of 3 voters reachable, confirmed by a read"));
+  EXPECT_TRUE(Has(page, "<b>m1</b> <span class=\"role\">leader</span>"));
+  EXPECT_TRUE(Has(page, "20 MB of 2.1 GB (0 %)"));
+  EXPECT_TRUE(Has(page, "12 min ago")) << "the newest backup";
+  EXPECT_TRUE(Has(page, "in 23 min")) << "the next one";
+  EXPECT_TRUE(Has(page, "attested (2 of 3)"));
+  EXPECT_FALSE(Has(page, "class=\"findings\""));
+  EXPECT_TRUE(Has(page, "etcd was asked <time datetime=\"2026-11-23T10:15:04.000Z\""));
+}
+
+TEST(Page, ShowsTheEventsAndChartsOfTheLastHour) {
+  warden::testing::Incident incident;
+  incident.Pass(Seconds(60));
+  incident.sync_seconds[1] = 1.2;
+  incident.Pass(Seconds(60));
+  incident.sync_seconds[1] = 0.002;
+  incident.Pass(Seconds(60));
+  health::Cluster cluster = HealthyCluster();
+  health::AddTimeline(cluster, incident.history.timeline);
+  const std::string page = SoundPage(ModelOf({cluster}), Visitor());
+  EXPECT_TRUE(Has(page, "m2 has a slow disk: a sync takes 1.2 s")) << page;
+  EXPECT_TRUE(Has(page, "<svg class=\"chart\"")) << page;
+}
+
+TEST(Page, SaysWhatIsWrongAndWhatToDo) {
+  const std::string page =
+      SoundPage(ModelOf({DegradedCluster(), HealthyCluster("other")}), Visitor());
+  EXPECT_TRUE(Has(page, "<h1>1 of 2 clusters needs attention</h1>")) << page;
+  EXPECT_TRUE(Has(page, "m3 is unreachable: status: timeout"));
+  EXPECT_TRUE(Has(page, "href=\"docs/EtcdMemberUnreachable?cluster=prod\""));
+  EXPECT_TRUE(Has(page, "<span class=\"mark bad\">quarantined</span>"));
+  EXPECT_TRUE(Has(page, "copies to s3 fail: 403 Forbidden"));
+  EXPECT_TRUE(Has(page, "by manual: before upgrade"));
+  EXPECT_TRUE(Has(page, "stage stream: no member could be reached"));
+  EXPECT_TRUE(Has(page, "started 8 s ago"));
+  EXPECT_TRUE(Has(page, "; freed 1.2 GB in the databases"));
+  EXPECT_TRUE(Has(page, "frees space: defragment m2"));
+  EXPECT_TRUE(Has(page, "restored in 2s140ms"));
+  EXPECT_TRUE(Has(page, "4 older backups: "));
+  EXPECT_LT(page.find("id=\"cluster-prod\""), page.find("id=\"cluster-other\""));
+}
+
+TEST(Page, TheTimelineShowsEveryKindOfBackup) {
+  const std::string page = SoundPage(ModelOf({DegradedCluster()}), Visitor());
+  for (const char* symbol : {"3", "2", "0", "bad", "pin", "copy", "next"}) {
+    EXPECT_TRUE(Has(page, "<use href=\"#mark-" + std::string(symbol) + "\"")) << symbol;
+  }
+  EXPECT_TRUE(Has(page, "Timeline of the backups of prod: 12 backups, the oldest 11 h ago"))
+      << page;
+  EXPECT_TRUE(Has(page, ">copies: s3</text>"));
+  EXPECT_TRUE(Has(page, ">failed jobs</text>"));
+}
+
+TEST(Page, NamesFromElsewhereStayText) {
+  constexpr const char* kHostile = "</td><script>alert(1)</script>\"'<img src=x onerror=y>&\xff\n";
+  etcd::ClusterView view = MakeView(3, "3.6.1");
+  etcd::MemberList list = warden::testing::MakeList(3);
+  for (etcd::Member& member : list) member.name = kHostile;
+  warden::testing::SetList(view, list);
+  view.endpoints[0].status.value->version = kHostile;
+  FailStatus(view.endpoints[1]);
+  view.endpoints[1].status.error->message = kHostile;
+  view.endpoints[1].endpoint.url = kHostile;
+  Cluster cluster = ClusterOf(view, "prod", list);
+  BackupsOf backups;
+  backup::Manifest& newest = backups.listing.backups[0];
+  newest.backup_class = newest.quarantined = newest.trigger.schedule = kHostile;
+  newest.holds = {{.by = kHostile, .since = kNow, .reason = kHostile}};
+  backups.destinations = {{.name = kHostile,
+                           .state = {.last_attempt = kNow, .failures = 1, .error = kHostile},
+                           .copies = backup::Summarize({.backups = {newest}})}};
+  backups.jobs = {{.id = kHostile,
+                   .state = backup::JobState::kFailed,
+                   .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = kHostile},
+                   .created = kNow,
+                   .stage = kHostile,
+                   .error = kHostile,
+                   .notes = {kHostile}}};
+  backups.drills = std::vector<drill::DrillReceipt>{{.id = kHostile,
+                                                     .backup_id = kHostile,
+                                                     .destination = kHostile,
+                                                     .finished = kNow,
+                                                     .failed_step = kHostile,
+                                                     .error = kHostile,
+                                                     .etcd_version = kHostile}};
+  backups.AddTo(cluster);
+  Model model = ModelOf({cluster});
+  model.has_webhook = true;
+  model.alerts = {{.at = kNow,
+                   .alertname = kHostile,
+                   .cluster = kHostile,
+                   .decision = kHostile,
+                   .reason = kHostile,
+                   .job = kHostile}};
+  Reader reader = Operator();
+  reader.message = reader.state = kHostile;
+  reader.user = kHostile;
+  for (const char* wanted : {"prod", "", kHostile}) {
+    reader.cluster = wanted;
+    if (std::string_view(wanted).empty()) reader.state = "";
+    const std::string page = SoundPage(model, reader);
+    EXPECT_FALSE(Has(page, "<script>"));
+    EXPECT_FALSE(Has(page, "<img"));
+    EXPECT_TRUE(Has(page, "&lt;script&gt;")) << page;
+  }
+  EXPECT_FALSE(Has(RenderMessage(kHostile, kHostile, "../"), "<script>"));
+}
+
+TEST(Page, OnlyWhoMayActHasForms) {
+  Model model = ModelOf({DegradedCluster()});
+  const std::string visitor = SoundPage(model, Visitor());
+  EXPECT_FALSE(Has(visitor, "method=\"post\"")) << visitor;
+  EXPECT_TRUE(Has(visitor, "--web.config.file"));
+  const std::string page = SoundPage(model, Operator());
+  EXPECT_FALSE(Has(page, "--web.config.file"));
+  EXPECT_TRUE(Has(page, "<form method=\"post\" action=\"actions/take\">"));
+  EXPECT_TRUE(Has(page, "name=\"token\" value=\"t4ke\""));
+  EXPECT_TRUE(Has(page, "<form method=\"post\" action=\"actions/pin\">"));
+  EXPECT_TRUE(Has(page, "name=\"token\" value=\"p1n\""));
+  EXPECT_TRUE(Has(page, "<form method=\"post\" action=\"actions/unpin\">"));
+  // A form whose token is missing or another's would only fail.
+  const Markup markup = ReadMarkup(page);
+  for (std::size_t i = 0; i < markup.elements.size(); ++i) {
+    const auto& element = markup.elements[i];
+    if (element.name != "form" || !Has(element.attributes.at("action"), "actions/")) continue;
+    const std::string action = element.attributes.at("action").substr(8);
+    const std::string token = action == "take" ? "t4ke" : action == "pin" ? "p1n" : "unp1n";
+    bool found = false;
+    for (std::size_t j = i + 1; j < i + 5 && j < markup.elements.size(); ++j) {
+      const auto& attributes = markup.elements[j].attributes;
+      if (!attributes.contains("name") || attributes.at("name") != "token") continue;
+      found = attributes.at("value") == token;
+    }
+    EXPECT_TRUE(found) << action;
+  }
+  // Without a section `backup` there is nothing to take.
+  model.clusters[0].backups.reset();
+  EXPECT_FALSE(Has(SoundPage(model, Operator()), "actions/"));
+}
+
+TEST(Page, TellsALostQuorumFromAFailedDrill) {
+  const auto headline = [](std::vector<Cluster> clusters) {
+    const std::string page = SoundPage(ModelOf(std::move(clusters)), Visitor());
+    const std::size_t begin = page.find("<h1>") + 4;
+    return page.substr(begin, page.find("</h1>") - begin);
+  };
+  Cluster lost = HealthyCluster();
+  lost.state = State::kDown;
+  Cluster silent = lost;
+  silent.findings.push_back({.severity = Severity::kError, .alert = "EtcdClusterUnreachable"});
+  Cluster full = DegradedCluster();
+  full.alarms = {"NOSPACE of m1"};
+  Cluster undrilled = HealthyCluster();
+  undrilled.findings.push_back(
+      {.severity = Severity::kWarning, .subject = "backups", .alert = "EtcdRestoreDrillFailed"});
+  EXPECT_EQ(headline({lost}), "prod has lost its quorum");
+  EXPECT_EQ(headline({silent}), "prod does not answer");
+  EXPECT_EQ(headline({full}), "prod refuses writes: alarm NOSPACE of m1");
+  EXPECT_EQ(headline({undrilled}), "prod works, but its backups need attention");
+  lost.name = "lost";
+  full.name = "full";
+  const Cluster other = HealthyCluster("other");
+  EXPECT_EQ(headline({undrilled, other}), "1 of 2 clusters needs attention: etcd works");
+  EXPECT_EQ(headline({undrilled, lost, full, other}),
+            "3 of 4 clusters need attention: 1 is down, 1 refuses writes");
+}
+
+Model Fleet(int count) {
+  std::vector<Cluster> clusters;
+  for (int n = 1; n <= count; ++n) {
+    const std::string name = "cluster-" + std::to_string(n);
+    clusters.push_back(n % 50 == 7 ? DegradedCluster(name) : HealthyCluster(name));
+  }
+  return ModelOf(std::move(clusters));
+}
+
+TEST(Page, ManyClustersAreATable) {
+  const Model model = Fleet(200);
+  const std::string page = SoundPage(model, Visitor());
+  EXPECT_TRUE(Has(page, "<h1>4 of 200 clusters need attention</h1>"));
+  EXPECT_LT(page.size(), 300UL * 1024);
+  EXPECT_FALSE(Has(page, "id=\"cluster-cluster-7\"")) << "details are on a page of their own";
+  EXPECT_LT(page.find("row-cluster-7\""), page.find("row-cluster-1\"")) << "the worst first";
+  EXPECT_TRUE(Has(page, "<a href=\"./?cluster=cluster-7\">cluster-7</a>"));
+  Reader reader = Visitor();
+  reader.cluster = "cluster-7";
+  const std::string one = SoundPage(model, reader);
+  EXPECT_TRUE(Has(one, "<h1>cluster-7 needs attention</h1>"));
+  EXPECT_FALSE(Has(one, "cluster-70"));
+  EXPECT_FALSE(Has(one, "older backup")) << "all of them";
+}
+
+TEST(Page, TheListIsFilteredWithoutScriptsToo) {
+  const Model model = Fleet(60);
+  Reader reader = Visitor();
+  reader.state = "degraded";
+  std::string page = SoundPage(model, reader);
+  EXPECT_TRUE(Has(page, "row-cluster-7\""));
+  EXPECT_FALSE(Has(page, "row-cluster-8\""));
+  EXPECT_TRUE(Has(page, "aria-current=\"true\""));
+  EXPECT_TRUE(Has(page, "id=\"cluster-cluster-7\"")) << "few are shown in full";
+  reader.state = "backups";
+  EXPECT_TRUE(Has(SoundPage(model, reader), "row-cluster-57\""));
+  reader = Visitor();
+  reader.cluster = "ster-2";
+  page = SoundPage(model, reader);
+  EXPECT_TRUE(Has(page, "row-cluster-29\""));
+  EXPECT_FALSE(Has(page, "row-cluster-30\""));
+  EXPECT_TRUE(Has(page, "name=\"cluster\" type=\"search\" value=\"ster-2\""));
+  reader.cluster = "moon";
+  reader.state = "down";
+  page = SoundPage(model, reader);
+  EXPECT_TRUE(Has(page, "No cluster has &quot;moon&quot; in its name and is down. ")) << page;
+  reader.state = "backups";
+  EXPECT_TRUE(Has(SoundPage(model, reader), "in its name and has backup problems. "));
+}
+
+TEST(Page, TellsWhatBecameOfAlerts) {
+  Model model = ModelOf({HealthyCluster()});
+  EXPECT_FALSE(Has(SoundPage(model, Visitor()), "Alerts received"));
+  model.has_webhook = true;
+  EXPECT_TRUE(Has(SoundPage(model, Visitor()), "has sent no alerts since"));
+  model.alerts = {{.at = kNow - Seconds(30),
+                   .alertname = "EtcdNoLeader",
+                   .cluster = "prod",
+                   .firing = true,
+                   .decision = "accepted",
+                   .job = backup::IdOfBackup(9)},
+                  {.at = kNow - Seconds(60),
+                   .alertname = "EtcdDown",
+                   .decision = "no_match",
+                   .reason = "it names no cluster"}};
+  const std::string page = SoundPage(model, Visitor());
+  EXPECT_TRUE(Has(page, "<a href=\"api/v1/jobs/" + backup::IdOfBackup(9) + "\">"));
+  EXPECT_TRUE(Has(page, "EtcdDown (resolved)"));
+  EXPECT_TRUE(Has(page, "it names no cluster"));
+}
+
+TEST(Page, AMessageIsShownAtTheTop) {
+  Reader reader = Visitor();
+  reader.message = "Backup x is pinned.";
+  for (const char* cluster : {"", "prod"}) {
+    reader.cluster = cluster;
+    EXPECT_TRUE(Has(SoundPage(ModelOf({HealthyCluster()}), reader),
+                    "role=\"status\">Backup x is pinned.</p>"));
+  }
+}
+
+TEST(RenderMessage, LeadsBackFromWhereverItIs) {
+  const std::string page = RenderMessage("Not done", "Why & why not", "../");
+  EXPECT_TRUE(ReadMarkup(page).problems.empty()) << page;
+  EXPECT_TRUE(Has(page, "<a href=\"../\">Back to the status page</a>"));
+  EXPECT_TRUE(Has(page, "href=\"../static/page."));
+  EXPECT_TRUE(Has(page, "Why &amp; why not"));
+}
+
+TEST(Assets, HaveTheirContentInTheirNames) {
+  ASSERT_EQ(Assets().size(), 3U);
+  EXPECT_TRUE(StyleSheet().name.ends_with(".css"));
+  EXPECT_TRUE(Has(std::string(StyleSheet().body), "prefers-color-scheme: dark"));
+  EXPECT_TRUE(Has(std::string(Script().body), "\"use strict\""));
+  EXPECT_TRUE(Icon().body.starts_with("<svg"));
+  EXPECT_EQ(PathOf(Script()), "static/" + std::string(Script().name));
+  EXPECT_EQ(FindAsset(Script().name), &Script());
+  EXPECT_EQ(FindAsset("page.js"), nullptr);
+  for (const Asset& asset : Assets()) {
+    // No request leaves for elsewhere.
+    EXPECT_FALSE(Has(std::string(asset.body), "url(")) << asset.name;
+    EXPECT_FALSE(Has(std::string(asset.body), "@import")) << asset.name;
+  }
+}
+
+}  // namespace
+}  // namespace warden::page

@@ -1,0 +1,100 @@
+// Tests the verification of catalogues, directories and files with real damage.
+#include "exporter/recovery_point/verify.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "exporter/backup/quarantine.h"
+#include "tests/unit/recovery_point/catalogue.h"
+
+namespace warden::recovery_point {
+namespace {
+
+class VerifyTest : public CatalogueTest {
+ protected:
+  bool IsOk(const std::vector<std::string>& names) {
+    return VerifyBackups(source_.directory, names, Recovery())->ok;
+  }
+  // Gives the backup another valid snapshot of the same size.
+  void Replace(const backup::Manifest& backup) {
+    const std::string database = testing::MakeEtcdDatabase(16UL * 1024, 99);
+    dir_.Write("backups/" + backup.file, database + testing::Sha256(database));
+  }
+  Status Release(const backup::Manifest& backup) {
+    return backup::ReleaseFromQuarantine(posix_, source_.directory, backup,
+                                         {.reason = "bad memory"}, clock_);
+  }
+  backup::Manifest Stored(const backup::Manifest& backup) {
+    return *backup::ReadManifest(posix_, source_.directory, backup.id);
+  }
+};
+
+TEST_F(VerifyTest, QuarantineFailsOnlyABackupThatIsNamed) {
+  Store(1);
+  const backup::Manifest quarantined = Store(2, 2, "odd");
+  EXPECT_TRUE(IsOk({}));
+  EXPECT_TRUE(IsOk({"latest"}));
+  EXPECT_FALSE(IsOk({quarantined.id}));
+  Replace(quarantined);
+  EXPECT_FALSE(IsOk({}));
+}
+
+TEST_F(VerifyTest, LatestFailsIfANewerBackupIsDamaged) {
+  const backup::Manifest older = Store(1);
+  Truncate(Store(2));
+  EXPECT_TRUE(IsOk({older.id}));
+  EXPECT_TRUE(progress_.notes.empty());
+  EXPECT_FALSE(IsOk({"latest"}));
+  EXPECT_FALSE(IsOk({}));
+  EXPECT_EQ(progress_.notes.size(), 2U);
+}
+
+TEST_F(VerifyTest, ComparesTheFilesOfADirectoryWithTheirManifests) {
+  const backup::Manifest good = Store(1);
+  const backup::Manifest replaced = Store(2);
+  const backup::Manifest quarantined = Store(3, 2, "odd");
+  Replace(replaced);
+  dir_.Write("backups/notes.txt", "not a snapshot");
+  std::map<std::string, bool> results;
+  const auto left_out =
+      VerifyFiles({.path = source_.directory}, Recovery(),
+                  [&](const VerifiedFile& file) { results[file.path.filename()] = file.ok(); });
+  ASSERT_TRUE(left_out.ok()) << left_out.status().message();
+  EXPECT_EQ(results, (std::map<std::string, bool>{
+                         {good.file, true}, {replaced.file, false}, {quarantined.file, false}}));
+  EXPECT_EQ(*left_out, (LeftOut{{"not snapshots", {"notes.txt"}}}));
+}
+
+TEST_F(VerifyTest, DescribesOnlyAWholeFile) {
+  const backup::Manifest backup = Store(1);
+  const auto point = Open({.source = PathOf(backup), .is_plain_file = true}, Recovery());
+  ASSERT_TRUE(point.ok()) << point.status().message();
+  const auto status = ReadStatus(*point, Recovery());
+  ASSERT_TRUE(status.ok()) << status.status().message();
+  EXPECT_EQ(status->stock.revision, testing::kDatabaseRevision);
+  EXPECT_EQ(status->window.DescribeRevisions(), "revisions 2 to 4242");
+  Truncate(backup);
+  EXPECT_EQ(ReadStatus(*point, Recovery()).status().code(), Code::kDataLoss);
+}
+
+TEST_F(VerifyTest, ReleasesOnlyAWholeBackupFromQuarantine) {
+  EXPECT_EQ(Release(Store(1)).code(), Code::kFailedPrecondition);
+  const backup::Manifest damaged = Store(2, 2, "drill 1 failed");
+  Replace(damaged);
+  EXPECT_EQ(Release(damaged).code(), Code::kDataLoss);
+  EXPECT_EQ(Stored(damaged).quarantined, "drill 1 failed");
+  const backup::Manifest good = Store(3, 2, "drill 2 failed");
+  backup::Manifest other = good;
+  other.quarantined = "an earlier reason";
+  EXPECT_EQ(Release(other).code(), Code::kAborted);
+  other = good;
+  other.attestation.verdict = snapshot::Verdict::kMismatch;
+  EXPECT_EQ(Release(other).code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(Release(good).ok());
+  EXPECT_EQ(Stored(good).quarantined, "");
+  EXPECT_TRUE(Stored(good).notes.back().ends_with("bad memory (it was: drill 2 failed)"));
+}
+
+}  // namespace
+}  // namespace warden::recovery_point

@@ -1,0 +1,204 @@
+// When a pod counts as stopped or as started, and when the data may be renamed.
+#include "exporter/machine/pods.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "exporter/restore/kubeadm/node_run.h"
+#include "tests/unit/restore/kubeadm/fixture.h"
+
+namespace warden::restore {
+namespace {
+
+class KubeadmPodsStop : public KubeadmNodeTest {
+ protected:
+  // A run that was killed in its swap, just before it would have given that name to something.
+  void KillBefore(const std::function<bool(const std::string& name)>& is_name) {
+    bool is_dead = false;
+    files.FailWhere([=](testing::FileOperation operation, const Files::Path& to) mutable {
+      is_dead = is_dead || (operation == testing::FileOperation::kRename && is_name(to.string()));
+      return is_dead;
+    });
+    EXPECT_FALSE(Run().ok());
+    files.FailNever();
+    EXPECT_EQ(NewestJournal().state, RunState::kSwapping);
+  }
+  // Nothing is to be renamed while somebody holds one of these.
+  void WatchLocks(const std::vector<Files::Path>& databases) {
+    swap = [this, databases](Journal& journal, const Plan& of, const RunTools& tools) {
+      for (const Files::Path& database : databases) {
+        const Result<bool> locked = disk.IsLocked(database);
+        EXPECT_FALSE(locked.ok() && *locked) << database;
+      }
+      ++swaps;
+      return Swap(journal, of, tools);
+    };
+  }
+  int swaps = 0;
+};
+
+TEST_F(KubeadmPodsStop, AContainerThatStaysKeepsItFromGoingOn) {
+  node.has_crictl = true;
+  node.lingering = "etcd";
+  const Status status = Run();
+  EXPECT_TRUE(
+      status.message().starts_with("stop etcd: after 10m, the container c0ffee of etcd still runs"))
+      << status.message();
+  ExpectAllRunOn("old");
+  node.lingering.clear();
+  EXPECT_TRUE(Run().ok());
+}
+
+TEST_F(KubeadmPodsStop, WithoutAWorkingCrictlPortsAndTheLockDo) {
+  node.crictl_failures = 1'000'000;
+  const SteadyTime begun = clock.Steady();
+  EXPECT_TRUE(Run().ok());
+  // It is waited for once, and asked for each pod.
+  EXPECT_GE(clock.Steady() - begun, machine::StaticPods::kCrictlPatience);
+  EXPECT_LT(clock.Steady() - begun, 2 * machine::StaticPods::kCrictlPatience);
+  EXPECT_TRUE(
+      Said("  crictl cannot list the containers of kube-scheduler (crictl exited with 1); only "
+           "its ports and locks are checked"));
+  EXPECT_EQ(
+      said.back(),
+      "note: could not check whether a container of these pods still runs: etcd (crictl exited "
+      "with 1), kube-apiserver (crictl exited with 1), kube-controller-manager (crictl "
+      "exited with 1), kube-scheduler (crictl exited with 1)");
+}
+
+TEST_F(KubeadmPodsStop, ACrictlThatFailsForAWhileIsAskedAgain) {
+  node.has_crictl = true;
+  node.lingering = "etcd";
+  // For a moment only, or until one pod has gone without.
+  for (const int failures : {3, 1'000'000}) {
+    node.crictl_failures = failures;
+    node.on_wait = [&] {
+      if (Said("only its ports and locks")) node.crictl_failures = 0;
+    };
+    const Status status = Run();
+    EXPECT_TRUE(status.message().starts_with("stop etcd: after 10m, the container c0ffee of etcd"))
+        << status.message();
+    ExpectAllRunOn("old");
+  }
+  node.lingering.clear();
+  for (const int failures : {3, 1'000'000}) {
+    node.crictl_failures = failures;
+    EXPECT_TRUE(Run().ok());
+    // Before the swap, all of them were looked at.
+    EXPECT_FALSE(Said("could not check whether"));
+    EXPECT_TRUE(UndoNewest().ok());
+  }
+}
+
+TEST_F(KubeadmPodsStop, ANameThatCannotBeResolvedForAWhileIsWaitedFor) {
+  const std::string api_server = "127.0.0.1:6443";
+  const Status lookup(Code::kUnavailable, "look up node: nobody answers");
+  node.failures[api_server] = lookup;
+  EXPECT_EQ(Run().message(),
+            "stop kube-apiserver: after 10m, it is unknown whether kube-apiserver listens at "
+            "127.0.0.1:6443: look up node: nobody answers; all changes were undone");
+  ExpectAllRunOn("old");
+  int waits = 0;
+  node.on_wait = [&] {
+    if (++waits == 30) node.failures.clear();
+  };
+  on_ask = [&] {
+    if (!asked.back().starts_with("start kube-apiserver")) return;
+    waits = 0;
+    node.failures[api_server] = lookup;
+  };
+  const Status status = Run();
+  EXPECT_TRUE(status.ok()) << status.message();
+  EXPECT_GT(waits, 30);
+  ExpectAllRunOn("new");
+}
+
+TEST_F(KubeadmPodsStop, AnAddressThatCannotBeAskedAtAllIsNotWaitedFor) {
+  node.failures["127.0.0.1:6443"] = Status(Code::kUnimplemented, "a socket");
+  int waits = 0;
+  node.on_wait = [&] { ++waits; };
+  EXPECT_EQ(Run().message(), "stop kube-apiserver: a socket; all changes were undone");
+  EXPECT_EQ(waits, 0);
+}
+
+TEST_F(KubeadmPodsStop, ASwapThatWasBegunDoesNotGoOnWhileAnEtcdHoldsTheOldData) {
+  KillBefore(
+      [](const std::string& name) { return name.starts_with("/var/lib/etcd.pre-restore-"); });
+  ASSERT_EQ(node.Read(kDatabase), "old");
+  // Somebody starts an etcd by hand, after the pods were seen to be stopped.
+  std::unique_ptr<FileLock> lock;
+  node.peers_up = {"https://127.0.0.1:2"};
+  int waits = 0;
+  node.on_wait = [&] {
+    ++waits;
+    if (waits == 20) {
+      lock = *disk.Lock(kDatabase);
+      node.peers_up.clear();
+    }
+    if (waits == 100) lock.reset();
+  };
+  WatchLocks({kDatabase});
+  const Status status = Run();
+  EXPECT_TRUE(status.ok()) << status.message();
+  EXPECT_GT(waits, 100);
+  EXPECT_EQ(swaps, 1);
+  ExpectAllRunOn("new");
+}
+
+TEST_F(KubeadmPodsStop, ASwapThatWasBegunDoesNotGoOnWhileAnEtcdHoldsWhatWasMovedAside) {
+  KillBefore([](const std::string& name) { return name == "/var/lib/etcd"; });
+  const Files::Path aside = NewestJournal().moves.front().to / "member/snap/db";
+  ASSERT_EQ(node.Read(aside), "old");
+  std::unique_ptr<FileLock> lock = *disk.Lock(aside);
+  int waits = 0;
+  node.on_wait = [&] {
+    if (++waits == 50) lock.reset();
+  };
+  WatchLocks({kDatabase, aside});
+  const Status status = Run();
+  EXPECT_TRUE(status.ok()) << status.message();
+  EXPECT_TRUE(Said("a process still locks " + aside.string()));
+  EXPECT_EQ(swaps, 1);
+  ExpectAllRunOn("new");
+}
+
+TEST(KubeadmDatabases, AreTheOneInPlaceAndTheOneThatWasMovedAside) {
+  const std::vector<std::vector<Move>> moves = {
+      {},
+      {{.from = "/d", .to = "/d.old"}, {.from = "/d.new", .to = "/d"}},
+      // A mount point, with a log apart on another one.
+      {{.from = "/d/member", .to = "/d/member.old"},
+       {.from = "/wal/1.wal", .to = "/wal/old/1.wal"},
+       {.from = "/d/new/member", .to = "/d/member"},
+       {.from = "/wal/new/1.wal", .to = "/wal/1.wal"}}};
+  const std::vector<std::string> aside = {"", "/d.old/member/snap/db", "/d/member.old/snap/db"};
+  for (std::size_t i = 0; i < moves.size(); ++i) {
+    Journal journal;
+    journal.data_dir = "/d";
+    journal.moves = moves[i];
+    std::vector<Files::Path> expected = {"/d/member/snap/db"};
+    if (!aside[i].empty()) expected.emplace_back(aside[i]);
+    EXPECT_EQ(DatabasesOf(journal), expected) << i;
+  }
+}
+
+TEST_F(KubeadmPodsStop, AManifestThatSomebodyPutsBackMeanwhileEndsTheRunBeforeTheSwap) {
+  on_ask = [&] {
+    if (!asked.back().starts_with("swap")) return;
+    const auto holding = ParseProcedure(NewestJournal().procedure)->holding;
+    ASSERT_TRUE(disk.Rename(holding / "etcd.yaml", kManifests / "etcd.yaml").ok());
+  };
+  WatchLocks({});
+  EXPECT_EQ(Run().message(),
+            "another program or user has put etcd.yaml back into /etc/kubernetes/manifests; all "
+            "changes were undone");
+  EXPECT_EQ(swaps, 0);
+  ExpectAllRunOn("old");
+}
+
+}  // namespace
+}  // namespace warden::restore

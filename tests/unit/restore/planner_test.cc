@@ -1,0 +1,153 @@
+// Tests plans that are made from a real catalogue, and the references of `restore check`.
+#include "exporter/restore/planner.h"
+
+#include <gtest/gtest.h>
+
+#include "exporter/restore/check/reference.h"
+#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/support/no_resolver.h"
+#include "tests/unit/support/tcp_port.h"
+
+namespace warden::restore {
+namespace {
+
+class PlannerTest : public recovery_point::CatalogueTest {
+ protected:
+  Result<Plan> PlanFrom(const std::string& source, const std::string& destination = "",
+                        const recovery_point::RecoveryTarget& target = {}) {
+    PlanOptions options{
+        .source = {
+            .source = source, .target = target, .cluster = &cluster_, .destination = destination}};
+    options.cluster.initial_cluster = "m1=" + peer_.endpoint().url;
+    options.cluster.data_dirs.usual = dir_ / "data";
+    return CreatePlan(options, Recovery());
+  }
+  // The risks about the choice of the backup, one line each.
+  std::string RisksOf(const std::string& source, const std::string& destination = "") {
+    const auto plan = PlanFrom(source, destination);
+    EXPECT_TRUE(plan.ok()) << plan.status().message();
+    std::string risks;
+    if (!plan.ok()) return risks;
+    for (const Finding& remark : plan->remarks) {
+      if (remark.severity == Severity::kWarning && remark.subject == "backup")
+        risks += remark.found + "\n";
+    }
+    return risks;
+  }
+
+  const testing::TcpPort peer_{testing::TcpPort::Kind::kHangs};
+};
+
+TEST_F(PlannerTest, APlanWarnsOfANewerBackupThatIsDamaged) {
+  Store(1);
+  const backup::Manifest newest = Store(2);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(RisksOf("latest"), "");
+  const std::string name = "backup " + newest.id + " is newer, but damaged (";
+  const std::string remedy = "add --destination NAME";
+  const auto expect_risk = [&](const std::string& reason) {
+    const std::string risks = RisksOf("latest");
+    EXPECT_TRUE(risks.starts_with(name + reason)) << risks;
+    EXPECT_NE(risks.find(remedy), std::string::npos) << risks;
+  };
+  Truncate(newest);
+  expect_risk("the snapshot file has 100 bytes");
+  std::filesystem::remove(source_.directory / newest.file);
+  expect_risk("the snapshot file " + newest.file + " is missing");
+  dir_.Write("backups/" + backup::ManifestName(newest.id), "{");
+  expect_risk("");
+  Configure(false);
+  EXPECT_EQ(RisksOf("latest").find(remedy), std::string::npos);
+}
+
+TEST_F(PlannerTest, APlanWarnsOfANewerBackupInQuarantine) {
+  Store(1);
+  const backup::Manifest newest = Store(2, 2, "a drill failed");
+  EXPECT_EQ(RisksOf("latest"),
+            "backup " + newest.id + " is newer, but in quarantine (a drill failed)\n");
+}
+
+TEST_F(PlannerTest, APlanWarnsOfANewerCopyThatWasNotUsed) {
+  Store(1);
+  const backup::Manifest newest = Store(2);
+  ASSERT_TRUE(Copy().ok());
+  dir_.Write("far/" + backup::ManifestName(newest.id), "{");
+  RemoveLocal(newest);
+  const std::string risks = RisksOf("latest", "far");
+  EXPECT_TRUE(risks.starts_with("a newer copy at the destination was not used: copy " + newest.id))
+      << risks;
+}
+
+TEST_F(PlannerTest, ErrorsAboutADamagedBackupNameTheCopyOnlyIfThereCanBeOne) {
+  const backup::Manifest backup = Store(1);
+  const std::string remedy = "add --destination NAME to fetch its copy";
+  const auto damage = [&](int how) {
+    if (how == 0) Truncate(backup);
+    if (how == 1) std::filesystem::remove(source_.directory / backup.file);
+    if (how == 2) dir_.Write("backups/" + backup::ManifestName(backup.id), "{");
+  };
+  for (int how = 0; how < 3; ++how) {
+    damage(how);
+    for (const bool has_destination : {true, false}) {
+      Configure(has_destination);
+      const std::string error = PlanFrom(backup.id).status().message();
+      EXPECT_EQ(error.find(remedy) != std::string::npos, has_destination) << error;
+      EXPECT_NE(error.find("`backup list`"), std::string::npos) << error;
+    }
+  }
+}
+
+TEST_F(PlannerTest, ErrorsNameTheRightFlagAndOnlyCopiesThatExist) {
+  const backup::Manifest sent = Send(1);
+  const std::string unknown = PlanFrom("latest", "nope").status().message();
+  EXPECT_EQ(unknown,
+            "--destination nope: the cluster has no such destination; the destinations are far");
+  const std::string remedy = "add --destination NAME to restore such a copy";
+  EXPECT_NE(PlanFrom(sent.id).status().message().find(remedy), std::string::npos);
+  const std::string absent = PlanFrom(backup::IdOfBackup(7)).status().message();
+  EXPECT_EQ(absent.find(remedy), std::string::npos) << absent;
+}
+
+TEST_F(PlannerTest, RestoresAnEarlierRevisionButNotAnEmptyCluster) {
+  Store(1);
+  EXPECT_FALSE(PlanFrom("latest")->moment);
+  EXPECT_EQ(PlanFrom("latest", "", {.revision = 3})->new_revision(), 3);
+  EXPECT_EQ(PlanFrom("latest", "", {.revision = 1}).status().code(), Code::kInvalidArgument);
+}
+
+TEST_F(PlannerTest, WarnsFirstOfAMemberThatListens) {
+  Store(1);
+  Plan plan = *PlanFrom("latest");
+  plan.snapshot.members.clear();
+  testing::NoResolver resolver;
+  ASSERT_TRUE(RemarkOnListeners(plan, {posix_, resolver, clock_, {}}).ok());
+  EXPECT_EQ(plan.remarks.front().severity, Severity::kWarning);
+  EXPECT_TRUE(
+      plan.remarks.front().found.starts_with("a process listens at " + peer_.endpoint().url));
+}
+
+TEST_F(PlannerTest, NeverWritesOverAnotherPlan) {
+  Store(1);
+  Plan first = *PlanFrom("latest");
+  Plan second = *PlanFrom("latest");
+  const Files::Path path = dir_ / "plan.json";
+  ASSERT_TRUE(PublishPlan(posix_, first, path, clock_.Now()).ok());
+  EXPECT_EQ(PublishPlan(posix_, second, path, clock_.Now()).code(), Code::kAlreadyExists);
+  EXPECT_EQ(LoadPlan(posix_, path)->cluster.id, first.cluster.id);
+}
+
+TEST_F(PlannerTest, AReferenceAcceptsOnlyTheSnapshotOfItsPlan) {
+  const backup::Manifest other = Store(1);
+  const backup::Manifest planned = Store(2);
+  const std::string path = dir_ / "plan.json";
+  ASSERT_TRUE(SavePlan(posix_, path, *PlanFrom("latest", "", {.revision = 3})).ok());
+  EXPECT_EQ(LoadReference({}, Recovery()).status().code(), Code::kInvalidArgument);
+  EXPECT_EQ(LoadReference({path, PathOf(other)}, Recovery()).status().code(),
+            Code::kInvalidArgument);
+  EXPECT_EQ(LoadReference({path, PathOf(planned)}, Recovery())->expected.revision, 3);
+  EXPECT_EQ(LoadReference({"", PathOf(planned)}, Recovery())->expected.revision,
+            testing::kDatabaseRevision);
+}
+
+}  // namespace
+}  // namespace warden::restore

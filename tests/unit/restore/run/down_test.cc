@@ -1,0 +1,97 @@
+// Who is asked whether it is down, and what is said of those that do not tell.
+#include "exporter/restore/run/down.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/unit/restore/run/planned.h"
+#include "tests/unit/support/tcp_port.h"
+
+namespace warden::restore {
+namespace {
+
+using testing::TcpPort;
+
+const std::string kNowhere = "http://255.255.255.255:2380";  // no way there, and no answer
+
+class DownTest : public PlannedTest {
+ protected:
+  PeerTools Tools() { return {.files = disk_, .resolver = resolver_, .clock = now_, .stop = {}}; }
+
+  const SystemClock now_;
+  const TcpPort port_{TcpPort::Kind::kHangs};
+  const TcpPort closed_{TcpPort::Kind::kRefuses};
+  const std::string listens_ = port_.endpoint().url;
+  const std::string refuses_ = closed_.endpoint().url;
+};
+
+TEST_F(DownTest, TellsRefusalSilenceAndNoIdeaApart) {
+  const auto found =
+      AskUrls({listens_, refuses_, kNowhere, "http://a:2380", "unix:///run/x.sock"}, Tools());
+  ASSERT_TRUE(found.ok());
+  EXPECT_EQ(found->answered, std::vector<std::string>{listens_});
+  EXPECT_EQ(found->silent, std::vector<std::string>{kNowhere});
+  ASSERT_EQ(found->unknown.size(), 2U);
+  EXPECT_EQ(found->unknown.front(), "http://a:2380 (a: no such name)");
+  EXPECT_FALSE(found->none());
+  EXPECT_TRUE(AskUrls({refuses_}, Tools())->none());
+}
+
+TEST_F(DownTest, SaysWhatItDoesNotKnow) {
+  struct Case {
+    Listeners listeners;
+    std::string expected;
+  };
+  const Case cases[] = {
+      {{}, ""},
+      {{.answered = {"a"}, .silent = {}, .unknown = {}}, ""},
+      {{.answered = {}, .silent = {"a", "b"}, .unknown = {}}, "no answer from a, b"},
+      {{.answered = {}, .silent = {"a"}, .unknown = {"b (why)"}},
+       "no answer from a; cannot check b (why)"},
+  };
+  for (const Case& each : cases) EXPECT_EQ(DescribeDoubts(each.listeners), each.expected);
+}
+
+// The plan's members and those of the snapshot: a is in both, and x in neither.
+TEST_F(DownTest, AsksEveryMemberButOne) {
+  const auto all = FindListeners(plan_, "", Tools());
+  ASSERT_TRUE(all.ok());
+  std::vector<std::string> expected;
+  for (const std::string name : {"a", "b", "c"}) {
+    expected.push_back("http://" + name + ":2380 (" + name + ": no such name)");
+  }
+  EXPECT_EQ(all->unknown, expected);
+  expected.erase(expected.begin() + 1);
+  EXPECT_EQ(FindListeners(plan_, "b", Tools())->unknown, expected);
+}
+
+TEST_F(DownTest, EndsAtAStop) {
+  std::stop_source stop;
+  stop.request_stop();
+  PeerTools tools = Tools();
+  tools.stop = stop.get_token();
+  EXPECT_EQ(AskUrls({"http://127.0.0.1:2380"}, tools).status().code(), Code::kCancelled);
+}
+
+TEST_F(DownTest, IsRefusedWhileSomebodyHoldsTheDataOrListens) {
+  AddOldData();
+  const auto down = CheckIsDown({refuses_}, kDataDir, Tools());
+  ASSERT_TRUE(down.ok()) << down.status().message();
+  EXPECT_EQ(*down, "no etcd uses /disk/etcd, and no process listens at " + refuses_);
+  const auto doubtful = CheckIsDown({"http://b:2380"}, kDataDir, Tools());
+  ASSERT_TRUE(doubtful.ok());
+  EXPECT_EQ(*doubtful,
+            "no etcd uses /disk/etcd; it is uncertain whether a process listens at the peer URLs: "
+            "cannot check http://b:2380 (b: no such name)");
+  const auto listened = CheckIsDown({refuses_, listens_}, kDataDir, Tools());
+  EXPECT_EQ(listened.status().code(), Code::kFailedPrecondition);
+  EXPECT_NE(listened.status().message().find(listens_), std::string::npos);
+  const auto lock = disk_.Lock(kDataDir / "member" / "snap" / "db");
+  const auto held = CheckIsDown({refuses_}, kDataDir, Tools());
+  EXPECT_EQ(held.status().code(), Code::kFailedPrecondition);
+  EXPECT_NE(held.status().message().find("an etcd uses"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace warden::restore

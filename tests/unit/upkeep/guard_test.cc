@@ -1,0 +1,88 @@
+// Tests when one member of a cluster may be away.
+#include "exporter/upkeep/guard.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+
+#include "tests/unit/support/view_builder.h"
+
+namespace warden::upkeep {
+namespace {
+
+using testing::kMemberIds;
+using testing::MakeList;
+using testing::MakeView;
+
+// "members: ...; quorum: ..." for member 2 of the view.
+std::string ObstaclesIn(const etcd::ClusterView& view, const etcd::MemberList& members) {
+  std::string text;
+  for (const Obstacle& obstacle : FindObstacles(view, members, kMemberIds[2])) {
+    text += (text.empty() ? "" : "; ") + std::string(obstacle.check) + ": " + obstacle.text;
+  }
+  return text;
+}
+
+TEST(Guard, LetsAMemberOfAHealthyClusterGo) {
+  for (const std::string version : {"3.4.23", "3.7.0"}) {
+    EXPECT_EQ(ObstaclesIn(MakeView(3, version), MakeList(3)), "") << version;
+  }
+}
+
+TEST(Guard, NamesWhatIsWrongWithTheOthers) {
+  struct Case {
+    std::string wanted;
+    std::function<void(etcd::ClusterView& view, etcd::MemberList& members)> spoil;
+  };
+  const Case cases[] = {
+      {"m1 (8211f1d0f64f3269) does not answer",
+       [](auto& view, auto&) { testing::FailStatus(view.endpoints[0]); }},
+      {"m1 (8211f1d0f64f3269) is 1001 raft entries behind",
+       [](auto& view, auto&) { view.endpoints[0].status.value->raft_applied_index -= 1001; }},
+      {"m1 (8211f1d0f64f3269) does not work: it has no leader",
+       [](auto& view, auto&) { view.endpoints[0].status.value->leader_id = 0; }},
+      {"8211f1d0f64f3269 was added and has not started yet",
+       [](auto&, auto& members) {
+         std::ranges::find(members, kMemberIds[1], &etcd::Member::id)->name.clear();
+       }},
+      {"m1 (8211f1d0f64f3269) is a learner and joins the cluster",
+       [](auto&, auto& members) {
+         std::ranges::find(members, kMemberIds[1], &etcd::Member::id)->is_learner = true;
+       }},
+      {"versions: an upgrade is in progress: the members run etcd 3.5 and 3.6",
+       [](auto& view, auto&) { view.endpoints[0].status.value->version = "3.5.12"; }},
+      {"versions: a downgrade of the cluster is in progress",
+       [](auto& view, auto&) { view.endpoints[0].status.value->downgrade->enabled = true; }},
+      {"corrupt: the alarm CORRUPT is raised",
+       [](auto& view, auto&) { testing::ReportError(view, "memberID:1 alarm:CORRUPT "); }},
+  };
+  for (const Case& each : cases) {
+    etcd::ClusterView view = MakeView(3, "3.6.4");
+    etcd::MemberList members = MakeList(3);
+    each.spoil(view, members);
+    const std::string found = ObstaclesIn(view, members);
+    EXPECT_NE(found.find(each.wanted), std::string::npos) << each.wanted << "\n" << found;
+  }
+}
+
+// The member itself may be down or behind: it is away already.
+TEST(Guard, DoesNotJudgeTheMemberItself) {
+  etcd::ClusterView view = MakeView(3);
+  testing::FailStatus(view.endpoints[1]);
+  EXPECT_EQ(ObstaclesIn(view, MakeList(3)), "");
+}
+
+TEST(Guard, CountsTheQuorumWithoutTheMember) {
+  EXPECT_EQ(ObstaclesIn(MakeView(2), MakeList(2)),
+            "quorum: the cluster takes no writes without this member: 1 of 2 voters would remain, "
+            "and a quorum is 2");
+  etcd::ClusterView view = MakeView(4);
+  testing::FailStatus(view.endpoints[3]);
+  const std::string found = ObstaclesIn(view, MakeList(4));
+  EXPECT_NE(found.find("2 of 4 voters would remain, and a quorum is 3"), std::string::npos)
+      << found;
+}
+
+}  // namespace
+}  // namespace warden::upkeep

@@ -1,0 +1,84 @@
+// A change of the members must leave the cluster at least as safe, and a refusal must name a way
+// on.
+#include "exporter/upkeep/member_change.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "exporter/upkeep/join.h"
+#include "tests/unit/support/view_builder.h"
+
+namespace warden::upkeep {
+namespace {
+
+using ChangeKind = MemberChange::Kind;
+
+// The members with the numbers in `dead` take no connections.
+Look MakeLook(int count, const std::vector<std::size_t>& dead = {},
+              const std::string& version = "3.4.23") {
+  Look look{.view = testing::MakeView(count, version), .members = testing::MakeList(count)};
+  for (const std::size_t each : dead) {
+    testing::FailStatus(look.view.endpoints.at(each - 1), etcd::Reason::kConnect);
+  }
+  return look;
+}
+
+::testing::AssertionResult IsRefused(const MemberChange& change, const Look& look,
+                                     const std::string& words) {
+  const std::string message = PlanChange(change, look).status().message();
+  if (message.find(words) != std::string::npos) return ::testing::AssertionSuccess();
+  return ::testing::AssertionFailure() << "the refusal is: " << message;
+}
+
+TEST(MemberChange, RemovesAMemberOnlyIfTheClusterStaysAsSafe) {
+  const MemberChange remove{ChangeKind::kRemove, "m3"};
+  EXPECT_TRUE(PlanChange(remove, MakeLook(3, {3})).ok());
+  EXPECT_TRUE(PlanChange(remove, MakeLook(4)).ok());
+  EXPECT_TRUE(IsRefused(remove, MakeLook(3), "--ignore tolerance"));
+  EXPECT_TRUE(PlanChange({ChangeKind::kRemove, "m3", {}, {"tolerance"}}, MakeLook(3)).ok());
+  EXPECT_TRUE(IsRefused({ChangeKind::kRemove, "m3", {}, {"tolerance"}}, MakeLook(3, {2}),
+                        "first remove the members that do not work"));
+  EXPECT_TRUE(IsRefused({ChangeKind::kRemove, "m9"}, MakeLook(3), "its members are"));
+}
+
+TEST(MemberChange, AddsOnlyAMemberThatCanJoin) {
+  const MemberChange add{ChangeKind::kAdd, "m9", {"https://10.0.0.99:2380"}};
+  EXPECT_TRUE(PlanChange(add, MakeLook(3)).ok());
+  EXPECT_TRUE(IsRefused(add, MakeLook(3, {3}), "etcd-warden member remove m3"));
+  EXPECT_TRUE(IsRefused(add, MakeLook(3, {3}, "3.7.0"), "etcd-warden member remove m3"));
+  EXPECT_TRUE(PlanChange(add, MakeLook(4, {3}, "3.7.0")).ok());
+  for (const char* url :
+       {"10.0.0.99:2380", "http://0.0.0.0:2380", "http://localhost:2380", "http://$(id):2380"}) {
+    EXPECT_TRUE(IsRefused({ChangeKind::kAdd, "m9", {url}}, MakeLook(3), "correct --peer-urls"))
+        << url;
+  }
+  EXPECT_TRUE(IsRefused({ChangeKind::kAdd, "m2", add.peer_urls}, MakeLook(3), "the name is taken"));
+  Look alone = MakeLook(1);
+  alone.members.front().peer_urls = {"http://localhost:2380"};
+  EXPECT_TRUE(IsRefused(add, alone, "etcd-warden member update m1"));
+}
+
+TEST(MemberChange, DoesNotRiskTheQuorumForAnAddressOrALeader) {
+  const MemberChange update{ChangeKind::kUpdate, "m2", {"https://10.0.0.99:2380"}};
+  EXPECT_TRUE(PlanChange(update, MakeLook(3, {2})).ok());
+  EXPECT_TRUE(IsRefused(update, MakeLook(3, {3}), "would lose its quorum"));
+  Look moving = MakeLook(3);
+  moving.closed_urls = {update.peer_urls[0]};
+  EXPECT_TRUE(PlanChange(update, moving).ok()) << "the member listens there after its restart";
+  moving.closed_urls.insert(testing::MakeMember(3).peer_urls.front());
+  EXPECT_TRUE(IsRefused(update, moving, "a restart could end the quorum"));
+  EXPECT_TRUE(IsRefused({ChangeKind::kPromote, "m2"}, MakeLook(3, {2}), "does not answer"));
+  EXPECT_TRUE(IsRefused({ChangeKind::kMoveLeader, "m2"}, MakeLook(3, {2}), "does not answer"));
+}
+
+TEST(MemberChange, PassesNoNameOnThatAShellWouldRun) {
+  etcd::MemberList members = {testing::MakeMember(1)};
+  members.front().name = "a`>mark`";
+  EXPECT_EQ(InitialCluster(members, nullptr, "b", {"http://b:1"}),
+            "8211f1d0f64f3269=" + members.front().peer_urls.front() + ",b=http://b:1");
+}
+
+}  // namespace
+}  // namespace warden::upkeep

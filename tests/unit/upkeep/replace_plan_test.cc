@@ -1,0 +1,163 @@
+// Tests what is found to be wrong with a member, and that no good member counts as lost.
+#include "exporter/upkeep/replace_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "exporter/datadir/wal.h"
+#include "tests/unit/support/bolt_builder.h"
+#include "tests/unit/support/memory_files.h"
+#include "tests/unit/support/view_builder.h"
+
+namespace warden::upkeep {
+namespace {
+
+const Files::Path kLostData = "/var/lib/etcd";
+const Files::Path kLostDatabase = kLostData / "member" / "snap" / "db";
+const Files::Path kLostLog = kLostData / "member" / "wal" / datadir::kWalFileName;
+
+// Member 2 does not answer, and its database has the revision 6.
+class ReplacePlanTest : public ::testing::Test {
+ protected:
+  ReplacePlanTest() {
+    testing::FailStatus(view_.endpoints[1], etcd::Reason::kConnect);
+    SetRevision(8);
+    Put(kLostDatabase, testing::BoltFile(testing::EtcdBuckets()).bytes());
+    Put(kLostLog, MakeLog());
+  }
+  // A log that has reached the raft entry of the database, and has no snapshot.
+  static std::string MakeLog() {
+    datadir::NewCluster cluster;
+    cluster.members.resize(100);
+    return datadir::WalBytes(cluster, cluster.members.front(), datadir::Target::k34);
+  }
+  void Put(const Files::Path& path, const std::string& text) {
+    ASSERT_TRUE(files_.MakeDirectories(path.parent_path()).ok());
+    ASSERT_TRUE(WriteAtomically(files_, path, text).ok());
+  }
+  void SetRevision(std::int64_t revision) {
+    for (etcd::EndpointView& endpoint : view_.endpoints) {
+      if (endpoint.status.value) endpoint.status.value->revision = revision;
+    }
+  }
+  Result<Replacement> Find() {
+    const Look look{.view = view_, .members = members_};
+    return FindReplacement(
+        look, {etcd_}, trusts_machine_,
+        {.files = files_,
+         .stop = {},
+         .compare_hashes = [this] { return hashes_; },
+         .wait = wait_,
+         .attest = [](const auto& /*keys*/, auto /*revision*/) { return snapshot::Attestation(); },
+         .is_same_place = std::equal_to<>()});
+  }
+  Fault FaultNow() {
+    const Result<Replacement> found = Find();
+    EXPECT_TRUE(found.ok()) << found.status().message();
+    return found.ok() ? found->fault : Fault::kNone;
+  }
+
+  testing::MemoryFiles files_;
+  bool trusts_machine_ = false;
+  collector::HashCheck hashes_;
+  std::function<bool()> wait_ = [] { return false; };
+  etcd::ClusterView view_ = testing::MakeView(3);
+  etcd::MemberList members_ = testing::MakeList(3);
+  machine::InstalledEtcd etcd_{.source = "etcd.service",
+                               .name = "m2",
+                               .peer_urls = testing::MakeMember(2).peer_urls,
+                               .data_dir = kLostData};
+};
+
+TEST_F(ReplacePlanTest, AStoppedMemberWithGoodDataIsStarted) {
+  EXPECT_EQ(FaultNow(), Fault::kStopped);
+  EXPECT_FALSE(NeedsReplacement(Fault::kStopped));
+}
+
+TEST_F(ReplacePlanTest, DataIsLostWithoutDatabaseOrLog) {
+  ASSERT_TRUE(files_.Remove(kLostLog).ok());
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+  Put(kLostLog, MakeLog());
+  ASSERT_TRUE(files_.Remove(kLostDatabase).ok());
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+}
+
+// After the loss, the kubelet starts etcd again and again.
+TEST_F(ReplacePlanTest, DataIsLostIfEtcdHasBegunAnew) {
+  SetRevision(4242);
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+}
+
+TEST_F(ReplacePlanTest, AnEtcdThatEndsSoonIsJudgedByItsFiles) {
+  SetRevision(4242);
+  Result<std::unique_ptr<FileLock>> running = files_.Lock(kLostDatabase);
+  ASSERT_TRUE(running.ok());
+  EXPECT_EQ(FaultNow(), Fault::kSilent);
+  wait_ = [&running] {
+    *running = nullptr;
+    return true;
+  };
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+}
+
+TEST_F(ReplacePlanTest, DataIsLostIfEtcdServesAnotherCluster) {
+  etcd::EndpointView& own = view_.endpoints[1];
+  own = testing::MakeEndpoint(2, "3.4.23", {testing::MakeMember(2)});
+  own.status.value->cluster_id = testing::kForeignClusterId;
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+}
+
+TEST_F(ReplacePlanTest, TheAddressCountsAndNotTheName) {
+  etcd_.name = "node-2";
+  const Result<Replacement> renamed = Find();
+  ASSERT_TRUE(renamed.ok());
+  EXPECT_EQ(renamed->old_id, testing::MakeMember(2).id);
+  EXPECT_EQ(renamed->fault, Fault::kStopped);
+  etcd_ = {.name = "m2", .peer_urls = {"https://10.9.9.9:2380"}, .data_dir = "/new"};
+  trusts_machine_ = true;
+  EXPECT_EQ(FaultNow(), Fault::kElsewhere);
+  EXPECT_FALSE(NeedsReplacement(Fault::kElsewhere));
+}
+
+TEST_F(ReplacePlanTest, AnEtcdOfAnotherClusterIsNoRemovedMember) {
+  etcd_.name = "other";
+  etcd_.peer_urls = {"https://10.9.9.9:2380"};
+  const Result<Replacement> foreign = Find();
+  EXPECT_EQ(foreign.status().code(), Code::kFailedPrecondition);
+  EXPECT_NE(foreign.status().message().find("belongs to another cluster"), std::string::npos)
+      << foreign.status().message();
+  ASSERT_TRUE(files_.Remove(kLostDatabase).ok());
+  EXPECT_TRUE(Find().status().message().ends_with("add --ignore cluster"));
+  etcd_.initial_cluster = "m1=" + testing::MakeMember(1).peer_urls.front();
+  EXPECT_EQ(FaultNow(), Fault::kRemoved);
+}
+
+TEST_F(ReplacePlanTest, ALogIsDamagedUnlessOnlyItsLastRecordIsTorn) {
+  std::string log = MakeLog();
+  Put(kLostLog, log.substr(0, log.size() - 10));
+  EXPECT_EQ(FaultNow(), Fault::kStopped);
+  log[log.size() / 2] ^= 1;
+  Put(kLostLog, log);
+  EXPECT_EQ(FaultNow(), Fault::kDamaged);
+}
+
+TEST_F(ReplacePlanTest, OnlyHashesSayThatDataIsDifferentOrTheSame) {
+  view_ = testing::MakeView(3);
+  testing::ReportError(view_,
+                       "memberID:" + std::to_string(testing::kMemberIds[2]) + " alarm:CORRUPT ");
+  EXPECT_EQ(FaultNow(), Fault::kUnknown);
+  hashes_.mismatched = {testing::MakeMember(1)};
+  hashes_.agreeing = {testing::kMemberIds[2], testing::kMemberIds[3]};
+  EXPECT_EQ(FaultNow(), Fault::kNone);
+  hashes_.mismatched = {testing::MakeMember(2)};
+  hashes_.agreeing = {testing::kMemberIds[1], testing::kMemberIds[3]};
+  EXPECT_EQ(FaultNow(), Fault::kDifferent);
+  members_ = testing::MakeList(4);
+  EXPECT_EQ(FaultNow(), Fault::kUnknown) << "two of four voters are no majority";
+}
+
+}  // namespace
+}  // namespace warden::upkeep
