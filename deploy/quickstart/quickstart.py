@@ -1,9 +1,12 @@
 """What deploy/quickstart/run starts once etcd-warden is built; see its usage text."""
 
 import argparse
+import json
+import random
 import signal
 import sys
 import time
+from base64 import b64encode
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
@@ -11,7 +14,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any, NoReturn, TypeVar
 
-from lab import keys, ports, templates
+from lab import ports, templates
 from lab.certificates import Certificates
 from lab.etcd import EtcdCluster, Ports
 from lab.exposition import Sample
@@ -20,6 +23,7 @@ from lab.release import SnapshotStatus
 from lab.state import StateDirectory
 from lab.waiting import LabError, wait_until
 from lab.warden import Warden
+from lab.web import request
 
 ALERT = "EtcdMemberUnreachable"
 KEYS, VALUE_BYTES = 500, 1000
@@ -61,8 +65,8 @@ class Stack:
 
     def __init__(self, binary: Path, state: Path, layout: Layout) -> None:
         self.state = state
-        certificates = Certificates.create(state / "pki")
-        self.etcd = EtcdCluster(state / "etcd", Ports.pairs(layout.etcd), certificates)
+        self.certificates = Certificates.create(state / "pki")
+        self.etcd = EtcdCluster(state / "etcd", Ports.pairs(layout.etcd), self.certificates)
         templates.write_token(state / templates.TOKEN_FILE)
         warden_address = f"127.0.0.1:{layout.warden}"
         config = templates.render("warden.yaml", state, endpoints=", ".join(self.etcd.endpoints))
@@ -82,7 +86,7 @@ class Stack:
         say("starting three etcd members with TLS and client certificates")
         running.enter_context(self.etcd)
         say(f"writing {KEYS} keys")
-        keys.fill(self.etcd, KEYS, VALUE_BYTES, prefix="quickstart")
+        self.write_keys()
         say("starting etcd-warden, Prometheus and Alertmanager")
         servers = (self.warden, self.prometheus, self.alertmanager)
         # In this order: Prometheus asks etcd-warden for the members' own metrics.
@@ -95,6 +99,15 @@ class Stack:
             "Prometheus scrapes etcd-warden, which sees three members up, and the members",
             watch=servers,
         )
+
+    def write_keys(self) -> None:
+        url, trust = f"{self.etcd.endpoints[0]}/v3/kv/put", self.certificates.client_context()
+        for number in range(KEYS):
+            pair = {"key": b"quickstart/%06d" % number, "value": random.randbytes(VALUE_BYTES)}
+            body = json.dumps({name: b64encode(data).decode() for name, data in pair.items()})
+            answer = request(url, "POST", body.encode(), timeout=30, trust=trust)
+            if answer.status != 200:
+                raise LabError(f"etcd refused a key: {answer.status} {answer.text[:200]}")
 
     def members_up(self) -> int:
         return len([up for up in self.warden.page().select("member_up") if up.value == 1])

@@ -20,8 +20,8 @@ from support import BINARY, KUBERNETES, ROOT, load
 sys.path.insert(0, str(ROOT / "tests"))
 
 from lab import ports  # noqa: E402
-from lab.etcd import EtcdCluster, Ports  # noqa: E402
 from lab.exposition import Page  # noqa: E402
+from lab.loopback import EtcdCluster, Ports  # noqa: E402
 from lab.process import Process, environment  # noqa: E402
 from lab.waiting import wait_until  # noqa: E402
 from lab.web import request  # noqa: E402

@@ -13,10 +13,10 @@ from support import BINARY, KUBERNETES, Object, load, pod_specs, rendered, tool
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports, basic_auth
 from lab.process import Process
 from lab.waiting import wait_until
-from lab.web import Response, basic_auth, request
+from lab.web import Response, request
 
 USER, PASSWORD = "prometheus", "correct horse"
 PASSWORD_HASH = "$2y$10$At5ffdEld5NokqrmHcyRy.7SLH/T4LIHGFUHRzzwuHWJtlg3Uv.z2"  # htpasswd -nB

@@ -22,10 +22,9 @@ from harness.requested import (
 from harness.support import LabTest, cluster_section, write_config
 
 from lab import keys, ports, templates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, Warden
 from lab.monitoring import Alertmanager
 from lab.waiting import wait_until
-from lab.warden import Warden
 from lab.web import request
 
 PATIENCE = 60.0

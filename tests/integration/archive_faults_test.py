@@ -16,10 +16,9 @@ from harness.stages import put
 from harness.support import THOROUGH
 from harness.versions import for_every_minor
 
-from lab.etcd import EtcdCluster
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 
 TXN_OPERATIONS = 2_000
 MONTH = 30 * 24 * 3_600

@@ -24,10 +24,9 @@ from harness.stages import delete, put
 from harness.support import ROOT, THOROUGH, cluster_section, write_config
 from harness.versions import for_every_minor
 
-from lab.etcd import EtcdCluster
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import LabError, wait_until
-from lab.warden import Warden
 
 HASHER = Path(os.environ.get("WARDEN_HASHER", ROOT / "build/dev/tests/integration/snapshot_hash"))
 MOMENTS = 200 if THOROUGH else 25

@@ -9,8 +9,7 @@ from harness.payload import alert, notification
 from harness.support import LabTest, cluster_section, write_config
 
 from lab import keys, templates
-from lab.etcd import EtcdCluster
-from lab.warden import Warden
+from lab.loopback import EtcdCluster, Warden
 
 PASSWORD = " correct horse "  # its blanks are part of it
 

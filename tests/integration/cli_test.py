@@ -14,7 +14,7 @@ from harness.support import LabTest, cluster_section, write_config
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 
 GOOD, FAILED, USAGE = 0, 1, 2
 

@@ -9,8 +9,8 @@ from typing import Any
 from harness.copies import CopiesTest, Manifest
 from harness.destinations import AgeKey, RcloneServe, Server, write_sections
 
+from lab.loopback import Warden
 from lab.release import SnapshotStatus
-from lab.warden import Warden
 from lab.web import get_json
 
 KEEP_ONE = {"keep_verified_min": 1, "rules": [{"keep_last": 1}]}

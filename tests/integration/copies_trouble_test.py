@@ -19,8 +19,8 @@ from harness.destinations import (
 )
 from harness.support import WardenThatEndsWell, sha256_of
 
+from lab.loopback import Command
 from lab.waiting import LabError, wait_until
-from lab.warden import Command
 from lab.web import request
 
 ENOUGH = 1_000_000  # bytes that are in the middle of a copy

@@ -18,7 +18,7 @@ from harness.support import BINARY, LabTest
 
 # isort: split
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.process import Process, environment
 from lab.waiting import wait_until
 

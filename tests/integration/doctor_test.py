@@ -10,7 +10,7 @@ from typing import Any
 from harness.support import LabTest, cluster_section, write_config
 
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.process import environment
 
 GOOD, FAILED, USAGE, WARNED = 0, 1, 2, 3

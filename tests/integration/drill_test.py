@@ -16,12 +16,11 @@ from harness.stages import delete, put
 from harness.support import BINARY, LabTest, cluster_section, etcd_release, write_config
 from harness.versions import MINORS, VersionTest, for_every_minor
 
-from lab.etcd import EtcdCluster
 from lab.keys import Gateway
+from lab.loopback import Command, EtcdCluster
 from lab.process import environment
 from lab.release import INSTALLED
 from lab.waiting import wait_until
-from lab.warden import Command
 
 PASSWORD = "correct horse"
 KEYS = 80

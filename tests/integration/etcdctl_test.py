@@ -12,7 +12,7 @@ from harness.versions import VersionTest, for_every_minor
 
 # isort: split
 from lab import keys, ports
-from lab.etcd import Ports
+from lab.loopback import Ports
 from lab.waiting import LabError
 
 # A request of etcdctl can add a raft entry, and each call takes its own time.

@@ -11,7 +11,7 @@ from harness.support import BINARY, LabTest, WardenThatEndsWell, cluster_section
 
 # isort: split
 from lab import keys
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.process import environment
 
 GOOD, USAGE = 0, 2

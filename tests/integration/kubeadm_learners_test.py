@@ -11,7 +11,7 @@ from harness.restores import place_flags
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.waiting import wait_until
 
 

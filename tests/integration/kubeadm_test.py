@@ -18,7 +18,7 @@ from harness.support import BINARY, sha256_of
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import Process, environment
 from lab.waiting import wait_until
 

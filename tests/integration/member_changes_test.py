@@ -12,8 +12,8 @@ from harness.versions import VersionTest, for_every_minor
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdMember, Ports
 from lab.keys import Gateway
+from lab.loopback import EtcdMember, Ports
 from lab.waiting import LabError, wait_until
 from lab.web import request
 

@@ -20,8 +20,8 @@ from harness.writers import Writer
 # isort: split
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import Ports
 from lab.keys import Gateway
+from lab.loopback import Ports
 from lab.process import environment
 from lab.waiting import wait_until
 from lab.web import request

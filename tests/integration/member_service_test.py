@@ -17,7 +17,7 @@ from harness.versions import VersionTest
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import environment
 from lab.waiting import LabError
 

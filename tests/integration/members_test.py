@@ -13,10 +13,9 @@ from harness.support import BINARY, cluster_section, write_config
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdMember, Ports
+from lab.loopback import Command, EtcdMember, Ports
 from lab.release import SnapshotStatus
 from lab.waiting import wait_until
-from lab.warden import Command
 from harness.restores import RestoreTest, place_flags
 from harness.versions import PATCHES, for_every_minor
 

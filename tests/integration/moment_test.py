@@ -13,8 +13,8 @@ from harness.stages import delete, put
 from harness.versions import for_every_minor
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, Ports
 
 KEYS = 60
 STEPS = 300

@@ -25,9 +25,9 @@ from harness.payload import alert, notification
 from harness.support import BINARY, THOROUGH, LabTest, WardenThatEndsWell, cluster_section, write_config
 
 from lab import keys, templates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, basic_auth
 from lab.waiting import wait_until
-from lab.web import basic_auth, request
+from lab.web import request
 
 USER, PASSWORD = "alice", "wonder"
 HASH = "$2b$04$abcdefghijklmnopqrstuuetGRvO6QNMBbbIoo5tpQkbPXg26U9Qu"

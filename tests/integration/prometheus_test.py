@@ -11,10 +11,10 @@ from harness.support import BINARY, LabTest, WardenThatEndsWell, cluster_section
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, basic_auth
 from lab.monitoring import Prometheus
 from lab.waiting import wait_until
-from lab.web import Response, basic_auth, request
+from lab.web import Response, request
 
 USER, PASSWORD = "prometheus", "correct horse"
 PASSWORD_HASH = "$2y$10$At5ffdEld5NokqrmHcyRy.7SLH/T4LIHGFUHRzzwuHWJtlg3Uv.z2"  # htpasswd -nB

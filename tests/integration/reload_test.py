@@ -11,10 +11,9 @@ from typing import Any, Self
 
 from harness.support import LabTest, cluster_section, write_config
 
-from lab.etcd import EtcdCluster
 from lab.exposition import Page
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 from lab.web import request
 
 PASSWORD = "correct horse"

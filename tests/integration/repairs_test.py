@@ -20,8 +20,8 @@ from member_service_test import Machine
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdMember, Ports
 from lab.keys import Gateway
+from lab.loopback import EtcdMember, Ports
 from lab.process import environment
 from lab.waiting import wait_until
 

@@ -14,9 +14,8 @@ from harness.requested import Job, files_in, ids, wait_for_end, wait_for_rest
 from harness.support import LabTest, cluster_section, sha256_of, write_config
 
 from lab import keys, ports, templates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 from lab.web import Response, get_json, request
 
 GOOD, FAILED, USAGE = 0, 1, 2

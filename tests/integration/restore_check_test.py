@@ -15,8 +15,8 @@ from harness.support import BINARY
 from harness.versions import for_every_minor
 
 from lab import ports
-from lab.etcd import Ports
 from lab.keys import Gateway
+from lab.loopback import Ports
 from lab.process import environment
 
 KEYS, LEASES, BUMP = 60, 3, 1_000_000

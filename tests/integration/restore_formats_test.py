@@ -14,7 +14,7 @@ from harness.support import BINARY
 from harness.versions import VersionTest, for_every_minor
 
 from lab import ports, web
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import environment
 from lab.waiting import LabError
 

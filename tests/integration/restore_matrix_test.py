@@ -15,8 +15,8 @@ from harness.support import etcd_release
 from harness.versions import MINORS, for_every_minor, minor_of
 
 from lab import ports, web
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, Ports
 from lab.waiting import wait_until
 
 KEYS = 500

@@ -17,7 +17,7 @@ from harness.restores import ask, place_flags, tool_of, tree_of
 from harness.support import BINARY
 
 from lab import ports
-from lab.etcd import Ports
+from lab.loopback import Ports
 from lab.process import environment
 from lab.waiting import wait_until
 

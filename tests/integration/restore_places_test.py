@@ -12,7 +12,7 @@ from pathlib import Path
 from harness.support import BINARY
 
 # isort: split
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.waiting import wait_until
 from harness.restores import Namespace, RestoreTest, ask, tree_of
 

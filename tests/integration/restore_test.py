@@ -30,12 +30,11 @@ from harness.versions import MINORS, for_every_minor
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, EtcdMember, Ports
 from lab.keys import Gateway
+from lab.loopback import Command, EtcdCluster, EtcdMember, Ports
 from lab.process import Process, environment
 from lab.release import Release
 from lab.waiting import LabError, wait_until
-from lab.warden import Command
 
 KEYS = 100_000 if THOROUGH else 10_000
 TXN_MAX = 1_000  # operations; etcd is told to take so many

@@ -10,8 +10,8 @@ from typing import Any
 from harness.support import cluster_section, write_config
 
 # isort: split
-from lab.etcd import EtcdCluster
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster
 from harness.restores import RestoreTest, place_flags, read_all
 from harness.stages import put
 from harness.versions import for_every_minor

@@ -13,8 +13,8 @@ from harness.stages import delete, put
 from harness.support import BINARY
 from harness.versions import VersionTest, for_every_minor
 
-from lab.etcd import EtcdCluster
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster
 from lab.process import environment
 
 REWRITER = Path(

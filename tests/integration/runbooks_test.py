@@ -17,11 +17,10 @@ from harness.support import BINARY, LabTest, cluster_section, etcd_release, writ
 
 from lab import keys, ports, templates
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, EtcdMember, Ports
+from lab.loopback import EtcdCluster, EtcdMember, Ports, Warden
 from lab.monitoring import Alertmanager, Prometheus
 from lab.process import environment
 from lab.waiting import LabError, wait_until
-from lab.warden import Warden
 
 # What is typed elsewhere, and what happens to be missing.
 NOT_HERE = [*OF_A_MACHINE, *OF_KUBERNETES]

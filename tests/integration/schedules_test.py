@@ -12,10 +12,9 @@ from harness.requested import Job, files_in, ids, wait_for_end
 from harness.support import LabTest, cluster_section, write_config
 
 from lab import keys, templates
-from lab.etcd import EtcdCluster
 from lab.exposition import Page
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 
 PATIENCE = 60.0
 # Gauges that say when it was or what is free now, and not what there is.

@@ -12,8 +12,8 @@ from harness.watched import WatchedTest
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdMember
 from lab.exposition import Page
+from lab.loopback import EtcdMember
 from lab.waiting import wait_until
 
 BUDGET = 5.0

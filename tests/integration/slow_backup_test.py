@@ -13,8 +13,8 @@ from harness.versions import VersionTest, for_every_minor
 
 # isort: split
 from lab import keys
+from lab.loopback import Warden
 from lab.waiting import LabError, wait_until
-from lab.warden import Warden
 
 MEGABYTE = 1_000_000
 # At this speed, gRPC and the kernel receive some megabytes in advance; then the member has to wait.

@@ -17,7 +17,7 @@ from harness.support import BINARY, LabTest, cluster_section, sha256_of, write_c
 
 # isort: split
 from lab import keys, ports
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.process import Process, environment
 from lab.waiting import wait_until
 

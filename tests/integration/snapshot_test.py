@@ -7,7 +7,7 @@ from pathlib import Path
 from harness.support import THOROUGH, LabTest, cluster_section, sha256_of, write_config
 
 from lab import keys, ports
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.release import SnapshotStatus
 
 SMALL_KEYS, SMALL_BYTES = 500, 1_000

@@ -13,8 +13,8 @@ from harness.walk_load import Client
 
 # isort: split
 from lab import templates
+from lab.loopback import Warden
 from lab.waiting import LabError, wait_until
-from lab.warden import Warden
 
 QUOTA = 32 * 1024 * 1024
 EVENT = b"e" * 60_000

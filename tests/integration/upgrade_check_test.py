@@ -14,7 +14,7 @@ from harness.versions import VersionTest
 
 # isort: split
 from lab import ports
-from lab.etcd import Ports
+from lab.loopback import Ports
 from lab.waiting import wait_until
 
 SUBJECT = "upgrade to etcd 3.6"

@@ -17,8 +17,8 @@ from harness.stages import put
 from harness.versions import VersionTest, for_every_minor
 
 from lab import keys, ports
-from lab.etcd import Ports
 from lab.keys import Gateway
+from lab.loopback import Ports
 from lab.release import SnapshotStatus
 
 SAVES = 10

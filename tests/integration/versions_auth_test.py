@@ -11,8 +11,8 @@ from harness.support import cluster_section, write_config
 from harness.versions import VersionTest, for_every_minor
 
 from lab.exposition import Page
+from lab.loopback import Warden
 from lab.release import SnapshotStatus
-from lab.warden import Warden
 
 PASSWORD = "correct horse"
 LOGINS = 10

@@ -11,10 +11,9 @@ from harness.versions import MINORS, VersionTest, for_every_minor
 
 from lab import keys, ports, web
 from lab.certificates import Certificates
-from lab.etcd import EtcdMember, Ports
+from lab.loopback import EtcdMember, Ports, Warden
 from lab.release import SnapshotStatus
 from lab.waiting import LabError, wait_until
-from lab.warden import Warden
 
 MEBIBYTE = 1 << 20
 BUDGET = 2.0

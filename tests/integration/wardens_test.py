@@ -13,7 +13,7 @@ from pathlib import Path
 
 from harness.support import LabTest, cluster_section, write_config
 
-from lab.warden import Warden
+from lab.loopback import Warden
 
 TICKS = int(os.environ.get("WARDEN_TICKS", "10"))
 EVERY = 2

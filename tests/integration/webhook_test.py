@@ -10,9 +10,8 @@ from harness.payload import alert, from_grafana, notification
 from harness.support import LabTest, cluster_section, write_config
 
 from lab import keys, templates
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 from lab.web import Response, request
 
 RULES = [

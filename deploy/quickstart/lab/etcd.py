@@ -1,7 +1,6 @@
 """etcd clusters on loopback."""
 
 import json
-import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,8 +12,6 @@ from lab.release import INSTALLED, Release
 from lab.waiting import wait_until
 
 START_TIMEOUT = 60.0
-# Flags for every member; the flags of a cluster override them. tests/run sets the variable.
-COMMON_FLAGS = os.environ.get("LAB_ETCD_FLAGS", "").split()
 
 
 @dataclass(frozen=True)
@@ -48,17 +45,9 @@ class EtcdMember(Process):
             f"--initial-advertise-peer-urls={self.peer_url}",
             "--logger=zap",
             "--log-outputs=stderr",
-            "--bcrypt-cost=4",  # throw-away passwords; the default makes each login slow
             *(_tls_flags(cluster.certificates) if cluster.certificates else []),
-            *COMMON_FLAGS,
             *flags,
         ]
-
-    def change_release(self, release: Release) -> None:
-        """Restarts the member with that version's server."""
-        self.kill()
-        self.argv[0] = release.server
-        self.start()
 
 
 def _tls_flags(certificates: Certificates) -> list[str]:
@@ -77,9 +66,10 @@ def _tls_flags(certificates: Certificates) -> list[str]:
 class EtcdCluster:
     """Members `etcd-1`, `etcd-2`, ...; with certificates every URL is TLS with client certificates.
 
-    As a context manager it is started, and stopped at the end. `added` are the members that joined
-    later, or were only announced so far.
+    As a context manager it is started, and stopped at the end.
     """
+
+    member_type = EtcdMember
 
     def __init__(
         self,
@@ -92,11 +82,10 @@ class EtcdCluster:
         self.directory = directory
         self.certificates = certificates
         self.release = release
-        self.user: str | None = None  # "name:password", once etcd asks for it
         self.members = [
-            EtcdMember(self, f"etcd-{number}", pair, flags) for number, pair in enumerate(ports, 1)
+            self.member_type(self, f"etcd-{number}", pair, flags)
+            for number, pair in enumerate(ports, 1)
         ]
-        self.added: list[EtcdMember] = []
         self._topology = ",".join(f"{member.name}={member.peer_url}" for member in self.members)
         self._token = f"lab-{ports[0].peer}"
         for member in self.members:
@@ -121,29 +110,18 @@ class EtcdCluster:
     def endpoints(self) -> list[str]:
         return [member.client_url for member in self.members]
 
+    @property
+    def every_member(self) -> list[EtcdMember]:
+        return self.members
+
     def start(self) -> None:
         for member in self.members:
             member.start()
 
     def stop(self) -> None:
         # Killed: a leader that is asked politely spends seconds on handing over what nobody needs.
-        for member in [*self.members, *self.added]:
+        for member in self.every_member:
             member.kill()
-
-    def add_member(self, name: str, ports: Ports, learner: bool = False) -> EtcdMember:
-        """Announces one more member, which joins when it is started; start it before the next."""
-        member = EtcdMember(self, name, ports, ["--initial-cluster-state=existing"])
-        role = ["--learner"] if learner else []
-        arguments = ["member", "add", name, f"--peer-urls={member.peer_url}", *role]
-        # etcd refuses until all members have been connected for five seconds.
-        wait_until(
-            lambda: self.etcdctl(*arguments), START_TIMEOUT, f"{name} is added", self.members, 0.5
-        )
-        known = [*self.members, *self.added, member]
-        topology = ",".join(f"{each.name}={each.peer_url}" for each in known)
-        member.argv.append(f"--initial-cluster={topology}")
-        self.added.append(member)
-        return member
 
     def wait_healthy(self, timeout: float = START_TIMEOUT) -> None:
         """Until every member answers a linearizable read."""
@@ -167,14 +145,11 @@ class EtcdCluster:
                 f"--cert={self.certificates.client_cert}",
                 f"--key={self.certificates.client_key}",
             ]
-        if self.user:
-            flags.append(f"--user={self.user}")
         return flags
 
     def status(self, members: Sequence[EtcdMember] | None = None) -> dict[str, dict[str, Any]]:
         """etcdctl's `endpoint status` of these members, or of all that run, by their names."""
-        every = [*self.members, *self.added]
-        asked = members or [member for member in every if member.running]
+        asked = members or [member for member in self.every_member if member.running]
         names = {member.client_url: member.name for member in asked}
         answer = self.etcdctl("endpoint", "status", "-w", "json", endpoints=list(names))
         statuses = {names[entry["Endpoint"]]: entry["Status"] for entry in json.loads(answer)}
@@ -189,7 +164,7 @@ class EtcdCluster:
         def find() -> EtcdMember | None:
             for name, status in self.status(members).items():
                 if status["leader"] == status["header"]["member_id"]:
-                    return next(each for each in (*self.members, *self.added) if each.name == name)
+                    return next(each for each in self.every_member if each.name == name)
             return None
 
         return wait_until(find, START_TIMEOUT, "a member says that it is the leader")
@@ -197,16 +172,3 @@ class EtcdCluster:
     def follower(self) -> EtcdMember:
         leader = self.leader()
         return next(member for member in self.members if member.running and member is not leader)
-
-    def restore(self, snapshot: Path, members: Sequence[EtcdMember] | None = None) -> None:
-        """Gives these members, or all, the data of a snapshot, before the first start."""
-        for member in members or self.members:
-            self.release.snapshot(
-                "restore", snapshot,
-                f"--name={member.name}",
-                f"--data-dir={member.data}",
-                f"--initial-cluster={self._topology}",
-                f"--initial-cluster-token={self._token}",
-                f"--initial-advertise-peer-urls={member.peer_url}",
-                timeout=300,
-            )  # fmt: skip

@@ -2,7 +2,7 @@
 
 import json
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -28,15 +28,6 @@ class Command:
         command = [str(self.binary), *map(str, arguments)]
         return subprocess.run(
             command, capture_output=True, text=True, timeout=timeout, env=environment(), check=False
-        )
-
-    def run_binary(
-        self, *arguments: str | bytes | Path, timeout: float = 60.0
-    ) -> subprocess.CompletedProcess[bytes]:
-        """The same for arguments, or output, that are no text."""
-        command = [str(self.binary), *arguments]
-        return subprocess.run(
-            command, capture_output=True, timeout=timeout, env=environment(), check=False
         )
 
     def output(self, *arguments: str | Path, timeout: float = 60.0) -> str:
@@ -93,15 +84,6 @@ class Warden(Process):
         if answer.status != 200:
             raise LabError(f"GET /metrics: {answer.status} {answer.text[:200]}")
         return Page(answer.text)
-
-    def post_webhook(
-        self, body: bytes | Mapping[str, Any], token: str | None = None, timeout: float = 30
-    ) -> Response:
-        headers = {"Content-Type": "application/json"}
-        if token is not None:
-            headers["Authorization"] = f"Bearer {token}"
-        data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        return request(f"{self.url}/api/v1/alerts/webhook", "POST", data, headers, timeout)
 
     def jobs(self) -> list[dict[str, Any]]:
         """Every job it knows, newest first."""

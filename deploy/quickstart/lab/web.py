@@ -1,6 +1,5 @@
 """HTTP to a server on loopback: no proxies, no redirects, no exceptions for error codes."""
 
-import base64
 import http.client
 import json
 import ssl
@@ -54,11 +53,6 @@ def request(
         raise OSError(f"{method} {url}: {error!r}") from error
     finally:
         connection.close()
-
-
-def basic_auth(user: str, password: str) -> dict[str, str]:
-    """The header by which a client names itself."""
-    return {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
 
 
 def get_json(url: str) -> Any:

@@ -14,7 +14,7 @@ from pages import ROOT, Page, every_page
 sys.path.insert(0, str(ROOT / "tests"))
 
 from lab import ports
-from lab.warden import Warden
+from lab.loopback import Warden
 from lab.web import request
 
 CONFIG = """

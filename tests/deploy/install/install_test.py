@@ -14,8 +14,7 @@ REPOSITORY = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(REPOSITORY / each) for each in ("tests/integration", "tests")]
 
 from lab import ports
-from lab.etcd import EtcdCluster
-from lab.warden import Warden
+from lab.loopback import EtcdCluster, Warden
 from harness.support import BINARY, ROOT, LabTest, cluster_section, write_config
 
 INSTALLED = [

@@ -6,9 +6,8 @@ from typing import Any
 from harness.support import cluster_section, write_config
 from harness.versions import VersionTest
 
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 
 # Elections within a fraction of a second: nothing here is about time.
 FLAGS = ("--heartbeat-interval=50", "--election-timeout=500")

@@ -13,10 +13,9 @@ from harness.destinations import AgeKey, Server, open_copy
 from harness.support import LabTest, cluster_section, sha256_of, write_config
 
 from lab import keys, ports
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import Command, EtcdCluster, Ports, Warden
 from lab.release import SnapshotStatus
 from lab.waiting import wait_until
-from lab.warden import Command, Warden
 
 GOOD, FAILED, USAGE = 0, 1, 2
 KEYS, VALUE_BYTES = 120, 32_000  # about 4 MB: large enough to be cut in the middle

@@ -13,7 +13,7 @@ from harness.walk_stack import HURRIED, generate_rules, write_alertmanager, writ
 # isort: split
 from lab import keys, ports, templates
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.monitoring import Alertmanager, Prometheus
 from lab.waiting import LabError, wait_until
 from lab.web import request

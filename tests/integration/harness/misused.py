@@ -14,8 +14,8 @@ from harness.stages import put
 from harness.support import BINARY
 
 from lab import ports
-from lab.etcd import Ports
 from lab.keys import Gateway
+from lab.loopback import Ports
 
 WAL_KEPT = 1 << 20  # of the 64 MB that etcd reserves
 LOCK = "etcd-1.restore.lock"

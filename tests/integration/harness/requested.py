@@ -8,8 +8,8 @@ from typing import Any
 
 from harness import support  # noqa: F401  it knows where the laboratory is
 
+from lab.loopback import Warden
 from lab.waiting import wait_until
-from lab.warden import Warden
 
 JOB_ENDED = ("succeeded", "failed", "skipped")
 

@@ -12,7 +12,7 @@ from typing import Any, Self
 from harness.support import content_digest
 from harness.versions import VersionTest
 
-from lab.etcd import EtcdCluster, EtcdMember
+from lab.loopback import EtcdCluster, EtcdMember
 from lab.process import Process, environment
 from lab.release import Release
 from lab.waiting import LabError, wait_until

@@ -13,10 +13,9 @@ from harness.support import BINARY
 from harness.versions import VersionTest
 
 from lab import ports, web
-from lab.etcd import EtcdMember, Ports
 from lab.keys import Gateway
+from lab.loopback import Command, EtcdMember, Ports
 from lab.waiting import LabError, wait_until
-from lab.warden import Command
 
 PASSWORD = "correct horse"
 CERTIFICATE_USER = "etcd-warden"  # whom etcd takes the client's certificate for

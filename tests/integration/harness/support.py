@@ -17,12 +17,11 @@ sys.path.insert(0, str(ROOT / "tests"))
 
 from lab import ports  # noqa: E402
 from lab.certificates import Certificates  # noqa: E402
-from lab.etcd import EtcdCluster, Ports  # noqa: E402
 from lab.exposition import Page  # noqa: E402
+from lab.loopback import Command, EtcdCluster, Ports, Warden  # noqa: E402
 from lab.process import environment  # noqa: E402
 from lab.release import INSTALLED, Release, SnapshotStatus  # noqa: E402
 from lab.state import StateDirectory  # noqa: E402
-from lab.warden import Command, Warden  # noqa: E402
 
 # Large databases, and everything that can go wrong, where otherwise smaller ones and a part will do:
 # set by `tests/run --thorough`.

@@ -10,8 +10,8 @@ from typing import Self
 
 from harness import support  # noqa: F401  it knows where the laboratory is
 
-from lab.etcd import EtcdCluster, EtcdMember
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, EtcdMember
 from lab.waiting import LabError
 
 KEYS = 50

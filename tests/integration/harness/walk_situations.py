@@ -10,7 +10,7 @@ from harness.walk_load import Client
 from harness.walk_stack import BASE_PREFIX, CLUSTER, Stack
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.waiting import LabError, wait_until
 
 ANY = 0  # as a number of alerts: one or more

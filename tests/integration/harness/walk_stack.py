@@ -20,7 +20,7 @@ from harness.versions import MINORS
 
 from lab import keys, ports, templates
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.monitoring import Alertmanager, Prometheus
 from lab.release import INSTALLED, Release
 from lab.waiting import LabError, wait_until

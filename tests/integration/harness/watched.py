@@ -6,9 +6,8 @@ from typing import Any
 
 from harness.support import LabTest, cluster_section, write_config
 
-from lab.etcd import EtcdCluster
 from lab.exposition import Page
-from lab.warden import Warden
+from lab.loopback import EtcdCluster, Warden
 
 Statuses = Mapping[str, Mapping[str, Any]]  # etcdctl's `endpoint status` by member name
 

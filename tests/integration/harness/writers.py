@@ -8,7 +8,7 @@ from typing import Self
 from harness.walk_load import Client
 
 # isort: split
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.waiting import LabError
 
 

@@ -19,8 +19,8 @@ from laboratory import TOOLS, Laboratory, WarmWarden
 from measure import Row, Times, get, interleave, peak_resident_bytes, processor_seconds, ratio
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway, fill
+from lab.loopback import EtcdCluster, Ports
 from lab.waiting import LabError
 
 DAY = 24 * 3600

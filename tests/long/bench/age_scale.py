@@ -14,8 +14,8 @@ from laboratory import Laboratory
 from measure import Row, processor_seconds
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway
+from lab.loopback import EtcdCluster, Ports
 from lab.waiting import wait_until
 
 BATCH = 2_000

@@ -19,12 +19,11 @@ from harness.support import BINARY, cluster_section, etcd_release
 from writer import Writer, node_lease, pod
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import count_keys
+from lab.loopback import Command, EtcdCluster, Ports
 from lab.process import Process
 from lab.release import INSTALLED, Release
 from lab.waiting import LabError, wait_until
-from lab.warden import Command
 
 RATE = 1_000  # puts a second
 QUIET_RATE = 50

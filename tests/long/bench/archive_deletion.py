@@ -9,8 +9,8 @@ from measure import Row, peak_resident_bytes, processor_seconds
 from proof import MEGABYTE
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
 from lab.keys import Gateway, count_keys
+from lab.loopback import EtcdCluster, Ports
 from lab.process import Process
 from lab.waiting import LabError, wait_until
 

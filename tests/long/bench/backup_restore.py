@@ -8,7 +8,7 @@ from pathlib import Path
 from proof import Timed
 from harness.support import ROOT
 
-from lab.etcd import EtcdCluster
+from lab.loopback import EtcdCluster
 from lab.process import Process
 from lab.waiting import wait_until
 

@@ -12,8 +12,8 @@ from laboratory import Laboratory
 from measure import Row, interleave, ratio
 from proof import Timed
 
+from lab.loopback import Command
 from lab.waiting import LabError
-from lab.warden import Command
 
 RATE = 100
 FIRST_REVISION = 1_000_000

@@ -12,10 +12,9 @@ from harness.support import BINARY, write_config
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports, Warden
 from lab.state import StateDirectory
 from lab.waiting import wait_until
-from lab.warden import Warden
 from lab.web import request
 
 TOOLS = BINARY.parent / "tests/long/bench"

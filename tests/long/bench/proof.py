@@ -14,7 +14,7 @@ from measure import MemoryPeak, Row, Times, Tool, interleave, ratio
 from harness.support import BINARY, etcd_release
 
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.process import environment
 from lab.release import INSTALLED, Release
 from lab.waiting import LabError

@@ -8,8 +8,8 @@ from measure import Row, Times, interleave, ratio
 from proof import MEGABYTE, Subject, Timed, newest_release
 from harness.support import BINARY
 
+from lab.loopback import Command
 from lab.release import INSTALLED, Release
-from lab.warden import Command
 
 MEMORY_MB = 64
 MEMBER = "etcd-1"

@@ -9,7 +9,7 @@ from harness.payload import alert, notification
 from harness.support import cluster_section
 
 from lab import keys, ports, templates
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 from lab.release import INSTALLED
 from lab.waiting import LabError
 from lab.warden import JOB_ENDED

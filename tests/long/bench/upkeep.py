@@ -9,7 +9,7 @@ from harness.support import BINARY
 
 # isort: split
 from lab import ports
-from lab.etcd import EtcdCluster, Ports
+from lab.loopback import EtcdCluster, Ports
 
 MEGABYTES = 800  # with free pages, a file of about 1 GB
 

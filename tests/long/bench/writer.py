@@ -10,7 +10,7 @@ import time
 from base64 import b64encode
 from collections.abc import Callable, Sequence
 
-from lab.etcd import EtcdCluster, EtcdMember
+from lab.loopback import EtcdCluster, EtcdMember
 from lab.waiting import LabError
 
 CONNECTIONS = 32

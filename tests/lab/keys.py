@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from lab.etcd import EtcdCluster, EtcdMember
+from lab.loopback import EtcdCluster, EtcdMember
 from lab.waiting import LabError
 
 WRITERS = 4
