@@ -1,4 +1,4 @@
-# The part of other releases of Debian that every machine can test. tests/deploy/systems/run tests the rest.
+# The part of other releases of Debian that every machine can test. `tests/run --system` tests the rest.
 
 add_test(NAME systems.civetweb_source
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/civetweb_source_test.py --verbose)

@@ -1,4 +1,4 @@
-# The peers and the load of `tests/long/bench/run`, which builds them with the release preset; `tests/run`
+# The peers and the load of `tests/run --bench`, which builds them with the release preset; `tests/run`
 # builds them only with `--thorough` or `-R`.
 add_executable(fleet fleet.cc)
 add_executable(fleet_calls fleet_calls.cc)

@@ -78,7 +78,7 @@ def run(names: list[str], short: bool) -> list[Row]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="tests/long/bench/run")
+    parser = argparse.ArgumentParser(prog="tests/run --bench")
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(BENCHMARKS))
     parser.add_argument("--short", action="store_true")
     parser.add_argument("--check", action="store_true")
@@ -92,7 +92,7 @@ def main() -> int:
     try:
         rows = run(options.names or list(BENCHMARKS), options.short)
     except LabError as error:
-        print(f"tests/long/bench/run: {error}", file=sys.stderr)
+        print(f"tests/run --bench: {error}", file=sys.stderr)
         return 1
     print_table(rows)
     print(f"{os.cpu_count()} processors; load {load:.1f} before, {os.getloadavg()[0]:.1f} after")
