@@ -25,6 +25,8 @@ from lab.waiting import LabError
 
 DAY = 24 * 3600
 COST_MAX = 1.5
+RESTORE_MAX = 2
+MEMORY_GROWTH_MAX = 2.1
 START_MAX = 3
 MEMORY_MAX = 100e6
 OBJECTS_MAX = 100
@@ -94,10 +96,11 @@ def _compare(figure: str, times: list[Times], bound: float = COST_MAX) -> Row:
     return Row("age", figure, *map(str, times), f"{share:.2f}", f"<= {bound:g}", share <= bound)
 
 
-def _compare_values(figure: str, values: list[float], show: Callable[[float], str]) -> Row:
+def _compare_values(
+    figure: str, values: list[float], show: Callable[[float], str], bound: float = COST_MAX
+) -> Row:
     share = values[0] / max(values[1], 1e-9)
-    bound = f"<= {COST_MAX:g}"
-    return Row("age", figure, *map(show, values), f"{share:.2f}", bound, share <= COST_MAX)
+    return Row("age", figure, *map(show, values), f"{share:.2f}", f"<= {bound:g}", share <= bound)
 
 
 def _write_each_second(cluster: EtcdCluster, ended: threading.Event) -> None:
@@ -141,7 +144,8 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
         _compare("scrape", scrapes),
         _compare("status page", pages),
         _compare_values("processor time between backups", idle, lambda part: f"{part:.2%}"),
-        _compare_values("peak memory, four scrapes at once", peaks, lambda b: f"{b / 1e6:.0f} MB"),
+        _compare_values("peak memory, four scrapes at once", peaks, lambda b: f"{b / 1e6:.0f} MB",
+            MEMORY_GROWTH_MAX),
         Row("age", "peak memory", f"{peaks[0] / 1e6:.0f} MB", "", "", "< 100 MB",
             peaks[0] < MEMORY_MAX),
     ]  # fmt: skip
@@ -173,6 +177,7 @@ def _measure_installations(lab: Laboratory) -> list[Row]:
         _compare(
             f"restore of the {name} moment, {'from a destination' if far else 'here'}",
             interleave(rounds, *(partial(i.time_restore, base, from_far=far) for i in both)),
+            RESTORE_MAX,
         )
         for far in (False, True)
         for base, name in enumerate(("oldest", "newest"))

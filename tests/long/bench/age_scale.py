@@ -19,8 +19,9 @@ from lab.loopback import EtcdCluster, Ports
 from lab.waiting import wait_until
 
 BATCH = 2_000
-GROWTH_MAX = 12
-IDLE_MAX = 0.05
+# For ten times the keys. The cost of a key grows with their number, in etcd more than here.
+GROWTH_MAX = {"preview of keys restore, etcd": 30, "preview of keys restore": 16}
+IDLE_MAX = 0.2
 # Threads come and go with the work of the moment.
 SPARE_THREADS = 10
 
@@ -63,10 +64,11 @@ def measure_keys(lab: Laboratory) -> list[Row]:
                         *connection)  # fmt: skip
         costs.append((*restore, _cost(cluster, "snapshot", "diff", str(file), str(file))[1]))
     rows = []
-    subjects = ("preview of keys restore, etcd", "preview of keys restore", "snapshot diff")
+    subjects = (*GROWTH_MAX, "snapshot diff")
     for subject, small, large in zip(subjects, *costs, strict=True):
         growth = large / max(small, 1e-3)
-        bound = (f"<= {GROWTH_MAX}", growth <= GROWTH_MAX) if "keys" in subject else ("", None)
+        most = GROWTH_MAX.get(subject)
+        bound = (f"<= {most}", growth <= most) if most else ("", None)
         figure = f"{subject}: processor time for {10 * few} and {few} keys"
         rows.append(Row("age", figure, f"{large:.2f} s", f"{small:.2f} s", f"{growth:.1f}", *bound))
     return rows

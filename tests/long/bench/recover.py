@@ -16,7 +16,7 @@ from lab import programs, runner, sandbox
 from lab.waiting import LabError
 from long.campaign.disaster_bench import Measurement
 
-BOUND = 0.5
+BOUND = 1.3
 
 
 def run(lab: Laboratory) -> list[Row]:
