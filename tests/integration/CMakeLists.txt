@@ -42,15 +42,11 @@ if(WARDEN_THOROUGH)
   set_tests_properties(integration.boards PROPERTIES TIMEOUT 1200 COST 100)
 endif()
 
-# Each commit tests every subject with two versions of etcd. Together, the subjects test all versions.
-# The tests with the other versions have the label `thorough`. `tests/run` leaves them out, except with
-# `--thorough` or `-R`.
-execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short=4 HEAD
-                OUTPUT_VARIABLE turn OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-if(NOT turn MATCHES "^[0-9a-f]+$")
-  set(turn 0) # an archive of the sources
-endif()
-math(EXPR turn "0x${turn}")
+# The default run tests a subject with two versions of etcd, and these with one: they are large, and what they
+# test hardly depends on the version. Together, the subjects test all versions. The tests with the other
+# versions have the label `thorough`. `tests/run` leaves them out, except with `--thorough` or `-R`.
+set(with_one_version archive_faults defragment keys_restore lock member_changes restore restore_check
+    slow_backup space)
 
 # SUBJECT_test.py once for each version of etcd; further arguments are its environment.
 function(warden_version_tests subject versions)
@@ -63,9 +59,12 @@ function(warden_version_tests subject versions)
   list(APPEND subjects_${count} ${subject})
   set(subjects_${count} ${subjects_${count}} PARENT_SCOPE)
   list(LENGTH subjects_${count} step)
-  math(EXPR first "(${turn} + ${step}) % ${count}")
-  math(EXPR second "(${turn} + ${step} + ${count} / 2) % ${count}")
+  math(EXPR first "${step} % ${count}")
+  math(EXPR second "(${step} + ${count} / 2) % ${count}")
   list(GET versions ${first} ${second} chosen)
+  if(subject IN_LIST with_one_version)
+    list(GET versions ${first} chosen)
+  endif()
   foreach(version ${versions})
     string(REPLACE . _ suffix ${version})
     warden_integration_test(${subject}_${suffix} ${subject}_test.py --verbose -k "*_${suffix}.*")
