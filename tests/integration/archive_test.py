@@ -21,6 +21,7 @@ from harness.archived import FLAGS, ArchiveTest
 from harness.destinations import AgeKey
 from harness.restores import RestoreTest, ask, place_flags, read_all, start_flag
 from harness.stages import delete, put
+from harness.seed import SEED
 from harness.support import ROOT, THOROUGH, cluster_section, write_config
 from harness.versions import for_every_minor
 
@@ -80,11 +81,12 @@ class Moments(ArchiveTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.cluster = cls.start_cluster(flags=FLAGS, release=cls.release)
+        cls.random = random.Random(SEED)
 
     def ask_for_hash(self) -> Answer | None:
         """What a member answers for its newest revision."""
         with suppress(LabError):
-            endpoint = [random.choice(self.cluster.endpoints)]
+            endpoint = [self.random.choice(self.cluster.endpoints)]
             answer = self.cluster.etcdctl("endpoint", "hashkv", "-w", "json", endpoints=endpoint)
             [each] = json.loads(answer)
             found = each["HashKV"]
@@ -162,7 +164,7 @@ class Moments(ArchiveTest):
         self.newest_is_archived(warden, writer.revision)
         self.assertEqual(0, warden.page().value("archive_gaps"))
         compared = 0
-        for revision, expected, compacted in random.sample(answers, MOMENTS):
+        for revision, expected, compacted in self.random.sample(answers, MOMENTS):
             with self.subTest(revision=revision, compacted=compacted):
                 made = self.assemble(config, f"--at-revision={revision}")
                 self.assertEqual(revision, made["revision"])
@@ -191,6 +193,8 @@ class Moments(ArchiveTest):
 
 class Losses(ArchiveTest):
     """What is left after the worst."""
+
+    is_old = False  # only a cluster that has its first members keeps its id in a restore in place
 
     @classmethod
     def setUpClass(cls) -> None:

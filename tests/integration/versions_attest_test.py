@@ -119,9 +119,10 @@ class Attested(SavedTest):
         newest = [1]
 
         def write(gateway: Gateway) -> None:
+            chance = random.Random(SEED)
             while not stop.wait(0.005):
-                key = f"busy/{random.randrange(50)}"
-                newest[0] = gateway.txn([put(key.encode(), random.randbytes(200))])
+                key = f"busy/{chance.randrange(50)}"
+                newest[0] = gateway.txn([put(key.encode(), chance.randbytes(200))])
 
         def compact(gateway: Gateway) -> None:
             done = behind = newest[0]

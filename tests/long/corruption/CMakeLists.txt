@@ -4,5 +4,5 @@ target_link_libraries(corrupt PRIVATE warden_mvcc OpenSSL::Crypto warden_options
 
 # Says that the campaign works; its size is of no use but to be quick.
 add_test(NAME corruption.short
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --seed=1 --build-dir=${CMAKE_BINARY_DIR})
 set_tests_properties(corruption.short PROPERTIES LABELS slow TIMEOUT 600)

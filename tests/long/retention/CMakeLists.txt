@@ -9,5 +9,5 @@ target_link_libraries(retain PRIVATE warden_test_retention warden_options)
 # This short run only proves that the campaign works. In the default run,
 # RetentionProperties checks as many histories.
 add_test(NAME retention.short
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --seed=1 --build-dir=${CMAKE_BINARY_DIR})
 set_tests_properties(retention.short PROPERTIES LABELS "slow;thorough" TIMEOUT 120)
