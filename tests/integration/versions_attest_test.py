@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from harness.seed import SEED
 from harness.stages import put
 from harness.versions import VersionTest, for_every_minor
 
