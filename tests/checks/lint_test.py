@@ -92,6 +92,17 @@ class LintTest(unittest.TestCase):
         self.write("tests/untyped.py", FAULTY["deploy/untyped.py"][0])
         self.assertEqual(self.lint(), (0, set()))
 
+    def test_an_older_file_is_followed_through_moves_and_changes(self) -> None:
+        self.git("mv", "deploy/old.py", "deploy/moved.py")
+        self.commit()
+        self.write("deploy/moved.py", "import json\nprint( 'nothing of the first text' )\n")
+        self.commit()
+        self.git("mv", "deploy/moved.py", "deploy/last.py")
+        self.assertEqual(self.lint(), (0, set()))
+        self.commit()
+        self.write("deploy/moved.py", "import os\n")
+        self.assertEqual(self.lint(), (1, {("deploy/moved.py", "ruff")}))
+
     def test_a_source_that_has_passed_is_checked_again_if_its_header_changes(self) -> None:
         self.write("exporter/new.cc", '#include "exporter/new.h"\n')
         self.write("exporter/new.h", "#pragma once\n\nint wrong_name();  // NOLINT\n")
