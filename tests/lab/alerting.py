@@ -1,17 +1,28 @@
-"""A real Prometheus with the shipped rules, whose `for` times are divided by one factor."""
+"""A real Prometheus and Alertmanager with the files of `init`, next to the daemon.
+
+The lab adds only what `init` leaves to the user: the intervals, and a receiver for people. The
+`for` times of the rules and the waiting times of Alertmanager are divided by one factor.
+"""
 
 import json
 import re
-from typing import Any
+import shutil
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from typing import Any, NamedTuple
 
-from lab import ROOT, credentials
-from lab.monitoring import Prometheus
+import yaml
+
+from lab.exposition import Sample
+from lab.monitoring import Alertmanager, Prometheus
 from lab.sandbox import LOGS, TOP
 from lab.service import Warden
 from lab.web import get_json
 
 SPEEDUP = 30
 RULE_FILES = ("etcd-warden.rules.yml", "etcd-native.rules.yml")
+INBOX = ("127.0.0.1", 9095)
 SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
@@ -23,59 +34,97 @@ def shorten(rules: str, speedup: int = SPEEDUP) -> str:
     return re.sub(r"""^([ -]*"?for"?: )["']?(\w+)["']?$""", divide, rules, flags=re.MULTILINE)
 
 
-class Monitoring:
-    def __init__(
-        self, wardens: list[Warden], tls: bool, speedup: int = SPEEDUP, through_warden: bool = False
-    ) -> None:
-        directory = TOP / "prometheus"
-        directory.mkdir()
-        for name in RULE_FILES:
-            (directory / name).write_text(shorten((ROOT / "alerts" / name).read_text(), speedup))
-        labels = {"cluster": "etcd_cluster", "member_id": "member_id", "member_name": "member"}
-        members = {
-            "job_name": "etcd",
-            "scrape_interval": "10s",
-            "tls_config": {
-                "ca_file": str(credentials.CA),
-                "cert_file": str(credentials.CLIENT_CERT),
-                "key_file": str(credentials.CLIENT_KEY),
-            },
-            "scheme": "https" if tls else "http",
-            "http_sd_configs": [
-                {"url": f"http://{wardens[0].target}/sd/native", "refresh_interval": "10s"}
-            ],
-            "relabel_configs": [
-                {"source_labels": [f"__meta_etcd_{source}"], "target_label": target}
-                for source, target in labels.items()
-            ],
-        }
-        if through_warden:
-            found = {"url": f"http://{wardens[0].target}/sd/members", "refresh_interval": "10s"}
-            members = {"job_name": "members", "scrape_interval": "10s", "http_sd_configs": [found]}
-        targets = [warden.target for warden in wardens]
-        config = {
-            "global": {
-                "scrape_interval": "5s",
-                "scrape_timeout": "4s",
-                "evaluation_interval": "8s",
-            },
-            "rule_files": RULE_FILES,
-            "scrape_configs": [
-                {"job_name": "warden", "static_configs": [{"targets": targets}]},
-                members,
-            ],
-        }
-        (directory / "config.yml").write_text(json.dumps(config))
-        self.server = Prometheus(directory, directory / "config.yml", 9090)
-        self.server.log = LOGS / "prometheus.log"
+class Notification(NamedTuple):
+    """A message to people, with the labels of the alerts that no earlier message had."""
 
-    def firing(self) -> list[dict[str, Any]]:
-        """The labels of each firing alert, with the group of its rule as `group`."""
-        groups = get_json(f"{self.server.url}/api/v1/rules?type=alert")["data"]["groups"]
+    time: float
+    alerts: list[dict[str, str]]
+
+
+class Monitoring:
+    def __init__(self, warden: Warden, speedup: int = SPEEDUP) -> None:
+        self.warden = warden
+        self.notifications: list[Notification] = []
+        self._told: set[tuple[str, str]] = set()
+        self._speedup = speedup
+        self._directory = directory = TOP / "monitoring"
+        self._prometheus = Prometheus(directory / "prometheus", directory / "prometheus.yml", 9090)
+        self._alertmanager = Alertmanager(directory / "am", directory / "alertmanager.yml", 9093)
+
+    def _write_files(self) -> None:
+        given, own = self.warden.machine.path(self.warden.files), self._directory
+        own.mkdir()
+        shutil.copy(given / "etcd-warden.token", own)
+        for name in RULE_FILES:
+            (own / name).write_text(shorten((given / name).read_text(), self._speedup))
+        config = yaml.safe_load((given / "prometheus.yml").read_text())
+        config["global"] = {
+            "scrape_interval": "5s",
+            "scrape_timeout": "4s",
+            "evaluation_interval": "8s",
+        }
+        for job in config["scrape_configs"]:
+            for discovery in job.get("http_sd_configs", []):
+                job["scrape_interval"] = discovery["refresh_interval"] = "10s"
+        (own / "prometheus.yml").write_text(json.dumps(config))
+        config = yaml.safe_load((given / "alertmanager.yml").read_text())
+        config["route"]["group_wait"] = f"{30 // self._speedup}s"
+        config["route"]["group_interval"] = f"{300 // self._speedup}s"
+        [people] = (each for each in config["receivers"] if each["name"] == "people")
+        people["webhook_configs"] = [{"url": "http://{}:{}/".format(*INBOX)}]
+        (own / "alertmanager.yml").write_text(json.dumps(config))
+
+    def start(self) -> None:
+        self._write_files()
+        receive = self._receive
+
+        class Inbox(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                receive(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                self.send_response(200)
+                self.end_headers()
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        machine = self.warden.machine
+        for server in (self._alertmanager, self._prometheus):
+            server.argv = machine.in_network(*server.argv)
+            server.log = LOGS / f"{server.name}.log"
+            server.start()
+        with machine.network():
+            threading.Thread(target=HTTPServer(INBOX, Inbox).serve_forever, daemon=True).start()
+            self._alertmanager.wait_ready()
+            self._prometheus.wait_ready()
+
+    def _receive(self, message: Any) -> None:
+        firing = {
+            (each["fingerprint"], each["startsAt"]): each["labels"]
+            for each in message["alerts"]
+            if each["status"] == "firing"
+        }
+        if new := [labels for key, labels in firing.items() if key not in self._told]:
+            self.notifications.append(Notification(time.time(), new))
+            print(f"{time.time():.3f} people are told of", [each["alertname"] for each in new])
+        self._told |= firing.keys()
+
+    def query(self, expression: str) -> list[Sample]:
+        with self.warden.machine.network():
+            return self._prometheus.query(expression)
+
+    def alerts(self) -> list[dict[str, Any]]:
+        """The labels of each pending or firing alert, with `group`, `state` and `description`."""
+        with self.warden.machine.network():
+            groups = get_json(f"{self._prometheus.url}/api/v1/rules?type=alert")["data"]["groups"]
         return [
-            alert["labels"] | {"group": group["name"]}
+            alert["labels"]
+            | {"group": group["name"], "state": alert["state"]}
+            | {"description": alert["annotations"].get("description", "")}
             for group in groups
             for rule in group["rules"]
             for alert in rule["alerts"]
-            if alert["state"] == "firing"
+            if rule["name"] != "Watchdog"
         ]
+
+    def firing(self) -> list[dict[str, Any]]:
+        return [each for each in self.alerts() if each["state"] == "firing"]

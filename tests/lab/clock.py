@@ -1,9 +1,8 @@
 """A wall clock for etcd-warden that can step, while the clock of the machine stays as it is."""
 
-import os
 import struct
-from pathlib import Path
 
+from lab.machine import Machine
 from lab.sandbox import TOP, run
 
 LIBRARY = TOP / "clock.so"
@@ -12,7 +11,6 @@ LIBRARY = TOP / "clock.so"
 SOURCE = """
 #include <fcntl.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,10 +18,12 @@ SOURCE = """
 static const volatile int64_t* shift;
 
 __attribute__((constructor)) static void map_shift(void) {
-  const int file = open(getenv("CAMPAIGN_CLOCK"), O_RDONLY);
+  const int file = open("/etc/clock-shift", O_RDONLY);
   shift = mmap(NULL, sizeof *shift, PROT_READ, MAP_SHARED, file, 0);
   close(file);
 }
+
+const char* __asan_default_options(void) { return "verify_asan_link_order=0"; }
 
 int64_t now(void) __asm__("_ZNSt6chrono3_V212system_clock3nowEv");
 int64_t now(void) {
@@ -35,21 +35,18 @@ int64_t now(void) {
 
 
 class Clock:
-    def __init__(self, file: Path) -> None:
-        self._file = file
-        file.touch()
+    def __init__(self, machine: Machine) -> None:
+        self._file = machine.path("/etc/clock-shift")
+        self._file.touch()
         self.shift = 0
         self.set(0)
         if not LIBRARY.exists():
             source = LIBRARY.with_suffix(".c")
             source.write_text(SOURCE)
             run("env", f"TMPDIR={TOP}", "cc", "-shared", "-fPIC", "-o", LIBRARY, source)
+        machine.write("/etc/ld.so.preload", f"{LIBRARY}\n")
 
     def set(self, shift: int) -> None:
         self.shift = shift
         with self._file.open("r+b", buffering=0) as file:
             file.write(struct.pack("q", shift))
-
-    def environment(self) -> list[str]:
-        sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
-        return [f"LD_PRELOAD={LIBRARY}", f"CAMPAIGN_CLOCK={self._file}", sanitizer]

@@ -2,32 +2,36 @@
 
 import json
 import shutil
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
-from lab import credentials
+from lab import aging, credentials, sandbox
 from lab.disk import Disk
-from lab.gateway import LONG_TIMEOUT, PORT, EtcdError, Gateway
-from lab.installation import Installation
-from lab.machine import START_LIMIT, Machine
-from lab.sandbox import BIN, LOGS, TOP
+from lab.gateway import LONG_TIMEOUT, EtcdError, Gateway
+from lab.installation import FIRST_HOST, Installation
+from lab.installers import INSTALLERS
+from lab.installers.base import Node
+from lab.machine import START_LIMIT
+from lab.process import Process
+from lab.sandbox import BIN, LOGS, TOP, run
 from lab.waiting import wait_until
 
-PEER_PORT = 2380
-TOKEN = "campaign"
+TOKEN = aging.TOKEN
 
 
 class Member:
-    def __init__(self, cluster: "Cluster", number: int) -> None:
+    def __init__(self, cluster: "Cluster", name: str, host_number: int) -> None:
         self._cluster = cluster
-        self.name = f"m{number}"
-        self.disk = Disk(TOP / self.name)
-        self.machine = Machine(self.name, 10 + number)
-        self.data = self.disk.path / "data"
+        self._installer = cluster.installer
+        self.name = name
+        self.disk = Disk(TOP / name)
+        self.machine = sandbox.boot(name, host_number, self.disk.path)
+        self.data = self.disk.path / self._installer.data_dir.relative_to("/var/lib")
         self.database = self.data / "member" / "snap" / "db"
-        scheme = "https" if cluster.installation.tls else "http"
-        self.client_url = f"{scheme}://{self.machine.address}:{PORT}"
-        self.peer_url = f"{scheme}://{self.machine.address}:{PEER_PORT}"
+        self.client_url = self._installer.client_url(self.machine, cluster.installation.tls)
+        self.peer_url = cluster.installation.peer_url(host_number)
+        self.flags: dict[str, str] = {}  # only for this member
         self.id = 0
         self.is_damaged = False  # a fault has changed or deleted its data
 
@@ -35,72 +39,92 @@ class Member:
         return self.name
 
     def connect(self) -> Gateway:
-        return Gateway(self.machine.address, self._cluster.tls, self._cluster.password)
+        host, port = self._installer.gateway_address(self.machine)
+        network = self.machine.network if host == "127.0.0.1" else nullcontext
+        return Gateway(host, self._cluster.tls, self._cluster.password, network, port)
 
-    def configure(self, initial_cluster: str, state: str) -> None:
-        settings = self._cluster.settings | {
-            "NAME": self.name,
-            "DATA_DIR": self.data,
-            "LISTEN_CLIENT_URLS": self.client_url,
-            "ADVERTISE_CLIENT_URLS": self.client_url,
-            "LISTEN_PEER_URLS": self.peer_url,
-            "INITIAL_ADVERTISE_PEER_URLS": self.peer_url,
-            "INITIAL_CLUSTER": initial_cluster,
-            "INITIAL_CLUSTER_STATE": state,
-        }
-        file = self.machine.units / "etcd.conf"
-        file.write_text("".join(f"ETCD_{name}={value}\n" for name, value in settings.items()))
-        pattern = "*.conf" if self._cluster.installation.unit == "wildcard" else file.name
-        (self.machine.units / "etcd.service").write_text(
-            "[Service]\n"
-            "Environment=ETCD_DATA_DIR=/var/lib/etcd/default\n"  # as in Debian's package
-            f"EnvironmentFile={file.with_name(pattern)}\n"
-            f"ExecStart={BIN / 'etcd'}\n"
-            f"StandardOutput=append:{LOGS / self.name}.log\n"
+    def _node(self, initial_cluster: str, state: str) -> Node:
+        installation = self._cluster.installation
+        return Node(
+            *(self.machine, self.name, installation.version, installation.tls, self.peer_url),
+            *(initial_cluster, state, TOKEN, self._cluster.flags | self.flags),
         )
 
+    def install(self, initial_cluster: str, state: str) -> None:
+        self._installer.install(self._node(initial_cluster, state))
+        self.configure(initial_cluster, state)
+
+    def configure(self, initial_cluster: str, state: str) -> None:
+        self._installer.configure(self._node(initial_cluster, state))
+
     def pid(self) -> int | None:
-        return self.machine.find("etcd")
+        return self._installer.pid(self.machine)
 
     def start(self) -> None:
-        self.machine.must("systemctl", "start", "etcd")
+        self._installer.start(self.machine)
+
+    def stop(self) -> None:
+        self._installer.stop(self.machine)
 
     def kill(self) -> None:
-        self.machine.kill("etcd")
+        self._installer.kill(self.machine)
 
     def erase(self) -> None:
         self.kill()
-        shutil.rmtree(self.data, ignore_errors=True)
+        shutil.rmtree(self.data / "member", ignore_errors=True)
+
+    def put_data(self, source: Path) -> None:
+        """Stops etcd, and gives it a copy of the data directory `source`."""
+        self.erase()
+        self.data.mkdir(mode=0o700, parents=True, exist_ok=True)
+        run("cp", "-a", "--sparse=always", source / "member", self.data)
+        owner = sandbox.ACCOUNTS[self._installer.user]
+        run("chown", "-R", f"{owner}:{owner}", self.data)
 
 
 class Cluster:
-    def __init__(self, installation: Installation, settings: dict[str, str]) -> None:
+    def __init__(
+        self,
+        installation: Installation,
+        flags: dict[str, str],
+        prefix: str = "m",
+        first_host: int = FIRST_HOST,
+    ) -> None:
         self.installation = installation
+        self.installer = INSTALLERS[installation.installer]
         self.tls = credentials.client_context() if installation.tls else None
         self.password: str | None = None
-        self.settings: dict[str, Any] = {
-            "INITIAL_CLUSTER_TOKEN": TOKEN,
+        self.flags = {
             # Few heartbeats save processor time, and a busy machine causes no elections.
-            "HEARTBEAT_INTERVAL": 400,
-            "ELECTION_TIMEOUT": 2000,
-            "MAX_TXN_OPS": 1000,
-            "BCRYPT_COST": 4,
-            **settings,
+            "heartbeat-interval": "400",
+            "election-timeout": "2000",
+            "max-txn-ops": "1000",
+            "bcrypt-cost": "4",
+            **flags,
         }
-        for role in ("", "PEER_") if installation.tls else ():
-            self.settings |= {
-                f"{role}CERT_FILE": credentials.SERVER_CERT,
-                f"{role}KEY_FILE": credentials.SERVER_KEY,
-                f"{role}TRUSTED_CA_FILE": credentials.CA,
-                f"{role}CLIENT_CERT_AUTH": "true",
-            }
-        self.members = [Member(self, number + 1) for number in range(installation.members)]
+        self.members = [
+            Member(self, f"{prefix}{number + 1}", first_host + number)
+            for number in range(installation.members)
+        ]
         self.initial_cluster = ",".join(f"{each.name}={each.peer_url}" for each in self.members)
 
     def create(self) -> None:
+        old = self.installation.old_cluster()
         for member in self.members:
-            member.configure(self.initial_cluster, "new")
+            if self.installation.is_old:
+                member.install(*old.initial_settings(member.name))
+                member.put_data(old.directory / member.name)
+            else:
+                member.install(self.initial_cluster, "new")
         self.start()
+        self.secure()
+        first = self.members[0]
+        watch = [BIN / "etcdctl", *self.client_flags([first]), "watch", "--prefix", "/plain/"]
+        Process("watcher", first.machine.in_network(*watch), LOGS / "watcher.log").start()
+
+    def secure(self) -> None:
+        """Turns authentication on in a cluster without users, if the installation has it."""
+        self.password = None
         if self.installation.auth:
             password = credentials.PASSWORD_FILE.read_text()
             gateway = self.members[0].connect()
@@ -208,19 +232,21 @@ class Cluster:
         """Saves a snapshot, and returns its revision."""
         source = self.members[0]
         file.unlink(missing_ok=True)
-        source.machine.must("etcdctl", *self.client_flags([source]), "snapshot", "save", file)
-        status = source.machine.must("etcdutl", "snapshot", "status", file, "--write-out=json")
+        source.machine.must(BIN / "etcdctl", *self.client_flags([source]), "snapshot", "save", file)
+        status = source.machine.must(BIN / "etcdutl", "snapshot", "status", file, "-w=json")
         return json.loads(status)["revision"]
 
     def restore_with_etcdutl(self, file: Path, token: str) -> None:
         """Replaces the data of all members, and leaves them stopped."""
         self.kill()
+        restored = TOP / "restored"
         for member in self.members:
-            member.erase()
             member.machine.must(
-                *("etcdutl", "snapshot", "restore", file, f"--name={member.name}"),
-                f"--data-dir={member.data}",
+                *(BIN / "etcdutl", "snapshot", "restore", file, f"--name={member.name}"),
+                f"--data-dir={restored}",
                 f"--initial-cluster={self.initial_cluster}",
                 f"--initial-cluster-token={token}",
                 f"--initial-advertise-peer-urls={member.peer_url}",
             )
+            member.put_data(restored)
+            shutil.rmtree(restored)

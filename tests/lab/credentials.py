@@ -1,4 +1,4 @@
-"""Certificates, passwords and keys of one seed."""
+"""Certificates, passwords and keys of one run."""
 
 import secrets
 import ssl
@@ -10,7 +10,6 @@ CA = DIRECTORY / "ca.crt"
 SERVER_CERT, SERVER_KEY = DIRECTORY / "server.crt", DIRECTORY / "server.key"
 CLIENT_CERT, CLIENT_KEY = DIRECTORY / "client.crt", DIRECTORY / "client.key"
 PASSWORD_FILE = DIRECTORY / "password"
-MANIFEST_KEYS = DIRECTORY / "manifest-keys"
 AGE_IDENTITY = DIRECTORY / "age-identity"
 AGE_RECIPIENTS = DIRECTORY / "age-recipients"
 
@@ -19,15 +18,15 @@ def create() -> None:
     DIRECTORY.mkdir()
     request = ["openssl", "req", "-x509", "-noenc", "-days", "365", "-newkey", "ec"]
     request += ["-pkeyopt", "ec_paramgen_curve:P-256"]
-    run(*request, "-subj", "/CN=campaign", "-out", CA, "-keyout", DIRECTORY / "ca.key")
+    run(*request, "-subj", "/CN=lab", "-out", CA, "-keyout", DIRECTORY / "ca.key")
     request += ["-CA", str(CA), "-CAkey", str(DIRECTORY / "ca.key")]
     request += ["-addext", "basicConstraints=CA:FALSE"]
-    names = "subjectAltName=" + ",".join(f"IP:{NETWORK}.{host}" for host in range(11, 16))
+    hosts = ["127.0.0.1", *(f"{NETWORK}.{host}" for host in range(11, 20))]
+    names = "subjectAltName=DNS:localhost," + ",".join(f"IP:{host}" for host in hosts)
     run(*request, "-subj", "/O=etcd", "-addext", names, "-out", SERVER_CERT, "-keyout", SERVER_KEY)
     # With authentication, etcd's JSON gateway refuses a certificate that has a common name.
     run(*request, "-subj", "/O=client", "-out", CLIENT_CERT, "-keyout", CLIENT_KEY)
     PASSWORD_FILE.write_text(secrets.token_hex(8))
-    MANIFEST_KEYS.write_text(secrets.token_hex(32))
     run("age-keygen", "-o", AGE_IDENTITY)
     AGE_RECIPIENTS.write_text(run("age-keygen", "-y", AGE_IDENTITY))
     for file in DIRECTORY.iterdir():

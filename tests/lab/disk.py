@@ -12,8 +12,6 @@ MARGIN = 4 << 20
 
 
 class Disk:
-    """A machine sees only the disks that were made before it."""
-
     def __init__(self, path: Path, owner: int = 0) -> None:
         self.path = path
         self._filler = path / "filler"

@@ -4,7 +4,8 @@ import http.client
 import json
 import ssl
 from base64 import b64decode, b64encode
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from lab.history import Change, Delete, Put, Record, State
@@ -24,13 +25,22 @@ def encode(data: bytes) -> str:
 
 
 class Gateway:
-    def __init__(self, host: str, tls: ssl.SSLContext | None, password: str | None) -> None:
+    def __init__(
+        self,
+        host: str,
+        tls: ssl.SSLContext | None,
+        password: str | None,
+        network: Callable[[], AbstractContextManager[None]] = nullcontext,
+        port: int = PORT,
+    ) -> None:
+        """`network` is that of the member's machine, if the member listens only there."""
         self.password = password
+        self._network = network
         self._token: str | None = None
         self._connection = (
-            http.client.HTTPSConnection(host, PORT, context=tls)
+            http.client.HTTPSConnection(host, port, context=tls)
             if tls
-            else http.client.HTTPConnection(host, PORT)
+            else http.client.HTTPConnection(host, port)
         )
 
     def reset(self) -> None:
@@ -53,7 +63,8 @@ class Gateway:
         if self._connection.sock:
             self._connection.sock.settimeout(timeout)
         headers = {"Authorization": self._token} if self._token else {}
-        self._connection.request("POST", f"/v3/{path}", json.dumps(request).encode(), headers)
+        with self._network():
+            self._connection.request("POST", f"/v3/{path}", json.dumps(request).encode(), headers)
         response = self._connection.getresponse()
         if response.status != 200:
             raise EtcdError(response.read(300).decode(errors="replace").strip())

@@ -47,6 +47,9 @@ class History:
     base: int = 1  # the revision that the cluster had at that time
     changes: dict[int, Sequence[Change]] = field(default_factory=dict)
     acknowledgements: list[Acknowledgement] = field(default_factory=list)
+    # The log begins after this revision, with these keys.
+    origin: int = 1
+    origin_state: State = field(default_factory=dict)
 
     def acknowledge(self, acknowledgement: Acknowledgement, changes: Sequence[Change]) -> None:
         self.changes[acknowledgement.revision] = changes
@@ -57,12 +60,16 @@ class History:
         return max(list(self.changes), default=self.base)
 
     def gaps(self, until: int) -> list[int]:
-        return [revision for revision in range(2, until + 1) if revision not in self.changes]
+        return [
+            revision
+            for revision in range(self.origin + 1, until + 1)
+            if revision not in self.changes
+        ]
 
     def fork(self, revision: int, at: float) -> "History":
         """The history of a cluster that was restored to this revision."""
         kept = {each: changes for each, changes in self.changes.items() if each <= revision}
-        return History(at, revision, kept)
+        return History(at, revision, kept, [], self.origin, self.origin_state)
 
     def revisions_at(self, time: float, tolerance: float) -> tuple[int, float]:
         """The lowest and the highest revision that the cluster can have had around this time."""
@@ -74,8 +81,10 @@ class History:
     def state(self, revision: int) -> State:
         if gaps := self.gaps(revision):
             raise UnknownStateError(f"the log of the witness lacks revision {gaps[0]}")
-        state: State = {}
-        for each in range(2, revision + 1):
+        if revision < self.origin:
+            raise UnknownStateError(f"the log of the witness begins after revision {revision}")
+        state = dict(self.origin_state)
+        for each in range(self.origin + 1, revision + 1):
             for change in self.changes[each]:
                 _apply(state, change, each)
         return state

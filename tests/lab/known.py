@@ -8,7 +8,7 @@ from pathlib import Path
 from lab.report import Violation
 
 FILE = Path(__file__).with_name("known_faults.toml")
-SUBJECTS = ("members", "archive", "repairs")
+SUBJECTS = ("recover", "destinations", "watch", "keys", "places")
 
 
 @dataclass(frozen=True)

@@ -1,27 +1,33 @@
-"""A machine: network, mount and PID namespaces with an address on the bridge of the seed."""
+"""A machine: a first process with its own files, network and processes.
 
+sandbox.py makes one from bare namespaces, debian.py boots one, and kubeadm.py makes a node.
+"""
+
+import ctypes
 import itertools
 import os
 import signal
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab.process import Process
-from lab.sandbox import BIN, BRIDGE, LOGS, NETWORK, TOP, UNSHARE, run
 from lab.waiting import LabError, wait_until
 
 COMMAND_LIMIT = 180
 START_LIMIT = 90
-ENVIRONMENT = {"PATH": f"{BIN}:/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "ETCDCTL_API": "3"}
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8", "ETCDCTL_API": "3"}
 # Options for sanitizers and for the Go runtime reach the programs; nothing else does.
 PASSED_ON = ("ASAN_OPTIONS", "LSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "GOMAXPROCS", "GOGC")
+SPACES = ("--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wd")
+CLONE_NEWNET = 0x40000000
 
 Argv = Sequence[str | Path]
 _numbers = itertools.count(1)
+_libc = ctypes.CDLL(None, use_errno=True)
 
 
 @dataclass(frozen=True)
@@ -36,21 +42,16 @@ class Result:
 
 
 class Job:
-    """A running command. Its output goes to commands.log when it ends."""
+    """A running command. Its output goes to the log when it ends."""
 
-    def __init__(self, title: str, argv: Argv) -> None:
+    def __init__(self, title: str, argv: Argv, log: Path, text: str = "") -> None:
         self._title = f"{time.time():.3f} {title}"
-        number = next(_numbers)
-        self._files = [TOP / f"{number}.{stream}" for stream in ("out", "err")]
-        with self._files[0].open("wb") as out, self._files[1].open("wb") as err:
-            self._process = subprocess.Popen(
-                argv,
-                stdin=subprocess.DEVNULL,
-                stdout=out,
-                stderr=err,
-                env=ENVIRONMENT | {k: v for k, v in os.environ.items() if k in PASSED_ON},
-                process_group=0,
-            )
+        self._log = log
+        self._files = [os.fdopen(os.memfd_create("job"), "w+b") for _ in range(3)]
+        given, out, err = self._files
+        given.write(text.encode())
+        given.seek(0)
+        self._process = subprocess.Popen(argv, stdin=given, stdout=out, stderr=err, process_group=0)
 
     def ends_within(self, seconds: float) -> bool:
         with suppress(subprocess.TimeoutExpired):
@@ -61,83 +62,149 @@ class Job:
         if self._process.poll() is None:
             os.killpg(self._process.pid, signal.SIGKILL)
 
-    def finish(self) -> Result:
-        if not self.ends_within(COMMAND_LIMIT):
+    def finish(self, limit: float = COMMAND_LIMIT) -> Result:
+        if not self.ends_within(limit):
             self.kill()
         code = self._process.wait()
-        out, err = (file.read_text(errors="replace") for file in self._files)
-        with (LOGS / "commands.log").open("a") as log:
+        _, out, err = map(_drain, self._files)
+        with self._log.open("a") as log:
             log.write(f"{self._title}\n{out}{err}{time.time():.3f} exit code {code}\n\n")
-        if "--help for its flags" in err:
-            raise LabError(f"the campaign has used a wrong flag: {err.strip()}")
         return Result(code, out, err)
+
+
+def _drain(file) -> str:
+    with file:
+        file.seek(0)
+        return file.read().decode(errors="replace")
 
 
 def _processes() -> Iterator[Path]:
     return (path for path in Path("/proc").iterdir() if path.name.isdigit())
 
 
+def child_of(parent: int, name: str) -> int | None:
+    """The id of the child process with this name."""
+    for child in Path(f"/proc/{parent}/task/{parent}/children").read_text().split():
+        if Path(f"/proc/{child}/comm").read_text().strip() == name:
+            return int(child)
+    return None
+
+
+def send(pid: int, number: signal.Signals) -> None:
+    with suppress(ProcessLookupError):
+        os.kill(pid, number)
+
+
+def remove_control_group(group: Path) -> None:
+    """Removes it with the groups in it, as soon as their processes have ended."""
+    for each in [*sorted(group.rglob("*"), reverse=True), group]:
+        if each.is_dir():
+            wait_until(lambda path=each: path.rmdir() is None, START_LIMIT, f"{each} is empty")
+
+
+def _enter_network(namespace: int) -> None:
+    if _libc.setns(namespace, CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot enter the network of a machine")
+
+
 class Machine:
-    def __init__(self, name: str, host_number: int) -> None:
+    """Commands run as root. `logs` gets commands.log, and `close` runs what `cleanup` holds."""
+
+    def __init__(
+        self,
+        name: str,
+        address: str,
+        pid: int,
+        logs: Path,
+        environment: Mapping[str, str] | None = None,
+        cleanup: ExitStack | None = None,
+    ) -> None:
         self.name = name
-        self.address = f"{NETWORK}.{host_number}"
-        self.units = TOP / "units" / name
-        self.units.mkdir(parents=True)
-        # A first process that ignores SIGCHLD leaves no zombies.
-        init = ["env", "--ignore-signal=CHLD", "sleep", "infinity"]
-        holder = Process(name, [*UNSHARE, *init], LOGS / "machines.log")
-        holder.start()
-        self._init = wait_until(
-            lambda: self._child_of(holder.pid), START_LIMIT, f"{name} starts", [holder]
-        )
-        self._namespace = os.readlink(f"/proc/{self._init}/ns/pid")
-        peer = ["peer", "name", "eth0", "netns", str(self._init)]
-        run("ip", "link", "add", "name", name, "up", "master", BRIDGE, "type", "veth", *peer)
-        self.shell(f"""
-            echo {name} >/proc/sys/kernel/hostname
-            ip link set lo up
-            ip address add {self.address}/24 dev eth0
-            ip link set eth0 up
-            mount --bind {self.units} /run/systemd/system
-            for each in /tmp /var/tmp /var/lib; do mount -t tmpfs private $each; done""")
+        self.address = address
+        self.pid = pid
+        self.logs = logs
+        passed = {key: value for key, value in os.environ.items() if key in PASSED_ON}
+        self.environment = ENVIRONMENT | passed | dict(environment or {})
+        self.cleanup = cleanup or ExitStack()
+        self.is_online = True
+        self._namespace = os.readlink(f"/proc/{pid}/ns/pid")
 
-    @staticmethod
-    def _child_of(parent: int) -> int | None:
-        for process in _processes():
-            with suppress(OSError):
-                _, name, _, its_parent, *_ = (process / "stat").read_text().split()
-                if name == "(sleep)" and its_parent == str(parent):
-                    return int(process.name)
-        return None
+    def __repr__(self) -> str:
+        return self.name
 
-    def begin(self, *argv: str | Path) -> Job:
-        enter = ["nsenter", f"--target={self._init}", "--net", "--mount", "--uts", "--pid"]
-        return Job(f"{self.name}: {' '.join(map(str, argv))}", [*enter, *argv])
+    def close(self) -> None:
+        self.cleanup.close()
 
-    def run(self, *argv: str | Path) -> Result:
-        return self.begin(*argv).finish()
+    def command(self, *argv: str | Path) -> list[str]:
+        """The words that run a program of the machine there."""
+        variables = [f"{name}={value}" for name, value in self.environment.items()]
+        enter = ["nsenter", f"--target={self.pid}", *SPACES, "--", "env", "-i", *variables]
+        return [*enter, *map(str, argv)]
 
-    def must(self, *argv: str | Path) -> str:
-        """Runs a tool of the campaign itself, and raises LabError if it fails."""
-        result = self.run(*argv)
+    def in_network(self, *argv: str | Path) -> list[str]:
+        """The words that run a program of the lab in the network of the machine."""
+        return ["nsenter", f"--target={self.pid}", "--net", "--", *map(str, argv)]
+
+    @contextmanager
+    def network(self) -> Iterator[None]:
+        """The sockets that this thread opens meanwhile belong to the network of the machine."""
+        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.pid}/ns/net") as its:
+            _enter_network(its.fileno())
+            try:
+                yield
+            finally:
+                _enter_network(own.fileno())
+
+    def begin(self, *argv: str | Path, text: str = "") -> Job:
+        title = f"{self.name}: {' '.join(map(str, argv))}"
+        return Job(title, self.command(*argv), self.logs / "commands.log", text)
+
+    def run(self, *argv: str | Path, text: str = "", limit: float = COMMAND_LIMIT) -> Result:
+        return self.begin(*argv, text=text).finish(limit)
+
+    def must(self, *argv: str | Path, text: str = "", limit: float = COMMAND_LIMIT) -> str:
+        """Returns the output, and raises LabError if the command fails."""
+        result = self.run(*argv, text=text, limit=limit)
         if result.code != 0:
-            raise LabError(f"{argv[0]} failed on {self.name} with {result}")
+            said = (result.out + result.err)[-2000:]
+            raise LabError(f"{argv[0]} failed on {self.name} with exit code {result.code}: {said}")
         return result.out
 
-    def shell(self, script: str) -> None:
-        self.must("sh", "-ec", script)
+    def out(self, *argv: str | Path) -> str:
+        """Like `must`, without the white space around the output."""
+        return self.must(*argv).strip()
 
-    def spawn(self, log: Path, *argv: str | Path) -> None:
-        self.must("sh", "-c", '"$@" >>"$0" 2>&1 &', log, *argv)
+    def shell(self, script: str, limit: float = COMMAND_LIMIT) -> str:
+        return self.must("bash", "-euo", "pipefail", "-c", script, limit=limit)
+
+    def spawn(self, log: Path | str, *argv: str | Path) -> None:
+        """Starts a server that ends with the machine. `log` is a path of the machine."""
+        self.must("sh", "-c", '"$@" </dev/null >>"$0" 2>&1 &', log, *argv)
+
+    def path(self, path: Path | str) -> Path:
+        """A file of the machine as the lab sees it. An absolute link on the way leads astray."""
+        return Path(f"/proc/{self.pid}/root", str(path).lstrip("/"))
+
+    def write(self, path: Path | str, text: str, mode: int = 0o644) -> None:
+        file = self.path(path)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        file.chmod(mode)
 
     def find(self, program: str, *arguments: str) -> int | None:
-        """The id of the process with this name whose first arguments are the given ones."""
+        """The id of the process with this name whose first arguments are the given ones.
+
+        A child of etcd-warden, such as the etcd of a drill, does not count.
+        """
         for process in _processes():
             with suppress(OSError):
                 if os.readlink(process / "ns/pid") != self._namespace:
                     continue
                 name, *words = (process / "cmdline").read_text().split("\0")
-                if Path(name).name == program and tuple(words[: len(arguments)]) == arguments:
+                if Path(name).name != program or tuple(words[: len(arguments)]) != arguments:
+                    continue
+                parent = (process / "stat").read_text().rpartition(")")[2].split()[1]
+                if Path(f"/proc/{parent}/comm").read_text().strip() != "etcd-warden":
                     return int(process.name)
         return None
 
@@ -149,18 +216,14 @@ class Machine:
 
     def set_online(self, is_online: bool) -> None:
         self.must("ip", "link", "set", "eth0", "up" if is_online else "down")
+        self.is_online = is_online
 
-    def drop(self, match: str) -> str:
-        """Drops the incoming packets that match. Returns the name to give to `admit`."""
+    def drop(self, match: str, hook: str = "input") -> str:
+        """Drops the packets that match. Returns the name to give to `admit`."""
         table = f"cut{next(_numbers)}"
-        chain = f"chain incoming {{ type filter hook input priority 0; {match} drop; }}"
+        chain = f"chain cut {{ type filter hook {hook} priority 0; {match} drop; }}"
         self.must("nft", f"table ip {table} {{ {chain}; }}")
         return table
 
     def admit(self, table: str) -> None:
         self.must("nft", "delete", "table", "ip", table)
-
-
-def send(pid: int, number: signal.Signals) -> None:
-    with suppress(ProcessLookupError):
-        os.kill(pid, number)

@@ -2,14 +2,18 @@
 
 import shutil
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from lab import ROOT
-from lab.installation import Installation
+
+if TYPE_CHECKING:
+    from lab.installation import Installation
 
 S3_SERVER = ROOT / "build" / "s3-server" / "versitygw"
 TOOLS = (
     *("age", "age-keygen", "cc", "etcd", "etcdctl", "ip", "nft", "nsenter", "openssl"),
-    *("prometheus", "rclone", "setpriv", "ssh", "/usr/sbin/sshd", "strace", "sudo"),
+    *("prometheus", "prometheus-alertmanager", "rclone", "setpriv", "ssh", "/usr/sbin/sshd"),
+    *("strace", "sudo"),
 )
 
 
@@ -26,7 +30,7 @@ def missing_tools() -> list[str]:
     return [name for name in TOOLS if not shutil.which(name)]
 
 
-def missing_server(installation: Installation) -> str | None:
+def missing_server(installation: "Installation") -> str | None:
     """Says which of the servers that need Go to be built is missing."""
     if not all(path.exists() for path in etcd_programs(installation.version).values()):
         return f"no etcd {installation.version} is here: run tests/lab/servers/etcd/build"

@@ -1,4 +1,4 @@
-"""The outcome of the checks of one seed."""
+"""The outcome of the checks of one scenario."""
 
 import json
 import time
@@ -25,7 +25,8 @@ class Report:
     passed: Counter[str] = field(default_factory=Counter)
     violations: list[Violation] = field(default_factory=list)
     not_checked: list[str] = field(default_factory=list)
-    error: str | None = None  # why the seed could not be played to its end
+    results: list[str] = field(default_factory=list)  # lines for the reader, such as figures
+    error: str | None = None  # why the scenario could not be played to its end
     step: int = 0
 
     def judge(self, claim: str, evidence: str | None, tags: Iterable[str] = ()) -> bool:

@@ -1,15 +1,15 @@
 """A real sshd on each machine, with keys and known hosts of its own."""
 
-import shutil
 from pathlib import Path
 
-from lab.machine import ENVIRONMENT, START_LIMIT, Machine
-from lab.sandbox import BIN, LOGS, TOP, run
+from lab.machine import PATH, START_LIMIT, Machine
+from lab.sandbox import HOME, LOGS, OPERATOR, TOP, run
 from lab.waiting import wait_until
 
 DIRECTORY = TOP / "ssh"
-CONFIG = DIRECTORY / "config"
-KNOWN_HOSTS = DIRECTORY / "known_hosts"
+# The operator's own files on each machine.
+CONFIG = HOME / ".ssh" / "config"
+KNOWN_HOSTS = HOME / ".ssh" / "known_hosts"
 
 
 def write_files(directory: Path, path: str, user: str = "root") -> None:
@@ -29,27 +29,19 @@ def write_files(directory: Path, path: str, user: str = "root") -> None:
     )
 
 
-def prepare(is_installed: bool, uses_sudo: bool) -> None:
-    """Call it before the machines are made. Unless it `is_installed`, ssh finds no etcd-warden."""
-    others = TOP / "others"
-    others.mkdir()
-    shutil.copy(BIN / "systemctl", others)
-    path = ENVIRONMENT["PATH"].replace(str(BIN), str(BIN if is_installed else others))
-    write_files(DIRECTORY, path, "operator" if uses_sudo else "root")
-    Path("/run/sshd").mkdir()
-    # The accounts of the real machine do not count.
-    accounts = {
-        "passwd": "root:x:0:0::/:/bin/sh\nsshd:x:105:65534::/run/sshd:/bin/false\n"
-        "operator:x:1234:1234::/:/bin/sh\n",
-        "shadow": "root:*:1::::::\noperator:*:1::::::\n",
-        "sudoers": "Defaults !fqdn\noperator ALL=(root) NOPASSWD: ALL\n",
-    }
-    for name, text in accounts.items():
-        (DIRECTORY / name).write_text(text)
-        run("mount", "--bind", DIRECTORY / name, f"/etc/{name}")
-
-
 def serve(machine: Machine) -> None:
+    """Starts sshd, and lets the operator log in from here to the other machines. Root cannot."""
+    if not DIRECTORY.exists():
+        write_files(DIRECTORY, PATH)
+        with (DIRECTORY / "sshd_config").open("a") as config:
+            config.write("PermitRootLogin no\n")
+    key = CONFIG.with_name("id_ed25519")
+    machine.write(key, (DIRECTORY / "user_key").read_text(), 0o600)
+    machine.write(KNOWN_HOSTS, (DIRECTORY / "known_hosts").read_text())
+    machine.write(
+        CONFIG, f"User {OPERATOR}\nIdentityFile {key}\nUserKnownHostsFile {KNOWN_HOSTS}\n"
+    )
+    machine.must("chown", "-R", f"{OPERATOR}:", CONFIG.parent)
     log = LOGS / f"{machine.name}-sshd.log"
     machine.spawn(log, "/usr/sbin/sshd", "-D", "-e", "-f", DIRECTORY / "sshd_config")
     wait_until(lambda: "listening" in log.read_text(), START_LIMIT, "sshd listens")

@@ -18,6 +18,8 @@ WRITES_PER_SECOND = 5  # of all members together
 SHORT_LIFE, LONG_LIFE = 5, 30 * 86400
 STEADY_TIME = 3.0
 LIMIT = 60
+# The witness keeps changing the keys with these prefixes.
+BUSY_PREFIXES = (b"/plain/", b"/pair/", b"/short/", b"/long/", b"/large/")
 # One value that never changes, so that faults can find it in files.
 LEDGER = Put(b"/ledger", b"ledger-of-the-witness;" * 400)
 
@@ -42,7 +44,13 @@ class Witness:
         self._log = (LOGS / "witness.log").open("a", buffering=1)
 
     def start(self) -> None:
-        self.write(self._cluster.members[0].connect(), [LEDGER])
+        gateway = self._cluster.members[0].connect()
+        revision = gateway.revision()
+        state = gateway.state(revision)
+        self.histories = [History(base=revision, origin=revision, origin_state=state)]
+        leased = {record.lease for record in state.values()} - {0}
+        self.leases = {lease: gateway.lease_life(lease) for lease in leased}
+        self.write(gateway, [LEDGER])
         for member in self._cluster.members:
             threading.Thread(target=self._keep_writing, args=[member], daemon=True).start()
         threading.Thread(target=self._keep_filling_gaps, daemon=True).start()
@@ -217,6 +225,10 @@ class Witness:
         with suppress(LabError):  # a member can alternate for as long as a fault lasts
             wait_until(is_steady, 2 * NOTICE_TIME, "the members are steady")
         return {each for each, log in self.attempts.items() if is_working(log)}
+
+    def is_writing(self) -> bool:
+        """Whether a write has succeeded in the last seconds."""
+        return bool(self.wrote_since(time.time() - STEADY_TIME))
 
     def blocked_lately(self) -> set[Member]:
         logs = self.attempts.items()

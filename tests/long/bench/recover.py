@@ -1,7 +1,6 @@
 """Measures `recover` on three machines against a script with scp, etcdutl and systemctl."""
 
 import json
-import shutil
 import statistics
 import sys
 from pathlib import Path
@@ -25,11 +24,10 @@ def run(lab: Laboratory) -> list[Row]:
     missing = programs.missing_server(plan.installation)
     if missing or not sandbox.is_possible():
         return [Row("recover", figure, f"not measured: {missing or sandbox.NEEDS_ROOT}")]
-    outcome = runner.play(plan, BINARY, [], keep=True)
-    if outcome.failures() or not outcome.logs:
-        raise LabError(f"{outcome.failures()}; the logs are in {outcome.logs}")
-    times = json.loads((outcome.logs / "times.json").read_text())
-    shutil.rmtree(outcome.logs)
+    outcome = runner.play(plan, BINARY)
+    if outcome.failures():
+        raise LabError(str(outcome))
+    times = json.loads(outcome.report.results[0])
     own, peer, copies = (statistics.median(times[name]) for name in ("recover", "script", "copies"))
     return [
         Row("recover", figure, f"{own:.1f} s", f"script: {peer:.1f} s", f"{own / peer:.2f}",

@@ -15,17 +15,21 @@ from random import Random
 from typing import ClassVar, Self
 
 from lab.cluster import TOKEN, Member
-from lab.faults import Choice, Fault, MemberFault, QuotaExceeded
+from lab.faults.base import Choice, Fault, MemberFault
+from lab.faults.clusters import QuotaExceeded
 from lab.gateway import LONG_TIMEOUT, EtcdError
-from lab.history import Delete, History, Put, describe_difference
+from lab.history import Delete, History, Put
 from lab.installation import Installation
-from lab.machine import Job, Result
+from lab.installers import INSTALLERS
+from lab.machine import Result
 from lab.report import NotCheckedError
 from lab.sandbox import TOP
 from lab.service import Warden, format_time
+from lab.terminal import Terminal
 from lab.waiting import LabError, wait_until
 from lab.witness import LIMIT, LONG_LIFE
 from lab.world import World
+from long.campaign.command_claims import difference_from_log
 from long.campaign.restore_claims import (
     TOLERANCE,
     choose_time,
@@ -35,9 +39,9 @@ from long.campaign.restore_claims import (
 )
 from long.campaign.trial import RestorePlan, compare, plan_flags, try_plan
 
-# Starts a command and waits for it. It makes the step's interruption, and then repeats a command
-# that has failed, as the manual tells the operator to do.
-Execute = Callable[[Callable[[], Job]], Result]
+# Types the words of a command into a terminal, the preview first. It makes the step's interruption,
+# and then repeats a command that has failed, as the manual tells the operator to do.
+Execute = Callable[..., Result]
 
 
 @dataclass(frozen=True)
@@ -68,6 +72,10 @@ def _warden(world: World) -> Warden:
     return world.random.choice(world.present_wardens() or world.wardens)
 
 
+def _may_edit_members(installation: Installation) -> bool:
+    return not INSTALLERS[installation.installer].is_distribution
+
+
 def _offers(world: World, warden: Warden, since: float) -> bool:
     """Waits for a while until the archive offers a time after `since`."""
 
@@ -79,12 +87,15 @@ def _offers(world: World, warden: Warden, since: float) -> bool:
     return False
 
 
-def _try_snapshot(world: World, action: Action, planned: Result, began: float) -> None:
+def _try_snapshot(
+    world: World, action: Action, planner: Terminal, source: str, began: float
+) -> None:
     """A new snapshot can be restored, and has what was written before the command began."""
+    planned = planner.run("restore", "plan", source, *plan_flags(world))
     if planned.code != 0:
         action.judge(world, f"`restore plan` for the result ends with {planned}")
         return
-    plan, history = RestorePlan(planned.out), world.witness.history
+    plan, history = RestorePlan(planned.out, planner.machine), world.witness.history
     lowest, _ = history.revisions_at(began, TOLERANCE)
     stale = f"the result has revision {plan.revision}, and the cluster had {lowest}"
     action.judge(world, stale if plan.revision < lowest else None)
@@ -97,31 +108,22 @@ class TakeBackup(Action):
 
     def perform(self, world: World, execute: Execute) -> None:
         warden, began = _warden(world), time.time()
-        result = execute(
-            lambda: warden.begin("backup", "take", "--command-timeout=20s", "-w", "json")
-        )
+        result = execute(warden.terminal, "backup", "take", "--command-timeout=20s", "-w", "json")
         if result.code == 0:
             if world.tags(began) & {"during:backup-file-damaged", "during:warden-lost"}:
                 raise NotCheckedError("a fault may have hit the new backup")
             backup = json.loads(result.out)[0]["backup_id"]
-            planned = warden.run("restore", "plan", backup, *plan_flags(world))
-            _try_snapshot(world, self, planned, began)
+            _try_snapshot(world, self, warden.terminal, backup, began)
 
 
 @dataclass(frozen=True)
 class SaveSnapshot(Action):
     def perform(self, world: World, execute: Execute) -> None:
         began = time.time()
-        file = TOP / f"saved-{world.report.step}.db"
+        file = f"/var/tmp/saved-{world.report.step}.db"
         flags = [*world.cluster.client_flags(world.ranks), "--command-timeout=20s"]
-
-        def save() -> Job:
-            file.unlink(missing_ok=True)
-            return world.spare.begin("etcd-warden", "snapshot", "save", file, *flags)
-
-        if execute(save).code == 0:
-            planned = world.spare.run("etcd-warden", "restore", "plan", file, *plan_flags(world))
-            _try_snapshot(world, self, planned, began)
+        if execute(world.spare, "snapshot", "save", file, *flags).code == 0:
+            _try_snapshot(world, self, world.spare, file, began)
 
 
 @dataclass(frozen=True)
@@ -136,7 +138,7 @@ class Defragment(Action):
         warden = _warden(world)
         flags = ["--compact-after=5s"] + ["--ignore=quorum"] * (len(world.ranks) == 1)
         began = time.time()
-        if execute(lambda: warden.begin("defragment", *flags)).code != 0:
+        if execute(warden.terminal, "defragment", *flags).code != 0:
             return
         try:
             alarms = [each["alarm"] for each in world.cluster.alarms()]
@@ -158,7 +160,7 @@ class ReplaceMember(Action):
     def choose(
         cls, random: Random, installation: Installation, faults: Sequence[Fault]
     ) -> Self | None:
-        if installation.members == 1:
+        if installation.members == 1 or not _may_edit_members(installation):
             return None
         if damaged := [f.member for f in faults if isinstance(f, MemberFault) and f.damages_member]:
             return cls(damaged[0], force=False)
@@ -182,13 +184,15 @@ class ReplaceMember(Action):
         member.machine.set_online(True)  # a new machine has taken the address of a lost one
         old_id, was_damaged = member.id, member.is_damaged
         others = [each for each in world.ranks if each is not member]
-        argv = ["etcd-warden", "member", "replace", member.name, "--yes", "--timeout=30s"]
+        argv = ["member", "replace", member.name, "--yes", "--timeout=30s"]
         argv += ["--force"] * self.force + world.cluster.client_flags(others)
-        if execute(lambda: member.machine.begin(*argv)).code != 0:
+        if execute(Terminal(member.machine), *argv).code != 0:
             return
         try:
             entry = wait_until(world.cluster.listed, LIMIT, "etcd lists its members").get(member)
-            found = wait_until(lambda: _difference(world, member), LIMIT, "the member answers")
+            found = wait_until(
+                lambda: difference_from_log(world, member), LIMIT, "the member answers"
+            )
         except LabError as error:
             raise NotCheckedError(error) from error
         if not entry or "isLearner" in entry or member.id == old_id:
@@ -214,53 +218,27 @@ class AbandonReplacement(Action):
     ) -> Self | None:
         if installation.members == 1 or any(each.affects_members for each in faults):
             return None
+        if not _may_edit_members(installation):
+            return None
         return cls(random.randrange(installation.members), random.choice((1.0, 2.0, 3.5, 6.0)))
 
     def perform(self, world: World, execute: Execute) -> None:
         member = world.ranks[self.member]
         others = [each for each in world.ranks if each is not member]
-        argv = ["etcd-warden", "member", "replace", member.name, "--yes", "--timeout=30s"]
+        argv = ["member", "replace", member.name, "--yes", "--timeout=30s"]
         argv += world.cluster.client_flags(others)
-        job = member.machine.begin(*argv, "--force")
+        job = Terminal(member.machine).begin(*argv, "--force")
         job.ends_within(self.after_seconds)
         job.kill()
         job.finish()
         world.repair()
         wait_until(world.cluster.listed, LIMIT, "etcd lists its members")
         before = (member.id, member.pid())
-        result = execute(lambda: member.machine.begin(*argv))
+        result = execute(Terminal(member.machine), *argv)
         wait_until(world.cluster.listed, LIMIT, "etcd lists its members")
         is_kept = before == (member.id, member.pid())
         evidence = f"{self} has stopped or removed the good {member.name}, and ends with {result}"
         world.report.judge("no-harm", None if is_kept else evidence, world.tags())
-
-
-def _difference(world: World, member: Member) -> list[str | None]:
-    """How the keys of the member differ from the log, as a list that is never empty."""
-    history = world.witness.history
-    revision = history.newest
-    found = member.connect().state(revision)
-    return [describe_difference(world.witness.state(history, revision), found)]
-
-
-def check_no_harm(world: World, action: Action, working: set[Member], is_erratic: bool) -> None:
-    """The members that worked before the command still work, and have every write of the log."""
-    if not working:
-        raise NotCheckedError("no member took writes before the command")
-    failing = world.witness.await_writes(working, 10 if is_erratic else LIMIT)
-    if failing and is_erratic:
-        raise NotCheckedError("writes fail, which the faults of the step can cause by themselves")
-    evidence = None
-    if failing:
-        evidence = f"after {action}, writes fail through {sorted(failing, key=str)}"
-    elif whole := [each for each in working if not each.is_damaged]:
-        member = min(whole, key=str)
-        try:
-            difference = wait_until(lambda: _difference(world, member), LIMIT, "etcd answers")[0]
-        except LabError as error:
-            raise NotCheckedError(error) from error
-        evidence = difference and f"after {action}, on {member.name} {difference}"
-    world.report.judge("no-harm", evidence, world.tags())
 
 
 @dataclass(frozen=True)
@@ -293,7 +271,7 @@ class RestoreKeys(Action):
         write([Delete(prefix, is_prefix=True)])
         flags = ["--from=latest", f"--prefix={prefix.decode()}", "--apply"]
         flags += [f"--at-time={format_time(moment)}"] * self.at_time
-        result = execute(lambda: warden.begin("keys", "restore", *flags))
+        result = execute(warden.terminal, "keys", "restore", *flags)
         if result.code != 0:
             return
         try:
@@ -324,13 +302,6 @@ class ClusterRestore(Action):
     def weight_with(cls, faults: Sequence[Fault]) -> float:
         return 4
 
-    @staticmethod
-    def adopt(world: World) -> None:
-        """Tells each backup directory the id of the new cluster, as the runbook says."""
-        cluster_id = int(world.cluster.insist("maintenance/status")["header"]["cluster_id"])
-        for warden in world.wardens:
-            warden.run("backup", "adopt", f"--cluster-id={cluster_id:x}")
-
 
 @dataclass(frozen=True)
 class RestoreWithEtcdutl(ClusterRestore):
@@ -347,7 +318,7 @@ class RestoreWithEtcdutl(ClusterRestore):
             witness.fork(witness.history, revision)
             world.cluster.start()
             event.ends = time.time()
-        self.adopt(world)
+        world.adopt()
 
 
 @dataclass(frozen=True)
@@ -355,6 +326,13 @@ class RestoreCluster(ClusterRestore):
     """The runbook for a whole cluster, with a time that the archive offers."""
 
     data_is_lost: bool
+
+    @classmethod
+    def choose(
+        cls, random: Random, installation: Installation, faults: Sequence[Fault]
+    ) -> Self | None:
+        fits = _may_edit_members(installation)
+        return super().choose(random, installation, faults) if fits else None
 
     def perform(self, world: World, execute: Execute) -> None:
         warden, witness, cluster = _warden(world), world.witness, world.cluster
@@ -366,7 +344,7 @@ class RestoreCluster(ClusterRestore):
         )
         if planned.code != 0:
             raise NotCheckedError(f"`restore plan` ends with {planned}")
-        plan, history = RestorePlan(planned.out), witness.history_at(moment)
+        plan, history = RestorePlan(planned.out, warden.machine), witness.history_at(moment)
         if wrong := describe_revision(plan, history, moment):
             raise NotCheckedError(wrong)
         file, fallback = TOP / "plan.json", TOP / "etcdctl.db"
@@ -378,8 +356,11 @@ class RestoreCluster(ClusterRestore):
             cluster.kill()
             for member in cluster.members if self.data_is_lost else ():
                 member.erase()
-            argv = ["etcd-warden", "restore", "run", f"--plan={file}", f"--snapshot={snapshot}"]
-            results = [each.machine.run(*argv, f"--member={each.name}") for each in cluster.members]
+            argv = ["restore", "run", f"--plan={file}", f"--snapshot={snapshot}"]
+            results = [
+                Terminal(each.machine).run(*argv, f"--member={each.name}")
+                for each in cluster.members
+            ]
             is_restored = False
             if failed := [result for result in results if result.code != 0]:
                 world.report.skip(str(self), f"`restore run` ends with {failed[0]}")
@@ -393,7 +374,7 @@ class RestoreCluster(ClusterRestore):
                 witness.fork(*before)
                 cluster.start()
             event.ends = time.time()
-        self.adopt(world)
+        world.adopt()
 
     def _start(self, world: World, plan: RestorePlan, history: History) -> bool:
         cluster = world.cluster

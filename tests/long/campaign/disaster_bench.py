@@ -1,41 +1,44 @@
-"""Times `recover` and a script after the loss of all data: see tests/long/bench/recover.py."""
+"""Times `recover` and a script after the loss of all data: see bench/recover.py."""
 
 import json
 import os
-import pickle
-import sys
+import shutil
 import time
-import traceback
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab import credentials, sandbox, ssh
+from lab import sandbox, ssh
 from lab.cluster import Cluster
-from lab.destination import Destination
 from lab.gateway import LONG_TIMEOUT, encode
 from lab.installation import Installation
 from lab.machine import COMMAND_LIMIT, Job
 from lab.report import Report
+from lab.runner import Scenario
 from lab.service import Warden
+from lab.terminal import Terminal
 from lab.waiting import LabError, wait_until
+from lab.world import World
 
 SCRIPT = """
 scp -F {config} {file} {host}:/var/tmp/snapshot.db
-ssh -F {config} {host} etcdutl snapshot restore /var/tmp/snapshot.db --name {name} \
+ssh -F {config} {host} sudo {etcdutl} snapshot restore /var/tmp/snapshot.db --name {name} \
   --data-dir {data} --initial-cluster {members} --initial-advertise-peer-urls {peer}
-ssh -F {config} {host} 'rm /var/tmp/snapshot.db; systemctl start etcd'
+ssh -F {config} {host} 'rm /var/tmp/snapshot.db; sudo chown -R etcd: {data};
+  sudo systemctl start etcd'
 """
 
 
 @dataclass(frozen=True)
-class Measurement:
+class Measurement(Scenario):
     megabytes: int
     rounds: int
 
-    seed = 0
-    installation = Installation(members=3, version="3.6")
-    player = "long.campaign.disaster_bench"
-    flag = ""
+    title = "recover benchmark"
+    installation = Installation(version="3.6", runs_as="apart", destination="none")
+
+    def play(self, report: Report) -> None:
+        report.results.append(json.dumps(measure(self, World(self.installation, report))))
+        report.judge("recovered", None)
 
 
 def _await_write(cluster: Cluster, job: Job, began: float) -> float:
@@ -63,15 +66,11 @@ def _time_copies(cluster: Cluster, warden: Warden, file: Path) -> float:
     return seconds
 
 
-def measure(plan: Measurement) -> dict[str, list[float]]:
-    credentials.create()
-    ssh.prepare(is_installed=True, uses_sudo=False)
-    destination = Destination(plan.installation)
-    cluster = Cluster(plan.installation, {})
-    warden = Warden(1, cluster, destination)
+def measure(plan: Measurement, world: World) -> dict[str, list[float]]:
+    cluster, [warden] = world.cluster, world.wardens
     for disk in (warden.disk, *(member.disk for member in cluster.members)):
         disk.resize(6 << 30)
-    cluster.create()
+    warden.set_up()
     gateway = cluster.members[0].connect()
     for number in range(plan.megabytes):
         puts = [
@@ -87,15 +86,16 @@ def measure(plan: Measurement) -> dict[str, list[float]]:
     warden.run("backup", "take")
     [file] = warden.directory.glob("*.db")
     for member in cluster.members:
-        ssh.serve(member.machine)
+        Terminal(member.machine)  # installs the program
     script = "".join(
         SCRIPT.format(config=ssh.CONFIG, file=file, host=each.machine.address, name=each.name,
-                      data=each.data, members=cluster.initial_cluster, peer=each.peer_url)
+                      data=cluster.installer.data_dir, etcdutl=sandbox.BIN / "etcdutl",
+                      members=cluster.initial_cluster, peer=each.peer_url)
         for each in cluster.members
     )  # fmt: skip
     ways = {
         "script": lambda: warden.machine.begin("sh", "-ec", script),
-        "recover": lambda: warden.begin("recover", "--yes", f"--ssh-config={ssh.CONFIG}"),
+        "recover": lambda: warden.terminal.begin("recover", "--yes", f"--ssh-config={ssh.CONFIG}"),
     }
     times: dict[str, list[float]] = {name: [] for name in (*ways, "copies")}
     for _ in range(plan.rounds):
@@ -103,25 +103,7 @@ def measure(plan: Measurement) -> dict[str, list[float]]:
         for name, begin in ways.items():
             for member in cluster.members:
                 member.erase()
+                shutil.rmtree(member.data)  # etcdutl needs an empty directory
             began = time.monotonic()
             times[name].append(_await_write(cluster, begin(), began))
     return times
-
-
-def main(binary: Path, directory: Path) -> None:
-    plan: Measurement = pickle.loads((directory / "plan.pickle").read_bytes())
-    report, logs = Report(), directory
-    try:
-        sandbox.prepare(binary, plan.installation.version, directory)
-        logs = sandbox.LOGS
-        (logs / "times.json").write_text(json.dumps(measure(plan)))
-        report.judge("recovered", None)
-    except Exception as error:
-        traceback.print_exc()
-        report.error = f"{type(error).__name__}: {error}"
-    report.save(logs / "report.json")
-    os._exit(0)  # the kernel ends the servers
-
-
-if __name__ == "__main__":
-    main(*map(Path, sys.argv[1:]))

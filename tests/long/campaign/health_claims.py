@@ -99,7 +99,8 @@ def check_alerts(world: World) -> None:
     blocked = world.witness.blocked_lately()
     if not blocked:
         return
-    _warden(world)
+    if world.monitoring.warden not in world.present_wardens():
+        raise NotCheckedError("a fault keeps the daemon that Prometheus scrapes from answering")
     is_outage = blocked == set(world.cluster.members)
     alerts: list[dict[str, Any]] = []
 

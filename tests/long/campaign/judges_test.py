@@ -16,10 +16,13 @@ from lab.history import (
     describe_difference,
 )
 from lab.known import KnownFault
+from lab.machine import Result
 from lab.report import Report, Violation
 from lab.runner import Outcome
 from lab.witness import LONG_LIFE, SHORT_LIFE
+from long.campaign.command_claims import describe_dead_end, describe_disagreement, find_advice
 from long.campaign.health_claims import Opinion, contradiction, is_reported
+from long.campaign.notice_claims import describe_excess
 from long.campaign.plan import Plan
 from long.campaign.restore_claims import describe_revision
 from long.campaign.trial import RestorePlan, describe_leases
@@ -61,6 +64,14 @@ class HistoryTest(unittest.TestCase):
         del history.changes[4]
         self.assertEqual(len(history.state(3)), 2)
         self.assertRaises(UnknownStateError, history.state, 5)
+
+    def test_an_old_cluster_keeps_the_keys_that_it_had(self) -> None:
+        old = Record(b"old", 5, 9, 2, 0)
+        history = History(base=20, origin=20, origin_state={b"/a": old, b"/b": old})
+        history.acknowledge(Acknowledgement(21, 1, 2), [Put(b"/a", b"new")])
+        expected = {b"/a": Record(b"new", 5, 21, 3, 0), b"/b": old}
+        self.assertEqual(history.fork(21, at=3).state(21), expected)
+        self.assertRaises(UnknownStateError, history.state, 19)
 
     def test_a_restore_abandons_later_revisions(self) -> None:
         restored = make_history().fork(3, at=60)
@@ -133,8 +144,41 @@ class HealthTest(unittest.TestCase):
                 self.assertEqual(shipped != used, shipped.lstrip().startswith("for:"), shipped)
 
 
+class CommandTest(unittest.TestCase):
+    def test_a_preview_must_agree_with_its_run(self) -> None:
+        def refusal(text: str) -> Result:
+            return Result(1, "", f"etcd-warden: using a file\netcd-warden: {text}\n")
+
+        start, rebuild = (Result(0, json.dumps({"way": way}), "") for way in ("start", "rebuild"))
+        self.assertIsNone(describe_disagreement(start, start))
+        self.assertIsNone(describe_disagreement(refusal("5 s behind"), refusal("7 s behind")))
+        self.assertIn("rebuild", describe_disagreement(start, rebuild))
+        self.assertIn("no room", describe_disagreement(start, refusal("no room")))
+        self.assertIn("no room", describe_disagreement(refusal("no room"), start))
+        self.assertIn("no key", describe_disagreement(refusal("no room"), refusal("no key")))
+
+    def test_advice_is_found_unless_it_has_a_blank(self) -> None:
+        text = "run `sudo etcd-warden backup take`, or `etcd-warden member replace NAME`"
+        self.assertEqual(find_advice(text), [["backup", "take"]])
+
+    def test_advice_must_run_and_lead_on(self) -> None:
+        words, hint = ["recover", "--undo"], "hint: run `etcd-warden recover --undo`"
+        self.assertIsNone(describe_dead_end(words, Result(0, "", "")))
+        self.assertIsNone(describe_dead_end(words, Result(1, "", "hint: `etcd-warden status`")))
+        self.assertIn("recommends itself", describe_dead_end(words, Result(1, "", hint)))
+        self.assertIn("no answer", describe_dead_end(words, Result(-9, "", "")))
+        self.assertIn("not a valid", describe_dead_end(words, Result(2, "", "unknown command")))
+
+    def test_a_second_notification_needs_a_higher_severity(self) -> None:
+        warning, critical = ([{"alertname": "A", "severity": s}] for s in ("warning", "critical"))
+        for right in ([], [warning], [critical], [warning, critical]):
+            self.assertIsNone(describe_excess(right))
+        for wrong in ([warning, warning], [critical, warning], [warning, critical, critical]):
+            self.assertIn(f"{len(wrong)} notifications", describe_excess(wrong))
+
+
 class OutcomeTest(unittest.TestCase):
-    KNOWN = KnownFault("hung", "members", "a hung disk is ok", "ok", "calls m. ok", ["during:hang"])
+    KNOWN = KnownFault("hung", "watch", "a hung disk is ok", "ok", "calls m. ok", ["during:hang"])
     VIOLATION = Violation("ok", "status calls m1 ok", ["during:hang"])
 
     def failures(self, report: Report, strict: bool = False) -> list[str]:

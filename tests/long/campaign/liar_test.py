@@ -6,13 +6,14 @@ import unittest
 from pathlib import Path
 
 from lab import runner, sandbox
-from lab.faults import MemberKilled
+from lab.faults.members import MemberKilled
 from lab.installation import Installation
-from long.campaign.plan import Plan, Step
+from long.campaign.plan import Plan
+from long.campaign.step import Step
 
-# `health` always succeeds, and every restore silently leaves out all revisions after the second.
+# `health` always succeeds, and every restore of a time silently goes back to revision 3.
 LIAR = """#!/bin/bash
-real=$(dirname "$(readlink -f "$0")")/real
+real=/run/lab/programs/etcd-warden/real
 [[ $1 != health ]] || exit 0
 if [[ "$1 $2" == "restore plan" ]]; then
   set -- "${@/--at-time=*/--at-revision=3}"
@@ -32,7 +33,9 @@ class LiarTest(unittest.TestCase):
         liar.write_text(LIAR)
         liar.chmod(0o755)
         steps = (Step(awaits_recovery=True), Step(faults=(MemberKilled(0),)))
-        outcome = runner.play(Plan(0, Installation(), steps), liar, known=[], keep=True)
+        outcome = runner.play(
+            Plan(0, Installation(members=1, is_old=False), steps), liar, keep=True
+        )
         self.addCleanup(shutil.rmtree, outcome.logs)
         failures = "\n".join(outcome.failures())
         self.assertIn("health calls the cluster ok despite m1", failures, outcome)

@@ -1,4 +1,4 @@
-"""The command line of tests/campaign."""
+"""The command line of `tests/run --campaign`."""
 
 import argparse
 import os
@@ -6,6 +6,7 @@ import secrets
 import sys
 import time
 import unittest
+from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -17,7 +18,7 @@ from long.campaign.plan import Plan
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        prog="tests/campaign",
+        prog="tests/run --campaign",
         description="Plays random faults against real servers and checks what etcd-warden claims. "
         "Without --seed and --minutes, plays the fixed seeds of the default test.",
     )
@@ -67,6 +68,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
     given: Iterator[int] = iter(options.seed)
     end = time.monotonic() + 60 * options.minutes
     known_faults = known.load()
+    met: Counter[str] = Counter()
     passed: list[int] = []
     failed: list[int] = []
 
@@ -82,6 +84,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
                 continue
             outcome = runner.play(plan, binary, known_faults, options.strict, options.keep)
             print(f"{outcome}\n", flush=True)
+            met.update(outcome.known_names())
             (failed if outcome.failures() else passed).append(seed)
 
     pool = ThreadPoolExecutor(options.jobs)
@@ -90,5 +93,11 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr, flush=True)
         os._exit(130)  # the seeds end together with this process
+    for name, count in sorted(met.items()):
+        print(f"known fault {name}: {count} seeds")
     print(f"{len(passed)} seeds passed, {len(failed)} failed", *failed)
     return 0 if passed and not failed else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,24 +1,21 @@
-"""Plays the steps of one plan. runner.py starts this module in new namespaces."""
+"""Plays the steps of one plan."""
 
-import os
-import pickle
-import sys
 import time
-import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from random import Random
 
-from lab import sandbox
-from lab.faults import Fault
+from lab.faults.base import Fault
 from lab.machine import Job, Result
-from lab.report import NotCheckedError, Report
+from lab.report import NotCheckedError
+from lab.terminal import Terminal
+from lab.waiting import LabError
 from lab.world import World
-from long.campaign import health_claims, restore_claims
-from long.campaign.actions import Action, check_no_harm
-from long.campaign.plan import Interruption, Plan, Step
+from long.campaign import command_claims, health_claims, notice_claims, restore_claims
+from long.campaign.actions import Action
 from long.campaign.recovery_claims import check_recovery
+from long.campaign.step import Interruption, Step
 
 # The checks that follow each step, while its faults last and after they have ended.
 DURING_FAULTS = (health_claims.check_ok, health_claims.check_alerts, restore_claims.check_time)
@@ -66,20 +63,28 @@ def act(world: World, step: Step, action: Action) -> None:
     working = world.settle()
     event = world.record(*action.tags())
 
-    def run(start: Callable[[], Job]) -> Result:
-        result = execute(world, step.interruption, start)
+    def run(terminal: Terminal, *words: str | Path) -> Result:
+        is_steady = step.is_steady()
+        preview = command_claims.Preview(world, terminal, words, is_steady)
+        result = execute(world, step.interruption, lambda: terminal.begin(*words))
+        if command_claims.is_usage_error(result):
+            raise LabError(f"the campaign has used a wrong flag: {result.err.strip()}")
         world.report.note(f"{action} ends with {result}")
         event.tags.add("command-succeeded" if result.code == 0 else "command-failed")
+        if not step.interruption:
+            preview.compare(result)
+        if result.code != 0:
+            refusals.append((terminal, words, result, is_steady))
         return result
 
+    refusals: list[tuple[Terminal, command_claims.Words, Result, bool]] = []
     with world.checking(str(action)):
         action.perform(world, run)
     if event.tags & {"command-succeeded", "command-failed"}:
-        late = step.all_faults()[len(step.faults) :]
-        is_erratic = any(each.is_erratic for each in step.faults + tuple(late))
-        is_erratic |= any(each.damages_member for each in late)
         with world.checking(f"harm by {action}"):
-            check_no_harm(world, action, working, is_erratic)
+            command_claims.check_no_harm(world, action, working, not step.is_steady())
+    for refusal in refusals:
+        command_claims.check_refusal(world, *refusal)
     event.ends = time.time()
 
 
@@ -89,18 +94,30 @@ def check(world: World, *checks: Callable[[World], None]) -> None:
             each(world)
 
 
-def play_step(world: World, step: Step) -> None:
+def play_step(world: World, step: Step, healthy: set[str]) -> None:
+    """`healthy` has what `doctor` reports without a fault."""
     world.ranks = world.cluster.leader_first()
+    began, count = time.time(), len(world.events)
     with ExitStack() as faults:
         for fault in step.faults:
             faults.enter_context(lasting(world, fault))
+        is_alone = len(step.faults) == 1 and not step.action and len(world.events) > count
         if step.action:
             act(world, step, step.action)
         if step.faults:
             world.settle()
+            if is_alone and step.faults[0].is_quiet:
+                with world.checking("noticed"):
+                    notice_claims.check_noticed(world, step.faults[0], healthy)
             check(world, *DURING_FAULTS)
+            if is_alone:
+                with world.checking("notifications"):
+                    notice_claims.check_notifications(world, step.faults[0], began)
         if step.tests_tolerance:
             check(world, health_claims.check_tolerance)
+        if step.faults:
+            with world.checking("advice"):
+                notice_claims.follow_alerts(world, step.is_steady())
     world.repair()
     world.report.note("all faults have ended")
     if step.awaits_recovery:
@@ -108,24 +125,10 @@ def play_step(world: World, step: Step) -> None:
     check(world, *AFTER_FAULTS)
 
 
-def main(binary: Path, directory: Path) -> None:
-    plan: Plan = pickle.loads((directory / "plan.pickle").read_bytes())
-    report, logs = Report(), directory
-    try:
-        sandbox.prepare(binary, plan.installation.version, directory)
-        logs = sandbox.LOGS
-        world = World(plan.seed, plan.installation, plan.etcd_settings(), report)
-        world.start()
-        for report.step, step in enumerate(plan.steps, 1):
-            report.note(str(step))
-            world.random = Random(f"{plan.seed}/{report.step}/checks")
-            play_step(world, step)
-    except Exception as error:
-        traceback.print_exc()
-        report.error = f"step {report.step} could not be played: {type(error).__name__}: {error}"
-    report.save(logs / "report.json")
-    os._exit(0)  # the kernel ends the threads and the servers
-
-
-if __name__ == "__main__":
-    main(*map(Path, sys.argv[1:]))
+def play(world: World, seed: int, steps: Sequence[Step]) -> None:
+    world.start()
+    healthy = notice_claims.check_silence(world)
+    for world.report.step, step in enumerate(steps, 1):
+        world.report.note(str(step))
+        world.random = Random(f"{seed}/{world.report.step}/checks")
+        play_step(world, step, healthy)

@@ -19,10 +19,9 @@ def check_recovery(world: World) -> None:
     for warden in world.wardens:
         if not _recovers(world, warden, since):
             # A daemon that stays stuck would hide the faults of the following steps.
-            event = world.record("warden-killed")
-            warden.kill()
-            warden.start()
-            event.ends = time.time()
+            with world.lasting("warden-killed"):
+                warden.kill()
+                warden.start()
 
 
 def _recovers(world: World, warden: Warden, since: float) -> bool:

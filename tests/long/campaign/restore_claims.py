@@ -1,8 +1,8 @@
 """The claims about restores: each time that the program offers can be restored."""
 
 import time
-from collections.abc import Callable, Sequence
-from typing import Any
+from collections.abc import Sequence
+from typing import Any, NamedTuple
 
 from lab import credentials, destination
 from lab.disk import make_private
@@ -11,6 +11,7 @@ from lab.machine import Result
 from lab.report import NotCheckedError
 from lab.sandbox import SERVICE_USER, TOP
 from lab.service import Warden, format_time, parse_time
+from lab.terminal import Terminal
 from lab.waiting import LabError, wait_until
 from lab.world import World
 from long.campaign.trial import RestorePlan, plan_flags, try_plan
@@ -22,6 +23,16 @@ COPY_TIME = 25.0
 BEFORE, AFTER = 5.0, 25.0
 
 Span = tuple[float, float]
+
+
+class Source(NamedTuple):
+    """A terminal, and the flags that say where the backups are."""
+
+    terminal: Terminal
+    flags: Sequence[str] = ()
+
+    def run(self, *words: str) -> Result:
+        return self.terminal.run(*words, *self.flags)
 
 
 def offered_spans(page: Any) -> list[Span]:
@@ -79,9 +90,8 @@ def _is_excused(world: World, warden: Warden, moment: float, tags: set[str]) -> 
 
 
 def _restore(
-    world: World, warden: Warden, moment: float, run: Callable[..., Result], where: str, *own: str
+    world: World, warden: Warden, moment: float, source: Source, where: str, *own: str
 ) -> None:
-    """`run` runs a command of etcd-warden with the flags that say where the backups are."""
     at = format_time(moment)
     title, tags = f"{at} {where}", world.tags(moment - BEFORE, moment + AFTER) | set(own)
     history = world.witness.history_at(moment)
@@ -92,20 +102,20 @@ def _restore(
         wrong = describe_revision(RestorePlan(result.out), history, moment)
         return ("restored-time", f"{title}: {wrong}") if wrong else None
 
-    result = run("restore", "plan", "latest", f"--at-time={at}", *plan_flags(world))
+    result = source.run("restore", "plan", "latest", f"--at-time={at}", *plan_flags(world))
     if not (problem := find_problem(result)):
         world.report.judge("restorable", None)
         world.report.judge("restored-time", None)
-        try_plan(world, RestorePlan(result.out), history, title, tags)
+        try_plan(world, RestorePlan(result.out, source.terminal.machine), history, title, tags)
         return
     if result.code != 0 and _is_excused(world, warden, moment, tags):
         raise NotCheckedError(f"{title} is refused because of a fault that is reported")
-    assembled = run("backup", "assemble", f"--at-time={at}")
+    assembled = source.run("backup", "assemble", f"--at-time={at}")
     world.report.judge(problem[0], f"{problem[1]}; `backup assemble` ends with {assembled}", tags)
 
 
 def restore_time(world: World, warden: Warden, moment: float) -> None:
-    _restore(world, warden, moment, warden.run, f"on {warden.name}", "from=directory")
+    _restore(world, warden, moment, Source(warden.terminal), f"on {warden.name}", "from=directory")
 
 
 def check_time(world: World) -> None:
@@ -136,17 +146,13 @@ def check_destination(world: World) -> None:
     place = world.random.choice(("usual", "new"))
     directory = TOP / "fetched"
     make_private(directory, SERVICE_USER if place == "usual" else 0)
-    config = warden.write_config("fetched", directory)
-    flags = [f"--from={destination.NAME}"]
+    terminal = warden.terminal if place == "usual" else world.spare
+    config = warden.copy_config(terminal.machine, directory)
+    flags = [f"--config.file={config}", f"--from={destination.NAME}"]
     flags += [f"--identity={credentials.AGE_IDENTITY}"] * world.installation.encrypted
-
-    def run(*arguments: str) -> Result:
-        if place == "usual":
-            return warden.run(*arguments, *flags, config=config)
-        return world.spare.run("etcd-warden", *arguments, *flags, f"--config.file={config}")
-
+    source = Source(terminal, flags)
     where = f"from the destination on the {place} machine"
-    _restore(world, warden, moment, run, where, "from=destination", f"machine={place}")
+    _restore(world, warden, moment, source, where, "from=destination", f"machine={place}")
 
 
 def check_latest(world: World) -> None:
@@ -163,7 +169,7 @@ def check_latest(world: World) -> None:
             raise NotCheckedError(f"{title} is refused because of a fault that is reported")
         world.report.judge("restorable", f"{title} is refused with {result}", tags)
         return
-    plan = RestorePlan(result.out)
+    plan = RestorePlan(result.out, warden.machine)
     lowest, _ = history.revisions_at(times[-1], TOLERANCE)
     wrong = None
     is_told = plan.names(r"\barchive\b") and _is_excused(world, warden, times[-1], tags)

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from lab.cluster import PEER_PORT
 from lab.gateway import PORT, Gateway
 from lab.history import History, State, describe_difference
-from lab.machine import START_LIMIT
+from lab.installation import PEER_PORT
+from lab.machine import START_LIMIT, Machine
 from lab.sandbox import LOGS, TOP
 from lab.waiting import LabError, wait_until
 from lab.witness import LONG_LIFE
@@ -18,15 +18,17 @@ from lab.world import World
 
 DATA = TOP / "trial"
 PLAN = TOP / "trial.json"
+SNAPSHOT = TOP / "trial.db"
 
 
 class RestorePlan:
     """The output of `restore plan -w json`."""
 
-    def __init__(self, text: str) -> None:
+    def __init__(self, text: str, machine: Machine | None = None) -> None:
+        """`machine` has made the plan, and has its snapshot."""
         self.text = text
         fields: Any = json.loads(text)
-        self.file: str = fields["snapshot"]["file"]
+        self.file = machine and machine.path(fields["snapshot"]["file"])
         self.revision: int = (fields.get("moment") or fields["snapshot"])["revision"]
         self.cluster_id = int(fields["cluster"]["id"], 16)
         self._remarks = fields["remarks"]
@@ -39,32 +41,32 @@ class RestorePlan:
 
 def plan_flags(world: World) -> list[str]:
     """The flags of `restore plan` for a cluster of one member on the spare machine."""
-    member = f"trial=http://{world.spare.address}:{PEER_PORT}"
+    member = f"trial=http://{world.spare.machine.address}:{PEER_PORT}"
     return [f"--initial-cluster={member}", f"--data-dir={DATA}", "-w", "json"]
 
 
 @contextmanager
 def _serve(world: World) -> Iterator[Gateway]:
-    url = f"http://{world.spare.address}"
-    world.spare.spawn(
+    url = f"http://{world.spare.machine.address}"
+    world.spare.machine.spawn(
         *(LOGS / "trial.log", "etcd", "--name=trial", f"--data-dir={DATA}"),
         *(f"--listen-client-urls={url}:{PORT}", f"--advertise-client-urls={url}:{PORT}"),
         *(f"--listen-peer-urls={url}:{PEER_PORT}", "--heartbeat-interval=50"),
         "--election-timeout=250",
     )
-    gateway = Gateway(world.spare.address, None, world.cluster.password)
+    gateway = Gateway(world.spare.machine.address, None, world.cluster.password)
     try:
         yield gateway
     finally:
-        world.spare.kill("etcd")
+        world.spare.machine.kill("etcd")
         shutil.rmtree(DATA, ignore_errors=True)
 
 
 def try_plan(world: World, plan: RestorePlan, history: History, title: str, tags: set[str]) -> None:
     PLAN.write_text(plan.text)
     result = world.spare.run(
-        *("etcd-warden", "restore", "run", f"--plan={PLAN}", "--member=trial"),
-        f"--snapshot={plan.file}",
+        *("restore", "run", f"--plan={PLAN}", "--member=trial"),
+        f"--snapshot={shutil.copy(plan.file, SNAPSHOT)}",
     )
     if result.code != 0:
         world.report.judge("restorable", f"{title}: `restore run` ends with {result}", tags)

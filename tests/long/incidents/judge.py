@@ -4,18 +4,22 @@ import json
 import re
 import time
 from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any
 
 import yaml
 
 from lab import ROOT
 from lab.alerting import SECONDS
-from lab.faults import MemberValueChanged
+from lab.faults import trends
+from lab.faults.members import MemberValueChanged
 from lab.installation import Installation
+from lab.report import Report
+from lab.runner import Scenario
 from lab.waiting import LabError, wait_until
+from lab.world import World
 from long.campaign.health_claims import OTHER_GROUPS
-from long.incidents import faults
-from long.incidents.scene import Scene
-from long.incidents.table import Incident
+from long.incidents.table import BY_NAME, Incident
 
 SCRAPES = 3
 PAUSE_SECONDS = 2
@@ -33,67 +37,78 @@ def _waiting_time(alert: str) -> int:
     return sum(int(count) * SECONDS[unit] for count, unit in parts)
 
 
-def _start(incident: Incident, version: str) -> Scene:
-    installation = Installation(incident.size, version, incident.tls, incident.auth)
-    settings = {"QUOTA_BACKEND_BYTES": str(faults.QUOTA)} if incident.has_small_quota else {}
+def _start(incident: Incident, installation: Installation, report: Report) -> World:
+    flags = {"quota-backend-bytes": str(trends.QUOTA)} if incident.has_small_quota else {}
     if incident.cause == "alarm_corrupt":
-        settings |= MemberValueChanged(0).etcd_settings(installation)
-    scene = Scene(installation, settings)
-    # A fault that hurts clients must be found with the default settings.
+        flags |= MemberValueChanged(0).etcd_flags(installation)
+    world = World(installation, report, flags=flags)
+
+    def read_often(section: dict[str, Any]) -> None:
+        section["member_metrics"]["interval"] = f"{trends.READING_SECONDS}s"
+
+    # A fault that hurts clients must be found with the settings of `init`.
     is_default = incident.hurts and not incident.reads_often
-    pages = {"interval": f"{faults.READING_SECONDS}s", "proxy": True}
-    scene.start({} if is_default else {"member_metrics": pages})
-    return scene
+    world.start(*[read_often] * (not is_default))
+    wait_until(lambda: world.monitoring.query("etcdwarden_up"), LIMIT, "Prometheus scrapes", (), 1)
+    page = world.wardens[0].page
+    wait_until(lambda: page()["state"] == "ok", LIMIT, "the page calls the cluster ok", (), 1)
+    world.ranks = world.cluster.leader_first()
+    return world
 
 
-def _first_failed_write(scene: Scene, since: float) -> float | None:
-    logs = scene.witness.attempts.values()
+def find_findings(world: World) -> list[dict[str, str]]:
+    """Scrapes the daemon, and returns the labels of each finding."""
+    return [each.labels for each in world.wardens[0].metrics().select("finding")]
+
+
+def _first_failed_write(world: World, since: float) -> float | None:
+    logs = world.witness.attempts.values()
     failed = [each.sent for log in logs for each in log if each.error and each.ended >= since]
     return max(since, min(failed)) if failed else None
 
 
-def _names_cause(scene: Scene, incident: Incident, findings: list[dict[str, str]]) -> bool:
+def _names_cause(world: World, incident: Incident, findings: list[dict[str, str]]) -> bool:
     found = [each for each in findings if each["cause"] == incident.cause]
     if incident.members is None:
         return bool(found)
-    expected = {scene.ranks[rank].name for rank in incident.members}
+    expected = {world.ranks[rank].name for rank in incident.members}
     members = {each.get("member") for each in found}
     peers = {name for each in found for name in each.get("peer", "").split(",")}
     return members <= expected <= members | peers
 
 
-def _await_verdict(scene: Scene, incident: Incident) -> tuple[int, float]:
+def _await_verdict(world: World, incident: Incident) -> tuple[int, float]:
     """Returns the scrapes and the seconds from the first failed write to the right verdict."""
     begun, starts = time.time(), []
     for _ in range(SCRAPES_MAX):
         starts.append(time.time())
-        findings = scene.findings()
+        findings = find_findings(world)
         print(f"{time.time() - begun:.1f} s:", [(f["cause"], f.get("member")) for f in findings])
-        if _names_cause(scene, incident, findings):
+        if _names_cause(world, incident, findings):
             break
         time.sleep(PAUSE_SECONDS)
     else:
-        raise LabError(f"no finding names {incident.cause}; the page says: {_on_page(scene)}")
+        raise LabError(f"no finding names {incident.cause}; the page says: {_on_page(world)}")
     right = time.time()
     suspects = {*(incident.members or ()), *incident.affected}
-    innocent = {each.name for rank, each in enumerate(scene.ranks) if rank not in suspects}
+    innocent = {each.name for rank, each in enumerate(world.ranks) if rank not in suspects}
     if wrong := [f for f in findings if f["level"] == "critical" and f.get("member") in innocent]:
         raise LabError(f"a member without a fault is blamed: {wrong}")
     if incident.hurts:
-        begun = wait_until(lambda: _first_failed_write(scene, begun), LIMIT, "a write fails")
+        begun = wait_until(lambda: _first_failed_write(world, begun), LIMIT, "a write fails")
     return sum(start >= begun for start in starts), max(0.0, right - begun)
 
 
-def _on_page(scene: Scene, cause: str | None = None) -> list[dict[str, str]]:
-    page = scene.warden.page()
+def _on_page(world: World, cause: str | None = None) -> list[dict[str, str]]:
+    page = world.wardens[0].page()
     found = [each for each in page["findings"] if cause in (None, each["cause"])]
     return found if page["state"] != "ok" else []
 
 
-def _check_status(scene: Scene, incident: Incident) -> None:
+def _check_status(world: World, incident: Incident) -> None:
     # A slow disk delays Status and the metrics page, so the default time can be too short for it.
     more_time = ["--command-timeout=15s"] * (incident.cause == "disk_slow")
-    result = scene.warden.run("status", "-w", "json", *more_time)
+    result = world.wardens[0].run("status", "-w", "json", *more_time)
     findings = [each for row in json.loads(result.out) for each in row["findings"]]
     if incident.hurts and result.code != 1:
         raise LabError(f"writes fail, but status ends with {result}")
@@ -105,7 +120,7 @@ def _check_status(scene: Scene, incident: Incident) -> None:
         raise LabError(f"status does not name {incident.cause}: {findings}")
 
 
-def _await_alert(scene: Scene, incident: Incident, scrapes: int, promised: str) -> str:
+def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) -> str:
     """Waits for the alert that the finding names, and for an alert that is in time."""
     accepted = {promised, "EtcdQuorumLost"}  # without a quorum, one alert stands for all members
 
@@ -117,35 +132,34 @@ def _await_alert(scene: Scene, incident: Incident, scrapes: int, promised: str) 
     def firing() -> list[str]:
         names = {
             each["alertname"]
-            for each in scene.monitoring.firing()
+            for each in world.monitoring.firing()
             if each["group"].startswith("etcd-warden")
             and not each["group"].endswith(OTHER_GROUPS)
             and each["severity"] in ("warning", "critical")
         }
         # A slow member can work in one scrape and fail in the next, and the page follows that.
-        accepted.update(each["alert"] for each in _on_page(scene, incident.cause))
+        accepted.update(each["alert"] for each in _on_page(world, incident.cause))
         is_kept = not accepted.isdisjoint(names)
         return sorted(filter(in_time, names), key=_waiting_time) if is_kept else []
 
     return wait_until(firing, LIMIT, f"{promised} fires, and an alert is in time", interval=2)[0]
 
 
-def play(incident: Incident, version: str) -> str:
+def _play(incident: Incident, world: World) -> str:
     """Returns one line about the verdict, or raises LabError. The fault is never ended."""
-    scene = _start(incident, version)
-    lasting = contextmanager(incident.fault)(scene)
+    lasting = contextmanager(incident.fault)(world)
     lasting.__enter__()
-    scrapes, seconds = _await_verdict(scene, incident)
+    scrapes, seconds = _await_verdict(world, incident)
     # On a busy machine the scrapes count; quick scrapes leave time for more than three.
     if scrapes > SCRAPES and seconds > NOTICE_SECONDS:
         raise LabError(f"the verdict needed {scrapes} scrapes and {seconds:.0f} s")
-    found = wait_until(lambda: _on_page(scene, incident.cause), LIMIT, "the page has the cause")[0]
-    _check_status(scene, incident)
-    alert = _await_alert(scene, incident, scrapes, found["alert"])
+    found = wait_until(lambda: _on_page(world, incident.cause), LIMIT, "the page has the cause")[0]
+    _check_status(world, incident)
+    alert = _await_alert(world, incident, scrapes, found["alert"])
     if not incident.hurts:
         wait_until(
             lambda: (
-                len(scene.monitoring.server.query('etcd_server_id{job="etcd", member!=""}'))
+                len(world.monitoring.query('etcd_server_id{job="etcd", member!=""}'))
                 == incident.size
             ),
             LIMIT,
@@ -153,3 +167,39 @@ def play(incident: Incident, version: str) -> str:
             interval=1,
         )
     return f"{seconds:.0f} s, {alert} after {_waiting_time(alert)} s: {found['text']}"
+
+
+@dataclass(frozen=True)
+class Row(Scenario):
+    name: str
+    version: str
+    limit = 600
+
+    @property
+    def installation(self) -> Installation:
+        incident = BY_NAME[self.name]
+        # The faults choose their members by role, so the daemon must not share a machine with one.
+        return Installation(
+            incident.size,
+            self.version,
+            tls=incident.tls,
+            auth=incident.auth,
+            runs_as="apart",
+            destination="none",
+        )
+
+    @property
+    def title(self) -> str:
+        return f"{self.name} with etcd {self.version}"
+
+    @property
+    def arguments(self) -> str:
+        return f"--incidents --version {self.version} {self.name}"
+
+    def play(self, report: Report) -> None:
+        incident = BY_NAME[self.name]
+        report.results.append(_play(incident, _start(incident, self.installation, report)))
+        report.judge("verdict", None)
+
+    def __str__(self) -> str:
+        return ""

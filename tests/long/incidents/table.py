@@ -1,11 +1,14 @@
 """The incidents. Members count from the leader, which is 0."""
 
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 
-from lab.faults import (
+from lab.faults import trends
+from lab.faults.base import Fault
+from lab.faults.clusters import QuotaExceeded
+from lab.faults.members import (
     AllLinksCut,
-    ClockSteps,
     LinkCut,
     MemberDiskHangs,
     MemberDiskSlow,
@@ -13,11 +16,9 @@ from lab.faults import (
     MemberLost,
     MemberPaused,
     MemberValueChanged,
-    QuotaExceeded,
 )
-from long.incidents import faults
-from long.incidents.faults import together
-from long.incidents.scene import Scene
+from lab.faults.services import ClockSteps
+from lab.world import World
 
 # The `for` of etcd's stock rules in seconds, as in contrib/mixin of etcd 3.6.
 NO_LEADER = 60
@@ -32,7 +33,7 @@ ALL = (0, 1, 2)
 @dataclass(frozen=True)
 class Incident:
     name: str
-    fault: Callable[[Scene], Iterator[None]]
+    fault: Callable[[World], Iterator[None]]
     cause: str
     # The members that the findings with this cause must name, as member or as peer. None: any.
     members: tuple[int, ...] | None
@@ -46,6 +47,16 @@ class Incident:
     tls: bool = False
     auth: bool = False
     has_small_quota: bool = False
+
+
+def together(*faults: Fault):
+    def apply(world: World) -> Iterator[None]:
+        with ExitStack() as stack:
+            for fault in faults:
+                stack.enter_context(contextmanager(fault.apply)(world))
+            yield
+
+    return apply
 
 
 def _trend(name: str, fault, cause: str, members, stock=None, **more) -> Incident:
@@ -70,43 +81,43 @@ INCIDENTS = (
     Incident("member-is-cut-off", LinkCut(1, "all", "both-ways").apply, "link_cut", (1, 0),
              NO_LEADER),
     Incident("all-links-are-cut", AllLinksCut().apply, "link_cut", None, NO_LEADER, affected=ALL),
-    _trend("followers-lose-their-link", faults.followers_lose_their_link, "link_cut", (1, 2),
+    _trend("followers-lose-their-link", trends.followers_lose_their_link, "link_cut", (1, 2),
            MEMBERS_DOWN),
     Incident("link-to-leader-is-cut", LinkCut(0, "one", "both-ways").apply, "link_cut", (0, 1),
              NO_LEADER),
     Incident("peer-port-is-blocked", LinkCut(1, "all", "one-way").apply, "link_cut", (1, 0),
              FAILED_REQUESTS),
-    Incident("one-member-loses-large-packets", faults.large_packets_are_lost(1),
+    Incident("one-member-loses-large-packets", trends.large_packets_are_lost(1),
              "replication_stuck", (1,), FAILED_REQUESTS, needs_daemon=True),
-    Incident("all-members-lose-large-packets", faults.large_packets_are_lost(*ALL), "writes_stall",
+    Incident("all-members-lose-large-packets", trends.large_packets_are_lost(*ALL), "writes_stall",
              None, FAILED_REQUESTS, affected=ALL, reads_often=True),
-    Incident("peer-certificate-expires", faults.peer_certificate_expires,
+    Incident("peer-certificate-expires", trends.peer_certificate_expires,
              "peer_certificate_expired", (1,), MEMBERS_DOWN, tls=True),
-    Incident("server-certificate-expires", faults.server_certificate_expires,
+    Incident("server-certificate-expires", trends.server_certificate_expires,
              "handshake_refused", (1,), MEMBERS_DOWN, tls=True),
     Incident("member-is-killed", MemberKilled(0).apply, "no_connection", (0,), MEMBERS_DOWN),
     Incident("machine-is-gone", MemberLost(1, "gone").apply, "no_connection", (1,), MEMBERS_DOWN),
     Incident("member-is-frozen", MemberPaused(1).apply, "call_hangs", (1,), MEMBERS_DOWN),
     Incident("quorum-is-killed", together(MemberKilled(1), MemberKilled(2)), "no_quorum", None,
              NO_LEADER, affected=ALL, auth=True),
-    _trend("member-never-starts", faults.member_never_starts, "not_started", None),
-    _trend("elections-repeat", faults.leader_loses_elections, "elections", (0,), LEADER_CHANGES,
+    _trend("member-never-starts", trends.member_never_starts, "not_started", None),
+    _trend("elections-repeat", trends.leader_loses_elections, "elections", (0,), LEADER_CHANGES,
            needs_daemon=True),
-    _trend("keys-fill-the-database", faults.keys_fill_database, "quota_near", None,
+    _trend("keys-fill-the-database", trends.keys_fill_database, "quota_near", None,
            QUOTA_LOW_SPACE, size=1, **_SMALL),
-    _trend("compaction-never-runs", faults.compaction_never_runs, "no_compaction", ALL, **_SMALL),
-    _trend("pages-are-free", faults.pages_are_free, "free_pages", ALL, **_SMALL),
+    _trend("compaction-never-runs", trends.compaction_never_runs, "no_compaction", ALL, **_SMALL),
+    _trend("pages-are-free", trends.pages_are_free, "free_pages", ALL, **_SMALL),
     Incident("quota-is-exceeded", QuotaExceeded().apply, "alarm_nospace", None, FAILED_REQUESTS,
              **_SMALL),
     Incident("value-changes-on-disk", MemberValueChanged(1).apply, "alarm_corrupt", None,
              FAILED_REQUESTS, affected=ALL),
-    _trend("watchers-leak", faults.watchers_leak, "watchers_grow", (1,), needs_daemon=True),
-    _trend("leases-leak", faults.leases_leak, "leases_grow", None, needs_daemon=True),
-    _trend("client-lists-everything", faults.client_lists_everything, "expensive_requests", (0,),
+    _trend("watchers-leak", trends.watchers_leak, "watchers_grow", (1,), needs_daemon=True),
+    _trend("leases-leak", trends.leases_leak, "leases_grow", None, needs_daemon=True),
+    _trend("client-lists-everything", trends.client_lists_everything, "expensive_requests", (0,),
            size=1, needs_daemon=True),
-    Incident("memory-runs-out", faults.memory_runs_out, "memory_low", (0,), size=1,
+    Incident("memory-runs-out", trends.memory_runs_out, "memory_low", (0,), size=1,
              needs_daemon=True, reads_often=True),
-    _trend("descriptors-run-out", faults.descriptors_run_out, "descriptors_low", (1,)),
+    _trend("descriptors-run-out", trends.descriptors_run_out, "descriptors_low", (1,)),
     _trend("clock-is-off", ClockSteps(0, 600).apply, "clock_off", ALL),
 )
 # fmt: on

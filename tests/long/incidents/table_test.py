@@ -3,23 +3,17 @@
 import os
 import unittest
 
-from lab import programs, sandbox
-from lab.installation import Installation
-from long.incidents import runner
+from lab import runner
+from long.incidents.judge import Row
 from long.incidents.table import BY_NAME
 
 VERSION = os.environ.get("WARDEN_ETCD_VERSION", "3.4")
+JOBS = 4  # an incident mostly waits
 
 
 class TableTest(unittest.TestCase):
     def test_each_incident_gets_its_member_and_cause(self) -> None:
-        if not sandbox.is_possible():
-            self.skipTest(sandbox.NEEDS_ROOT)
-        if missing := programs.missing_server(Installation(version=VERSION)):
-            self.skipTest(missing)
-        for name, result in runner.play_all(list(BY_NAME), VERSION):
-            print(f"{name}: {result}", flush=True)
-            with self.subTest(name):
-                if result.startswith("not played"):
-                    self.skipTest(result)
-                self.assertTrue(result.startswith("passed"), result)
+        for outcome in runner.check_all(self, [Row(name, VERSION) for name in BY_NAME], JOBS):
+            with self.subTest(outcome.scenario.title):
+                if "verdict" not in outcome.report.passed:
+                    self.skipTest(outcome.report.not_checked[0])

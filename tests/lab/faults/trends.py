@@ -1,45 +1,37 @@
-"""The faults that the campaign does not have. Each begins its fault, and yields."""
+"""Faults that never end, or that write past the witness, so that no seed can choose them.
+
+Each begins its fault, and yields.
+"""
 
 import re
 import socket
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
 
 from lab import credentials
-from lab.cluster import PEER_PORT, Member
-from lab.faults import Fault
 from lab.gateway import ALL_KEYS, LONG_TIMEOUT, PORT, EtcdError, encode
+from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT
-from lab.sandbox import LOGS, NETWORK, TOP, run
+from lab.sandbox import BIN, LOGS, NETWORK, TOP, run
 from lab.waiting import wait_until
 from lab.web import request
-from long.incidents.scene import Scene
+from lab.world import World
 
 QUOTA = 30 << 20
 # A step of a trend lasts until the daemon has read the members' pages.
 READING_SECONDS = 2
 
 
-def together(*faults: Fault):
-    def apply(scene: Scene) -> Iterator[None]:
-        with ExitStack() as stack:
-            for fault in faults:
-                stack.enter_context(contextmanager(fault.apply)(scene))
-            yield
-
-    return apply
-
-
-def followers_lose_their_link(scene: Scene) -> Iterator[None]:
+def followers_lose_their_link(world: World) -> Iterator[None]:
     """Firewalls reject the packets. No client is hurt, so the incident begins when etcd sees it."""
-    for own, other in (scene.ranks[1:], scene.ranks[:0:-1]):
+    for own, other in (world.ranks[1:], world.ranks[:0:-1]):
         rule = f"ip saddr {other.machine.address} tcp flags & rst == 0 reject with tcp reset"
         chain = f"chain incoming {{ type filter hook input priority 0; {rule}; }}"
         own.machine.must("nft", f"table ip firewall {{ {chain}; }}")
-    page = f"{scene.ranks[1].client_url}/metrics"
+    page = f"{world.ranks[1].client_url}/metrics"
     inactive = re.compile(r"^etcd_network_active_peers\S* 0$", re.MULTILINE)
     wait_until(lambda: inactive.search(request(page).text), START_LIMIT, "etcd sees the cut")
     yield
@@ -48,25 +40,25 @@ def followers_lose_their_link(scene: Scene) -> Iterator[None]:
 def large_packets_are_lost(*ranks: int):
     """A wrong MTU: heartbeats and reads pass, and one large entry blocks all later entries."""
 
-    def apply(scene: Scene) -> Iterator[None]:
+    def apply(world: World) -> Iterator[None]:
         for rank in ranks:
-            scene.ranks[rank].machine.drop(f"tcp sport {PEER_PORT} meta length > 1400")
-            scene.ranks[rank].machine.drop(f"tcp dport {PEER_PORT} meta length > 1400")
+            world.ranks[rank].machine.drop(f"tcp sport {PEER_PORT} meta length > 1400")
+            world.ranks[rank].machine.drop(f"tcp dport {PEER_PORT} meta length > 1400")
         with suppress(EtcdError):
-            scene.ranks[0].connect().call("kv/put", 0.5, key="AA==", value=encode(bytes(5000)))
+            world.ranks[0].connect().call("kv/put", 0.5, key="AA==", value=encode(bytes(5000)))
         yield
 
     return apply
 
 
-def _let_daemon_read(scene: Scene) -> None:
+def _let_daemon_read(world: World) -> None:
     time.sleep(READING_SECONDS)
-    scene.findings()
+    world.wardens[0].metrics()
     time.sleep(0.3)
 
 
-def _fill(scene: Scene, share: float, is_one_key: bool) -> None:
-    gateway, value = scene.ranks[0].connect(), encode(bytes(64 << 10))
+def _fill(world: World, share: float, is_one_key: bool) -> None:
+    gateway, value = world.ranks[0].connect(), encode(bytes(64 << 10))
     for number in range(10_000):
         size = int(gateway.call("maintenance/status")["dbSize"])
         if size >= share * QUOTA:
@@ -76,57 +68,59 @@ def _fill(scene: Scene, share: float, is_one_key: bool) -> None:
             time.sleep(0.12)  # the size grows with the next commit
 
 
-def keys_fill_database(scene: Scene) -> Iterator[None]:
-    scene.witness.compact()
-    _fill(scene, 0.955, is_one_key=False)
+def keys_fill_database(world: World) -> Iterator[None]:
+    world.witness.compact()
+    _fill(world, 0.955, is_one_key=False)
     yield
 
 
-def compaction_never_runs(scene: Scene) -> Iterator[None]:
-    _fill(scene, 0.85, is_one_key=True)
+def compaction_never_runs(world: World) -> Iterator[None]:
+    _fill(world, 0.85, is_one_key=True)
     for _ in range(300):
-        scene.ranks[0].connect().call("kv/put", key=encode(b"/big/0"))
+        world.ranks[0].connect().call("kv/put", key=encode(b"/big/0"))
     yield
 
 
-def pages_are_free(scene: Scene) -> Iterator[None]:
-    _fill(scene, 0.85, is_one_key=True)
-    gateway = scene.ranks[0].connect()
+def pages_are_free(world: World) -> Iterator[None]:
+    _fill(world, 0.85, is_one_key=True)
+    gateway = world.ranks[0].connect()
     gateway.call("kv/compaction", LONG_TIMEOUT, revision=gateway.revision(), physical=True)
     yield
 
 
-def leader_loses_elections(scene: Scene) -> Iterator[None]:
-    first, second, third = scene.ranks
+def leader_loses_elections(world: World) -> Iterator[None]:
+    first, second, third = world.ranks
     leader = first
     for heir in (second, first, third, first, second):
         leader.connect().call("maintenance/transfer-leadership", LONG_TIMEOUT, targetID=heir.id)
         leader = heir
-        scene.findings()
+        world.wardens[0].metrics()
     yield
 
 
-def watchers_leak(scene: Scene) -> Iterator[None]:
-    member = scene.ranks[1]
-    client = " ".join(["etcdctl", *scene.cluster.client_flags([member]), "watch", "--interactive"])
+def watchers_leak(world: World) -> Iterator[None]:
+    member = world.ranks[1]
+    client = " ".join(
+        [str(BIN / "etcdctl"), *world.cluster.client_flags([member]), "watch", "--interactive"]
+    )
     for _ in range(3):
         script = f"(yes 'watch /none' | head -n 2500; sleep 600) | {client}"
         member.machine.spawn(LOGS / "watchers.log", "sh", "-c", script)
-        _let_daemon_read(scene)
+        _let_daemon_read(world)
     yield
 
 
-def leases_leak(scene: Scene) -> Iterator[None]:
-    gateway = scene.ranks[0].connect()
+def leases_leak(world: World) -> Iterator[None]:
+    gateway = world.ranks[0].connect()
     for _ in range(3):
         for _ in range(400):
             gateway.call("lease/grant", TTL=3600)
-        _let_daemon_read(scene)
+        _let_daemon_read(world)
     yield
 
 
-def client_lists_everything(scene: Scene) -> Iterator[None]:
-    member, value = scene.ranks[0], encode(bytes(200))
+def client_lists_everything(world: World) -> Iterator[None]:
+    member, value = world.ranks[0], encode(bytes(200))
     gateway = member.connect()
     for batch in range(100):
         keys = (encode(b"/pods/%d/%d" % (batch, number)) for number in range(1000))
@@ -143,23 +137,23 @@ def client_lists_everything(scene: Scene) -> Iterator[None]:
     # Several clients at once make each request slow on a fast machine, too.
     for _ in range(3):
         threading.Thread(target=keep_listing, daemon=True).start()
-    _let_daemon_read(scene)
+    _let_daemon_read(world)
     yield
 
 
-def memory_runs_out(scene: Scene) -> Iterator[None]:
+def memory_runs_out(world: World) -> Iterator[None]:
     """The memory grows, and then the process gets the signal of the kernel's OOM killer."""
-    member, value = scene.ranks[0], encode(bytes(1 << 20))
-    _let_daemon_read(scene)
+    member, value = world.ranks[0], encode(bytes(1 << 20))
+    _let_daemon_read(world)
     for _ in range(120):
         member.connect().call("kv/put", LONG_TIMEOUT, key=encode(b"/big"), value=value)
-    _let_daemon_read(scene)
+    _let_daemon_read(world)
     member.kill()
     yield
 
 
-def descriptors_run_out(scene: Scene) -> Iterator[None]:
-    member = scene.ranks[1]
+def descriptors_run_out(world: World) -> Iterator[None]:
+    member = world.ranks[1]
     run("prlimit", f"--pid={member.pid()}", "--nofile=400:400")
     files, clients = Path(f"/proc/{member.pid()}/fd"), []
     while len(list(files.iterdir())) < 360:
@@ -168,12 +162,13 @@ def descriptors_run_out(scene: Scene) -> Iterator[None]:
     yield
 
 
-def member_never_starts(scene: Scene) -> Iterator[None]:
-    scene.cluster.insist("cluster/member/add", peerURLs=[f"http://{NETWORK}.15:2380"])
+def member_never_starts(world: World) -> Iterator[None]:
+    world.cluster.insist("cluster/member/add", peerURLs=[f"http://{NETWORK}.18:2380"])
     yield
 
 
-def _restart_with_expired_certificate(member: Member, role: str) -> None:
+def _restart_with_expired_certificate(world: World, role: str) -> None:
+    member = world.ranks[1]
     file = TOP / "expired.crt"
     signing = TOP / "expired.csr"
     run("openssl", "req", "-new", "-key", credentials.SERVER_KEY, "-subj", "/O=etcd",
@@ -195,19 +190,19 @@ def _restart_with_expired_certificate(member: Member, role: str) -> None:
         "-out",
         file,
     )
-    with (member.machine.units / "etcd.conf").open("a") as settings:
-        settings.write(f"ETCD_{role}CERT_FILE={file}\n")
+    member.flags[f"{role}cert-file"] = str(file)
+    member.configure(world.cluster.initial_cluster, "existing")
     member.kill()
     member.start()
     address = (member.machine.address, PORT)
     wait_until(lambda: socket.create_connection(address), START_LIMIT, "etcd listens").close()
 
 
-def server_certificate_expires(scene: Scene) -> Iterator[None]:
-    _restart_with_expired_certificate(scene.ranks[1], "")
+def server_certificate_expires(world: World) -> Iterator[None]:
+    _restart_with_expired_certificate(world, "")
     yield
 
 
-def peer_certificate_expires(scene: Scene) -> Iterator[None]:
-    _restart_with_expired_certificate(scene.ranks[1], "PEER_")
+def peer_certificate_expires(world: World) -> Iterator[None]:
+    _restart_with_expired_certificate(world, "peer-")
     yield
