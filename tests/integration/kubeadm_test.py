@@ -7,7 +7,6 @@ import json
 import shutil
 import signal
 import subprocess
-import sys
 import unittest
 from collections.abc import Sequence
 from pathlib import Path
@@ -16,7 +15,7 @@ from typing import Any, Self
 from harness.restores import RestoreTest
 from harness.support import BINARY, sha256_of
 
-from lab import ports
+from lab import ROOT, ports
 from lab.certificates import Certificates
 from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import Process, environment
@@ -49,9 +48,8 @@ class Node:
         for name, port in zip(CONTROL_PLANE, self.ports, strict=True):
             self._write(name, f"registry.k8s.io/{name}:v1.30.0", [f"--secure-port={port}"], {})
         self.written = self.contents()
-        kubelet = Path(__file__).with_name("harness") / "kubelet"
-        argv = [sys.executable, "-B", kubelet, f"--manifests={self.manifests}"]
-        argv += [f"--etcd={self.etcd}", f"--logs={self.directory}"]
+        kubelet = ROOT / "tests" / "lab" / "stand_ins" / "kubelet"
+        argv = [kubelet, f"--pod-manifest-path={self.manifests}", f"--programs={self.directory}"]
         self.kubelet = Process(f"kubelet of {self.name}", argv, self.directory / "kubelet.log")
 
     def install(self, server: str) -> None:

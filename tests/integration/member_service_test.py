@@ -16,12 +16,12 @@ from harness.support import BINARY
 from harness.versions import VersionTest
 
 # isort: split
-from lab import ports
+from lab import ROOT, ports
 from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import environment
 from lab.waiting import LabError
 
-HARNESS = Path(__file__).with_name("harness")
+STAND_INS = ROOT / "tests" / "lab" / "stand_ins"
 UNIT = """[Service]
 EnvironmentFile={settings}
 ExecStart={program}
@@ -51,6 +51,8 @@ class Machine(Namespace):
     def __enter__(self) -> Self:
         super().__enter__()
         self.mount("--bind", self.directory / "units", "/etc/systemd/system")
+        self.mount_memory(Path("/run"))  # for the state of systemctl
+        self.mount("--mkdir", "--bind", self.directory, "/run/lab/logs")
         self.systemctl("start")
         return self
 
@@ -59,14 +61,14 @@ class Machine(Namespace):
         super().__exit__(*exception)
 
     def systemctl(self, command: str) -> None:
-        done = self.run(HARNESS / "systemctl", command, "etcd.service")
+        done = self.run(STAND_INS / "systemctl", command, "etcd.service")
         assert done.returncode == 0, done.stderr
 
     def replace(self, *flags: str) -> subprocess.CompletedProcess[str]:
         return self.warden("member", "replace", self.member.name, *flags)
 
     def warden(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        path = f"{HARNESS}:{os.environ['PATH']}"
+        path = f"{STAND_INS}:{os.environ['PATH']}"
         return subprocess.run(
             [*self.entry, str(BINARY), *arguments],
             env=environment() | {"PATH": path},
