@@ -74,8 +74,9 @@ start_trio() {
   mkdir -p trio/kubernetes/manifests
   start_etcd 1 trio/etcd-1
   start_etcd 2 trio/etcd-2
-  start kubelet "$here/../integration/harness/kubelet" --manifests trio/kubernetes/manifests \
-    --etcd "$(command -v "$ETCD")" --logs "$seen"
+  mkdir -p "$seen/image" && ln -sf "$(command -v "$ETCD")" "$seen/image/etcd"
+  start kubelet "$here/../lab/stand_ins/kubelet" --pod-manifest-path trio/kubernetes/manifests \
+    --programs "$seen/image"
   wait_for_etcd 1 && wait_for_etcd 2
 }
 
