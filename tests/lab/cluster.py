@@ -160,6 +160,9 @@ class Cluster:
             lambda: [self.ask(path, **request)], START_LIMIT, f"etcd accepts {path}", interval=0.5
         )[0]
 
+    def revision(self) -> int:
+        return int(self.insist("kv/range", key="AA==")["header"]["revision"])
+
     def listed(self) -> dict[Member, Any]:
         """The entries of the member list. Also updates the ids of the members."""
         by_url = {each["peerURLs"][0]: each for each in self.ask("cluster/member/list")["members"]}

@@ -1,4 +1,4 @@
-# The campaign: README.md. `tests/campaign --minutes N` plays new seeds.
+# The campaign: README.md. `tests/run --campaign --minutes N` plays new seeds.
 
 function(warden_campaign_test name)
   add_test(NAME campaign.${name}
@@ -10,15 +10,18 @@ warden_campaign_test(judges)
 warden_campaign_test(plan)
 
 warden_campaign_test(liar)
+warden_campaign_test(installers)
 warden_campaign_test(seeds)
 warden_campaign_test(disasters)
-set_tests_properties(campaign.liar campaign.seeds campaign.disasters PROPERTIES
+set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters PROPERTIES
   LABELS slow
   TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
   ENVIRONMENT WARDEN_BINARY=${warden_program})
 # The checks allow the program a few seconds of delay, which other tests could use up.
-set_tests_properties(campaign.seeds campaign.disasters PROPERTIES RUN_SERIAL TRUE)
+set_tests_properties(campaign.installers campaign.seeds campaign.disasters PROPERTIES RUN_SERIAL TRUE)
 warden_skips(campaign.liar "only root can make namespaces")
-warden_skips(campaign.disasters "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
+foreach(name installers disasters)
+  warden_skips(campaign.${name} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
+endforeach()
 warden_skips(campaign.seeds
   "only root can make namespaces" "no etcd 3\\.[0-9]+ is here" "no S3 server is here")

@@ -49,7 +49,9 @@ def check_silence(world: World) -> set[str]:
     if complaints:  # a busy machine can disturb one look
         again = _ask_doctor(warden)
         complaints = {key: text for key, text in complaints.items() if key in again}
-    for key, text in complaints.items():
+    is_careless = world.installation.auth and not world.installation.tls
+    wrong = {k: v for k, v in complaints.items() if not (is_careless and "clear text" in v)}
+    for key, text in wrong.items():
         judge("silent", f"`doctor` reports {key}: {text}", tags)
     files = [each for each in warden.machine.path(warden.files).iterdir() if each.is_file()]
     leaks = [each.name for each in files if UNRELATED_SECRET.encode() in each.read_bytes()]
@@ -65,7 +67,7 @@ def check_silence(world: World) -> set[str]:
     found = len(world.monitoring.query('etcd_server_has_leader{job="etcd"}'))
     missing = f"Prometheus has etcd's own metrics of {found} of {members} members"
     judge("scraped", None if found == members else missing, tags)
-    if not complaints and not names:
+    if not wrong and not names:
         judge("silent", None)
     return set(complaints)
 

@@ -120,6 +120,8 @@ def play_step(world: World, step: Step, healthy: set[str]) -> None:
                 notice_claims.follow_alerts(world, step.is_steady())
     world.repair()
     world.report.note("all faults have ended")
+    if step.faults:  # before the recovery takes a backup, which would hide a wrong choice
+        check(world, restore_claims.check_latest_copy)
     if step.awaits_recovery:
         check(world, check_recovery)
     check(world, *AFTER_FAULTS)

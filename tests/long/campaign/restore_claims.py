@@ -124,11 +124,10 @@ def check_time(world: World) -> None:
     restore_time(world, warden, choose_time(world, times))
 
 
-def check_destination(world: World) -> None:
-    """Restores with an empty backup directory, on the usual machine or as root on a new one."""
-    warden = _warden(world)
+def _copied_times(world: World, warden: Warden) -> list[float]:
+    """The times that the destination alone is said to restore."""
 
-    def copied_times() -> list[float]:
+    def find() -> list[float]:
         page = warden.page()
         covered = warden.metrics().value("archive_copy_covered_timestamp_seconds") or 0.0
         until = min(covered, time.time())  # the log cannot judge times in the future
@@ -139,41 +138,64 @@ def check_destination(world: World) -> None:
         return offered_times(world, spans, until)
 
     try:
-        times = wait_until(copied_times, COPY_TIME, "the program claims a time", interval=1)
+        return wait_until(find, COPY_TIME, "the program claims a time", interval=1)
     except LabError as error:
         raise NotCheckedError(error) from error
-    moment = choose_time(world, times)
-    place = world.random.choice(("usual", "new"))
+
+
+def _open_destination(world: World, warden: Warden, place: str) -> Source:
+    """An empty backup directory, on the "usual" machine or on a "new" one."""
     directory = TOP / "fetched"
     make_private(directory, SERVICE_USER if place == "usual" else 0)
     terminal = warden.terminal if place == "usual" else world.spare
     config = warden.copy_config(terminal.machine, directory)
     flags = [f"--config.file={config}", f"--from={destination.NAME}"]
     flags += [f"--identity={credentials.AGE_IDENTITY}"] * world.installation.encrypted
-    source = Source(terminal, flags)
+    return Source(terminal, flags)
+
+
+def check_destination(world: World) -> None:
+    warden = _warden(world)
+    moment = choose_time(world, _copied_times(world, warden))
+    place = world.random.choice(("usual", "new"))
+    source = _open_destination(world, warden, place)
     where = f"from the destination on the {place} machine"
     _restore(world, warden, moment, source, where, "from=destination", f"machine={place}")
 
 
-def check_latest(world: World) -> None:
+def _check_latest(
+    world: World, warden: Warden, times: Sequence[float], source: Source, place: str
+) -> None:
     """`latest` is as new as the newest offered time, or the plan says what it leaves out."""
-    warden = _warden(world)
     history = world.witness.history
-    times = offered_times(world, offered_spans(warden.page()), time.time())
     if not times or times[-1] < history.begins:
         raise NotCheckedError("the program offers no time of the present cluster")
-    result = warden.run("restore", "plan", "latest", *plan_flags(world))
-    tags, title = world.tags() | {"latest"}, f"latest on {warden.name}"
+    result = source.run("restore", "plan", "latest", *plan_flags(world))
+    tags, title = world.tags() | {"latest", f"from={place}"}, f"latest in the {place} of {warden}"
     if result.code != 0:
         if _is_excused(world, warden, times[-1], tags):
             raise NotCheckedError(f"{title} is refused because of a fault that is reported")
         world.report.judge("restorable", f"{title} is refused with {result}", tags)
         return
-    plan = RestorePlan(result.out, warden.machine)
+    plan = RestorePlan(result.out, source.terminal.machine)
     lowest, _ = history.revisions_at(times[-1], TOLERANCE)
     wrong = None
     is_told = plan.names(r"\barchive\b") and _is_excused(world, warden, times[-1], tags)
     if plan.revision < lowest and not is_told:
         wrong = f"{title} has revision {plan.revision}, but revision {lowest} is offered"
+    elif plan.revision > (reached := world.cluster.revision()):
+        wrong = f"{title} has revision {plan.revision}, but the cluster has only {reached}"
     if world.report.judge("restored-time", wrong, tags) and plan.revision > history.base:
         try_plan(world, plan, history, title, tags)
+
+
+def check_latest(world: World) -> None:
+    warden = _warden(world)
+    times = offered_times(world, offered_spans(warden.page()), time.time())
+    _check_latest(world, warden, times, Source(warden.terminal), "directory")
+
+
+def check_latest_copy(world: World) -> None:
+    warden = _warden(world)
+    times = _copied_times(world, warden)
+    _check_latest(world, warden, times, _open_destination(world, warden, "new"), "destination")

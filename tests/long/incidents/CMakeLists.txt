@@ -1,4 +1,4 @@
-# The table of incidents: README.md. The default run has the oldest and the newest version of etcd.
+# The table of incidents: README.md. The default run has the newest version of etcd.
 foreach(version 3.4 3.5 3.6 3.7)
   string(REPLACE . _ suffix ${version})
   add_test(NAME incidents.${suffix}
@@ -12,4 +12,4 @@ foreach(version 3.4 3.5 3.6 3.7)
     ENVIRONMENT "WARDEN_BINARY=${warden_program};WARDEN_ETCD_VERSION=${version}")
   warden_skips(incidents.${suffix} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
 endforeach()
-set_property(TEST incidents.3_5 incidents.3_6 APPEND PROPERTY LABELS thorough)
+set_property(TEST incidents.3_4 incidents.3_5 incidents.3_6 APPEND PROPERTY LABELS thorough)
