@@ -1,8 +1,6 @@
 # The built binary against real etcd, Prometheus and Alertmanager. Each file can also be run by itself,
 # with the binary's path in WARDEN_BINARY (build/dev/etcd-warden otherwise).
 
-set(WARDEN_KILLS 12 CACHE STRING "How often each kill campaign kills")
-
 function(warden_integration_test name)
   add_test(NAME integration.${name}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
@@ -140,24 +138,16 @@ warden_integration_test(defaults defaults_test.py --verbose)
 warden_skips(integration.defaults "only root can mount")
 warden_integration_test(upgrade_check upgrade_check_test.py --verbose)
 warden_skips(integration.upgrade_check "etcd 3.5.19 is not here")
-foreach(campaign kill_campaign restore_kill_campaign)
-  warden_integration_test(${campaign} ${campaign} ${WARDEN_KILLS})
-endforeach()
-foreach(subject alertmanager requests schedules)
+foreach(subject alertmanager alerts endurance requests restore_kills schedules webhook_storm)
   warden_integration_test(${subject} ${subject}_test.py --verbose)
 endforeach()
-# Sanitizers keep memory for themselves.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  warden_integration_test(storm storm 10 --any-growth)
-else()
-  warden_integration_test(storm storm 10)
+  set_property(TEST integration.endurance integration.webhook_storm APPEND PROPERTY ENVIRONMENT WARDEN_SANITIZED=yes)
 endif()
-# A short walk; without names it goes through all situations and expressions, in eleven minutes.
-# The default run tests each step of the walk in a lower layer, and the whole chain in the quickstart.
-warden_integration_test(walk walk killed quorum)
-set_property(TEST integration.walk APPEND PROPERTY LABELS thorough)
-# Beside other tests, etcd is really slow, and the shortened alerts say so.
-set_property(TEST integration.walk PROPERTY RUN_SERIAL TRUE)
+# The default run tests each rule with promtool, and the whole chain in the quickstart.
+set_tests_properties(integration.alerts integration.endurance PROPERTIES LABELS "slow;thorough" TIMEOUT 1800)
+# Beside other tests, etcd is really slow, and the alerts say so.
+set_property(TEST integration.alerts PROPERTY RUN_SERIAL TRUE)
 # Sets a property for all tests of some subjects, whatever their versions of etcd.
 function(warden_set_for_subjects property value)
   foreach(subject IN LISTS ARGN)
@@ -174,8 +164,8 @@ endfunction()
 warden_set_for_subjects(ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:
                         quickstart restore_places snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
-warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore kill_campaign lock
-                        member_changes member_service restore_kill_campaign space)
+warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock
+                        member_changes member_service restore_kills space)
 warden_set_for_subjects(COST 100 age repairs)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart

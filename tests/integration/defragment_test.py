@@ -6,8 +6,8 @@ import subprocess
 import unittest
 from typing import Any
 
+from harness.load import Client
 from harness.versions import VersionTest, for_every_minor
-from harness.walk_load import Client
 from harness.writers import Writer
 
 # isort: split

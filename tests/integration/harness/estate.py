@@ -6,9 +6,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from harness.load import Client, Load
+from harness.monitoring import HURRIED, Pace, generate_rules, write_alertmanager, write_prometheus
 from harness.support import BINARY, WardenThatEndsWell, cluster_section, write_config
-from harness.walk_load import Client, Load
-from harness.walk_stack import HURRIED, generate_rules, write_alertmanager, write_prometheus
 
 # isort: split
 from lab import keys, ports, templates
@@ -25,12 +25,12 @@ PER_SECOND = 15  # operations of clients
 
 
 class Estate:
-    """`prod` has three members, `staging` and `billing` one each. The rules hurry as in the walk."""
+    """`prod` has three members, `staging` and `billing` one each."""
 
-    def __init__(self, state: Path) -> None:
+    def __init__(self, state: Path, pace: Pace = HURRIED) -> None:
         self._state = state
         certificates = Certificates.create(state / "pki")
-        flags = ["--metrics=extensive", f"--quota-backend-bytes={QUOTA}", *HURRIED.etcd_flags]
+        flags = ["--metrics=extensive", f"--quota-backend-bytes={QUOTA}", *pace.etcd_flags]
         self.clusters = {
             name: EtcdCluster(
                 state / name, Ports.pairs(ports.claim(2 * size)), certificates, flags
@@ -42,14 +42,14 @@ class Estate:
         self._complete = state / "data-is-complete"
         self._complete.touch()
         self.warden = WardenThatEndsWell(BINARY, self.configure(), state / "warden.log")
-        generate_rules(state / "rules", HURRIED.time_scale)
+        generate_rules(state / "rules", pace.time_scale)
         for name in ("alertmanager", "prometheus"):
             (state / name).mkdir()
         alertmanager, prometheus = ports.claim(2)
-        config = write_alertmanager(state, self.warden.address, HURRIED.time_scale)
+        config = write_alertmanager(state, self.warden.address, pace.time_scale)
         self.alertmanager = Alertmanager(state / "alertmanager", config, alertmanager)
         config = write_prometheus(
-            state, self.warden.address, f"127.0.0.1:{alertmanager}", HURRIED.interval
+            state, self.warden.address, f"127.0.0.1:{alertmanager}", pace.interval
         )
         self.prometheus = Prometheus(state / "prometheus", config, prometheus)
         (state / "wardens.json").write_text(f'[{{"targets": ["{self.warden.address}"]}}]')

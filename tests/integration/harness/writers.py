@@ -5,7 +5,7 @@ import threading
 from abc import ABC, abstractmethod
 from typing import Self
 
-from harness.walk_load import Client
+from harness.load import Client
 
 # isort: split
 from lab.loopback import EtcdCluster

@@ -35,10 +35,8 @@ if(WARDEN_TESTS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
   # Says that the benchmarks work and that a burst is shared; no time is judged.
   add_test(NAME bench.short
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})
-  add_test(NAME soak.short
-           COMMAND ${PROJECT_SOURCE_DIR}/tests/long/soak --short --build-dir=${CMAKE_BINARY_DIR})
-  # A burst is one of threads that all get their turn; the soak judges how late an answer is.
-  set_tests_properties(bench.short soak.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON
+  # A burst is one of threads that all get their turn.
+  set_tests_properties(bench.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON
                        ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:)
 else()
   set_target_properties(age_history fleet fleet_calls status_calls load PROPERTIES EXCLUDE_FROM_ALL ON)

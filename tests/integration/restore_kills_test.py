@@ -11,26 +11,25 @@ Where strace may be used, most kills come exactly before one of the system calls
 directory or make a change durable, each of them once.
 """
 
-import argparse
-import json
 import random
 import shutil
-import sys
 import time
-from collections import Counter
+import unittest
 from collections.abc import Callable
 from pathlib import Path
 
 from harness import killing
 from harness.killing import Ended, Point
 from harness.replaced import STATES, Replaced
-from harness.support import BINARY, CampaignDirectory
+from harness.seed import SEED
+from harness.support import BINARY, THOROUGH, LabTest
 
 from lab import keys, ports
 from lab.loopback import Command, EtcdCluster, Ports
 from lab.waiting import LabError
 
-VALUE_BYTES = 64 * 1024
+RESTORES = 200 if THOROUGH else 12
+KEYS, VALUE_BYTES = 128, 64 * 1024
 # Of the first kills, if strace may be used; others come at random, or as soon as a state is seen.
 EXACT_SHARE = 5 / 6
 KILLED_AGAIN = 0.6  # what follows a kill is killed, too, at most so often in a row:
@@ -41,14 +40,7 @@ ENDINGS = (("run",), ("run",), ("undo",), ("undo",), ("undo", "run"), ("run", "u
 Blow = Callable[[list[str]], Ended]
 
 
-def make_cluster(state: CampaignDirectory) -> EtcdCluster:
-    cluster = EtcdCluster(state / "etcd", Ports.pairs(ports.claim(6)))
-    apart = cluster.members[1]
-    apart.argv.append(f"--wal-dir={apart.data}-wal")
-    return cluster
-
-
-def make_plan(state: CampaignDirectory, cluster: EtcdCluster, values: dict[str, str]) -> Path:
+def make_plan(state: Path, cluster: EtcdCluster, values: dict[str, str]) -> Path:
     """Of a snapshot of the running cluster, which then goes on, is stopped and loses a disk."""
     snapshot, plan = state / "snapshot.db", state / "plan.json"
     cluster.etcdctl("snapshot", "save", str(snapshot), endpoints=cluster.endpoints[:1])
@@ -61,7 +53,7 @@ def make_plan(state: CampaignDirectory, cluster: EtcdCluster, values: dict[str, 
     return plan
 
 
-class Campaign:
+class Restores:
     """Members that are restored, over and over."""
 
     def __init__(self, members: list[Replaced], seed: int, exact: bool) -> None:
@@ -72,9 +64,6 @@ class Campaign:
         self._undo_points: list[Point] = []
         self._took = {"run": 0.0, "undo": 0.0}  # seconds
         self.kills = 0
-        self.deaths: Counter[str] = Counter()  # by the command and the state that it left
-        self.ends: Counter[str] = Counter()
-        self.tried = 0
 
     def measure(self) -> None:
         """Undisturbed restores and undos, which say what is to come of every other."""
@@ -100,17 +89,11 @@ class Campaign:
         self._must(step, member, killing.run(member.command(step)))
         self._took[step] = max(self._took[step], time.monotonic() - started)
 
-    def describe(self) -> str:
-        moments = f"{len(self._points)} exact moments" if self._exact else "no strace"
-        times = f"a restore takes {self._took['run']:.2f} s, an undo {self._took['undo']:.2f} s"
-        return f"{times}; {moments}"
-
     def strikes(self, count: int) -> list[tuple[Replaced, Blow]]:
         """Whom the first blow of each restore hits, and when."""
         chosen = self._random.sample(
             self._points, min(len(self._points), round(count * EXACT_SHARE))
         )
-        self.tried = len(chosen)
         blows = [(member, self._exactly(point)) for member, point in chosen]
         for number in range(count - len(blows)):
             member = self._members[number % len(self._members)]
@@ -129,7 +112,6 @@ class Campaign:
         self._hit("run", member, blow)
         for step in self._random.choice(ENDINGS):
             self._bring_to_end(step, member)
-        self.ends[member.state()] += 1
         member.reset()
 
     def _bring_to_end(self, step: str, member: Replaced) -> None:
@@ -166,7 +148,6 @@ class Campaign:
         ended = blow(member.command(step))
         if ended.killed:
             self.kills += 1
-            self.deaths[f"{step}, left {member.state()}"] += 1
         elif not may_fail:
             self._must(step, member, ended)
         member.check_nothing_lost()
@@ -245,49 +226,28 @@ def check_cluster(cluster: EtcdCluster, members: list[Replaced], values: dict[st
             raise LabError(f"the restored cluster has {count} keys, not {len(values)}")
         if keys.read_hashes(cluster, list(values)) != values:
             raise LabError("a key of the restored cluster has another value than in the snapshot")
-    print(f"the restored cluster has the {len(values)} keys of the snapshot")
 
 
-def run(kills: int, seed: int, megabytes: int, use_strace: bool) -> None:
-    with CampaignDirectory(BINARY.parent / "integration" / "restore_kill_campaign") as state:
-        cluster = make_cluster(state)
+class KilledRestores(LabTest):
+    def test_nothing_is_lost_and_the_members_start(self) -> None:
+        cluster = self.make_cluster("etcd", Ports.pairs(ports.claim(6)))
+        apart = cluster.members[1]
+        apart.argv.append(f"--wal-dir={apart.data}-wal")
         with cluster:
-            values = keys.fill(cluster, megabytes * 1024 * 1024 // VALUE_BYTES, VALUE_BYTES)
-            plan = make_plan(state, cluster, values)
+            values = keys.fill(cluster, KEYS, VALUE_BYTES)
+            plan = make_plan(self.state.path, cluster, values)
         members = []
         for etcd in cluster.members:
             wal = Path(f"{etcd.data}-wal")
             directories = [etcd.data, wal] if wal.exists() else [etcd.data]
             members.append(Replaced(etcd.name, plan, directories))
-        campaign = Campaign(members, seed, use_strace and killing.can_kill_before_calls())
-        campaign.measure()
-        print(f"seed {seed}: {campaign.describe()}; {kills} restores are killed", flush=True)
-        for number, (member, blow) in enumerate(campaign.strikes(kills), 1):
-            campaign.strike(member, blow)
-            if number % 10 == 0 or number == kills:
-                print(f"{number} restores, {campaign.kills} kills, nothing lost", flush=True)
-        for moment, count in sorted(campaign.deaths.items()):
-            print(f"  killed {moment}: {count}")
-        print(f"exact moments of `restore run` tried: {campaign.tried}, each once")
-        print("brought to an end: " + json.dumps(campaign.ends))
+        restores = Restores(members, SEED, killing.can_kill_before_calls())
+        restores.measure()
+        for member, blow in restores.strikes(RESTORES):
+            restores.strike(member, blow)
+        self.assertGreater(restores.kills, 0)
         check_cluster(cluster, members, values)
 
 
-def main() -> int:
-    summary = (__doc__ or "").splitlines()[0]
-    parser = argparse.ArgumentParser(description=summary)
-    parser.add_argument("kills", type=int, nargs="?", default=200)
-    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
-    parser.add_argument("--megabytes", type=int, default=8, help="size of the keys")
-    parser.add_argument("--without-strace", action="store_true", help="no exact moments")
-    options = parser.parse_args()
-    try:
-        run(options.kills, options.seed, options.megabytes, not options.without_strace)
-    except LabError as error:
-        print(f"restore_kill_campaign --seed {options.seed}: {error}", file=sys.stderr)
-        return 1
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    unittest.main()

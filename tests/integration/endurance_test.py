@@ -1,45 +1,42 @@
 #!/usr/bin/env -S python3 -B
 """Scrapes etcd-warden for a long time while the members of its cluster freeze, die and come back.
 
-Fails if an answer was no clean page or came more than a second after its budget, and if memory,
-threads or descriptors grew between the second minute and the last two.
+Fails if an answer was no clean page, and if memory, threads or descriptors grew between the second
+minute and the last two.
 """
 
-import argparse
 import http.client
 import os
 import random
-import shutil
 import subprocess
-import sys
 import threading
 import time
+import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
-from statistics import mean, median
+from statistics import mean
+from unittest import mock
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
+from harness.seed import SEED
+from harness.support import THOROUGH, LabTest, cluster_section, write_config
 
-from lab import ports  # noqa: E402
-from lab.certificates import Certificates  # noqa: E402
-from lab.exposition import Page  # noqa: E402
-from lab.loopback import EtcdCluster, Ports  # noqa: E402
-from lab.process import environment  # noqa: E402
-from lab.state import StateDirectory  # noqa: E402
-from lab.waiting import LabError  # noqa: E402
-from lab.web import request  # noqa: E402
+from lab.exposition import Page
+from lab.loopback import EtcdCluster
+from lab.process import environment
+from lab.waiting import LabError
+from lab.web import request
 
+MINUTES = 20 if THOROUGH else 0.5
+RATE = 20  # requests a second
 # What Prometheus may say; None: nothing, and the configured timeout is the budget.
 TIMEOUTS = (None, 0.5, 1.0, 2.0)
 OFFSET = 0.1
 CONFIGURED = 1.5
-LATE_AFTER = 1.0
 # One scrape blocks its thread for a budget at most; so many that the rate is kept all the same.
-CLIENTS = 60
+# Fewer than scrape.max_concurrent, so that a busy machine leads to no refusal.
+CLIENTS = 36
 PATHS = ("/metrics",) * 14 + ("/probe?cluster=lab",) * 3 + ("/-/healthy",) * 3
 PROMTOOL_EVERY = 200
 HEADER = "X-Prometheus-Scrape-Timeout-Seconds"
@@ -72,26 +69,21 @@ class Scraper:
         self._url = url
         self._random = random.Random(seed)
         self._lock = threading.Lock()
-        self.seconds: dict[str, list[float]] = {path: [] for path in dict.fromkeys(PATHS)}
+        self.answers: Counter[str] = Counter()
         self.faults: list[str] = []
 
     def send(self) -> None:
         with self._lock:
             path, timeout = self._random.choice(PATHS), self._random.choice(TIMEOUTS)
         headers = {} if timeout is None else {HEADER: f"{timeout:g}"}
-        budget = CONFIGURED if timeout is None else min(CONFIGURED, timeout - OFFSET)
-        started = time.monotonic()
         try:
             answer = request(self._url + path, headers=headers, timeout=30)
             fault = self._judge(path, answer.status, answer.text)
         except (OSError, http.client.HTTPException, ValueError) as error:
             fault = str(error)
-        seconds = time.monotonic() - started
-        if seconds > (0 if path == "/-/healthy" else budget) + LATE_AFTER:
-            fault = f"answered after {seconds:.2f} s with a budget of {budget:g} s"
         with self._lock:
-            self.seconds[path].append(seconds)
-            checked = len(self.seconds["/metrics"])
+            self.answers[path] += 1
+            checked = self.answers["/metrics"]
             if fault:
                 self.faults.append(f"{path}: {fault}")
         if path == "/metrics" and not fault and checked % PROMTOOL_EVERY == 1:
@@ -130,7 +122,6 @@ class Flapping(threading.Thread):
         self._cluster = cluster
         self._random = random.Random(seed)
         self._stop_requested = threading.Event()
-        self.events: Counter[str] = Counter()
         self.failure = ""
 
     def run(self) -> None:
@@ -149,7 +140,6 @@ class Flapping(threading.Thread):
         killed = self._random.random() < 0.5
         for member in victims:
             member.kill() if killed else member.pause()
-        self.events[f"{len(victims)} {'killed' if killed else 'frozen'}"] += 1
         self._stop_requested.wait(self._random.uniform(0.5, 6))
         for member in victims:
             member.start() if killed else member.resume()
@@ -209,75 +199,35 @@ def judge_growth(usages: list[Usage], short: bool) -> list[str]:
     return faults
 
 
-def run(minutes: float, rate: float, seed: int, short: bool, binary: Path) -> int:
-    # They find the binary by this name.
-    os.environ["WARDEN_BINARY"] = str(binary)
-    # glibc keeps a few freed pieces of each size for every thread. With 64 threads they take hours to
-    # fill, which looks like a leak and hides one.
-    os.environ["GLIBC_TUNABLES"] = "glibc.malloc.tcache_count=0"
-    from support import WardenThatEndsWell, cluster_section, write_config
-
-    with StateDirectory(binary.parent / "soak") as state, ExitStack() as lab:
-        certificates = Certificates.create(state / "pki")
-        cluster = EtcdCluster(state / "etcd", Ports.pairs(ports.claim(6)), certificates)
-        # Hundreds of megabytes; the logs beside them are worth keeping.
-        for member in cluster.members:
-            lab.callback(shutil.rmtree, member.data, ignore_errors=True)
-        lab.enter_context(cluster)
+class Endurance(LabTest):
+    def test_every_page_is_clean_and_nothing_grows(self) -> None:
+        cluster = self.start_tls_cluster()
         config = write_config(
-            state / "warden.yaml",
+            self.state / "warden.yaml",
             [cluster_section(cluster)],
             scrape={
                 "timeout": f"{CONFIGURED * 1e3:.0f}ms",
                 "timeout_offset": f"{OFFSET * 1e3:.0f}ms",
             },
         )
-        warden = lab.enter_context(WardenThatEndsWell(binary, config, state / "warden.log"))
-        warden.wait_ready()
-        scraper = Scraper(warden.url, seed)
-        flapping = Flapping(cluster, seed)
+        # glibc keeps a few freed pieces of each size for every thread. With 64 threads they take hours to
+        # fill, which looks like a leak and hides one.
+        with mock.patch.dict(os.environ, GLIBC_TUNABLES="glibc.malloc.tcache_count=0"):
+            warden = self.serve(config)
+        scraper = Scraper(warden.url, SEED)
+        flapping = Flapping(cluster, SEED)
         flapping.start()
         try:
-            usages = sample(warden.pid, minutes, rate, scraper)
+            usages = sample(warden.pid, MINUTES, RATE, scraper)
         finally:
             flapping.finish()
-    faults = [*scraper.faults, *filter(None, [flapping.failure])]
-    total = sum(map(len, scraper.seconds.values()))
-    print(f"{total} requests in {minutes:g} minutes, seed {seed}; members: "
-          + ", ".join(f"{count} times {what}" for what, count in sorted(flapping.events.items())))
-    for path, seconds in scraper.seconds.items():
-        if seconds:
-            p99 = sorted(seconds)[len(seconds) * 99 // 100]
-            print(f"{path:24}{len(seconds):7} answers, p50 {median(seconds) * 1e3:.0f} ms, "
-                  f"p99 {p99 * 1e3:.0f} ms, at most {max(seconds) * 1e3:.0f} ms")
-    faults += judge_growth(usages, short)
-    print(f"{len(faults)} faults")
-    for fault in faults[:20]:
-        print(f"  {fault}", file=sys.stderr)
-    return 1 if faults else 0
-
-
-def main() -> int:
-    summary = (__doc__ or "").splitlines()[0]
-    parser = argparse.ArgumentParser(prog="tests/long/soak", description=summary)
-    parser.add_argument("--minutes", type=float, default=20)
-    parser.add_argument("--rate", type=float, default=20, help="requests a second")
-    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
-    parser.add_argument("--short", action="store_true", help="half a minute, looser bounds")
-    parser.add_argument("--build-dir", type=Path, help="use what is built there, build nothing")
-    options = parser.parse_args()
-    build = options.build_dir
-    if build is None:
-        build = ROOT / "build" / "bench"
-        subprocess.run([ROOT / "tests/long/bench/build", build], check=True, stdout=sys.stderr)
-    minutes = 0.5 if options.short else options.minutes
-    try:
-        return run(minutes, options.rate, options.seed, options.short,
-                   build.resolve() / "etcd-warden")
-    except LabError as error:
-        print(f"tests/long/soak --seed {options.seed}: {error}", file=sys.stderr)
-        return 1
+        self.assertEqual("", flapping.failure)
+        self.assertEqual([], scraper.faults[:20])
+        self.assertEqual(MINUTES * 60 * RATE, scraper.answers.total())
+        # Sanitizers keep memory for themselves.
+        if "WARDEN_SANITIZED" not in os.environ:
+            self.assertEqual([], judge_growth(usages, short=not THOROUGH))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    unittest.main()

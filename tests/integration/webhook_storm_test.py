@@ -1,34 +1,35 @@
 #!/usr/bin/env -S python3 -B
-"""Ten thousand alerts within so many seconds: what a broken rule does to etcd-warden.
+"""Ten thousand alerts within ten seconds: what a broken rule does to etcd-warden.
 
 Notifications of 1 to 100 alerts come over 20 connections; the same groups are told again and
 again, and their alerts flap. Fails if an answer is none of 200 and 202, if alerts lead to more
-backups than `max_backups_per_hour`, or if the daemon's memory grows. How long the answers took is
-printed.
+backups than `max_backups_per_hour`, or if the daemon's memory grows.
 """
 
-import argparse
 import http.client
 import json
+import os
 import queue
 import random
-import sys
 import threading
 import time
+import unittest
 from collections import Counter
-from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 from harness.payload import notification
 from harness.requested import wait_for_rest
-from harness.support import BINARY, CampaignDirectory, cluster_section, write_config
+from harness.seed import SEED
+from harness.support import THOROUGH, LabTest, cluster_section, write_config
 
-from lab import keys, ports, templates
-from lab.loopback import EtcdCluster, Ports, Warden
+from lab import keys, templates
+from lab.loopback import Warden
 from lab.waiting import LabError
 
+ALERTS = 10_000
+SECONDS = 60 if THOROUGH else 10
 CONNECTIONS = 20
 GROUPS = 8
 LARGEST = 100
@@ -83,11 +84,9 @@ class Senders:
         self._headers = {"Content-Type": "application/json", "Authorization": f"Bearer {token}"}
         self._due: queue.Queue[tuple[float, bytes] | None] = queue.Queue()
         self._lock = threading.Lock()
-        self.seconds: list[float] = []
         self.statuses: Counter[int] = Counter()
         self.decisions: Counter[str] = Counter()
         self.faults: list[str] = []
-        self.reconnects = 0
 
     def run(self, due: list[tuple[float, bytes]]) -> None:
         """Sends each body at its time; returns when all are answered."""
@@ -114,7 +113,6 @@ class Senders:
         connection.close()
 
     def _send(self, connection: http.client.HTTPConnection, body: bytes) -> None:
-        begun = time.monotonic()
         kept_open = connection.sock is not None
         try:
             status, answer = self._exchange(connection, body)
@@ -123,12 +121,9 @@ class Senders:
             connection.close()
             if not kept_open:
                 raise
-            self.reconnects += 1
             status, answer = self._exchange(connection, body)
-        took = time.monotonic() - begun
         decided = [each["decision"] for each in json.loads(answer).get("decisions", [])]
         with self._lock:
-            self.seconds.append(took)
             self.statuses[status] += 1
             self.decisions.update(decided)
 
@@ -181,62 +176,29 @@ def check(warden: Warden, senders: Senders, alerts: int) -> None:
         raise LabError(f"{alerts} alerts were sent, {counted:g} are counted")
 
 
-def run(seconds: float, alerts: int, seed: int, any_growth: bool) -> None:
-    with ExitStack() as stack:
-        state = stack.enter_context(CampaignDirectory(BINARY.parent / "integration" / "storm"))
-        cluster = EtcdCluster(state / "etcd", Ports.pairs(ports.claim(6)))
-        stack.enter_context(cluster)
+class Storm(LabTest):
+    def test_every_alert_is_answered_and_backups_and_memory_stay_bounded(self) -> None:
+        cluster = self.start_cluster()
         keys.fill(cluster, 100, 1_000)
-        token = templates.write_token(state / "token")
+        token = templates.write_token(self.state / "token")
         webhook = {"bearer_token_file": "token", "max_backups_per_hour": PER_HOUR, "rules": RULES}
         config = write_config(
-            state / "warden.yaml",
+            self.state / "warden.yaml",
             [cluster_section(cluster, backup={"directory": "backups"})],
             webhook=webhook,
         )
-        warden = Warden(BINARY, config, state / "warden.log", ports.claim(1)[0])
-        stack.enter_context(warden)
-        warden.wait_ready()
+        warden = self.serve(config)
         warden.page()
         before = resident(warden)
         senders = Senders(warden, token)
-        begun = time.monotonic()
-        senders.run(plan(seconds, alerts, seed))
-        took = time.monotonic() - begun
+        senders.run(plan(SECONDS, ALERTS, SEED))
         growth = resident(warden) - before
         wait_for_rest(warden)
-        check(warden, senders, alerts)
-        answers = sorted(senders.seconds)
-        print(
-            f"{alerts} alerts in {len(answers)} notifications in {took:.1f} s, "
-            f"{senders.reconnects} connections opened again\n"
-            f"  answers: median {answers[len(answers) // 2] * 1000:.1f} ms, "
-            f"p99 {answers[len(answers) * 99 // 100] * 1000:.1f} ms, "
-            f"slowest {answers[-1] * 1000:.1f} ms\n"
-            f"  decisions: {dict(senders.decisions.most_common())}\n"
-            f"  memory: {before / 2**20:.1f} MiB, then {growth / 2**20:+.1f} MiB"
-        )
-        if growth >= GROWTH_MAX and not any_growth:
-            raise LabError(f"memory grew by {growth / 2**20:.1f} MiB")
-        if warden.stop() != 0:
-            raise LabError(f"the daemon did not end well\n{warden.log_tail()}")
-
-
-def main() -> int:
-    summary = (__doc__ or "").splitlines()[0]
-    parser = argparse.ArgumentParser(description=summary)
-    parser.add_argument("seconds", type=float, nargs="?", default=60)
-    parser.add_argument("--alerts", type=int, default=10_000)
-    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
-    parser.add_argument("--any-growth", action="store_true", help="memory may grow: a sanitizer")
-    options = parser.parse_args()
-    try:
-        run(options.seconds, options.alerts, options.seed, options.any_growth)
-    except LabError as error:
-        print(f"storm --seed {options.seed}: {error}", file=sys.stderr)
-        return 1
-    return 0
+        check(warden, senders, ALERTS)
+        # Sanitizers keep memory for themselves.
+        if "WARDEN_SANITIZED" not in os.environ:
+            self.assertLess(growth, GROWTH_MAX)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    unittest.main()

@@ -1,4 +1,4 @@
-"""Every expression of the rules and dashboards, against a Prometheus that has seen a whole walk."""
+"""Every expression of the rules and dashboards, against a Prometheus that has seen real clusters."""
 
 import json
 import re
@@ -6,17 +6,26 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
+from urllib.parse import urlencode
 
 import yaml
-from harness.walk_watch import api
+from harness import support  # noqa: F401  it knows where the laboratory is
 
 from lab.monitoring import Prometheus
 from lab.waiting import LabError
+from lab.web import request
 
 # Grafana's own variables; all others select labels, and stand for every value.
 BUILT_IN = {"__rate_interval": "10s", "__interval": "10s", "__range": "15m"}
 EVERYTHING = ".+"
 MOMENTS = 400
+# The clusters of estate.py have no consistency checks, logins, expected members or objective of drills,
+# and etcd 3.4 no downgrade. tests/checks compares these names with the golden pages.
+UNSEEN = re.compile(
+    r"etcdwarden_(hashkv_|auth_|cluster_members_expected|drill_objective_|member_downgrade_)"
+)
+# Many panels show a series only after an event. Without this condition, they must find their series.
+CONDITION = re.compile(r" (>|==) 0(?![.\d])")
 WORDS = {
     "and", "or", "unless", "by", "without", "on", "ignoring", "group_left", "group_right", "bool",
     "offset", "inf", "nan",
@@ -28,12 +37,24 @@ class Expression(NamedTuple):
     text: str
 
 
+def api(prometheus: Prometheus, path: str, **parameters: Any) -> Any:
+    """The data of an answer; LabError with Prometheus' own words if it is an error."""
+    answer = request(f"{prometheus.url}/api/v1/{path}?{urlencode(parameters)}", timeout=60)
+    decoded = answer.json()
+    if decoded["status"] != "success":
+        raise LabError(f"{path} {parameters}: {decoded['error']}")
+    return decoded["data"]
+
+
 def check_expressions(prometheus: Prometheus, generated: Path, begun: float) -> list[str]:
     """What Prometheus refuses, what no board would ever show, and rules about what is not there."""
     faults = []
     boards = list(dashboard_expressions(generated / "dashboards"))
     for each in boards:
-        fault = check_query(prometheus, each) or check_data(prometheus, each, begun)
+        fault = check_query(prometheus, each)
+        if not fault and not UNSEEN.search(each.text) and check_data(prometheus, each, begun):
+            unconditional = each._replace(text=CONDITION.sub(" >= 0", each.text))
+            fault = check_data(prometheus, unconditional, begun)
         faults += [fault] if fault else []
     rules = list(rule_expressions(generated))
     known = set(api(prometheus, "label/__name__/values", start=begun))
@@ -41,7 +62,8 @@ def check_expressions(prometheus: Prometheus, generated: Path, begun: float) -> 
         fault = check_query(prometheus, each)
         faults += [fault] if fault else []
         for metric in sorted(metrics_of(each.text) - known):
-            faults.append(f"{each.where}: there is no metric {metric}")
+            if not UNSEEN.match(metric):
+                faults.append(f"{each.where}: there is no metric {metric}")
     if not boards or not rules:
         faults.append(f"{len(boards)} expressions of dashboards, {len(rules)} of rules")
     print(f"{len(boards)} expressions of dashboards and {len(rules)} of rules were evaluated")
