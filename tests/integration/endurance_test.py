@@ -1,8 +1,8 @@
 #!/usr/bin/env -S python3 -B
 """Scrapes etcd-warden for a long time while the members of its cluster freeze, die and come back.
 
-Fails if an answer was no clean page, and if memory, threads or descriptors grew between the second
-minute and the last two.
+Fails if an answer was no clean page, if descriptors stay open, and if memory or threads grew between
+the second minute and the last two.
 """
 
 import http.client
@@ -25,7 +25,7 @@ from harness.support import THOROUGH, LabTest, cluster_section, write_config
 from lab.exposition import Page
 from lab.loopback import EtcdCluster
 from lab.process import environment
-from lab.waiting import LabError
+from lab.waiting import LabError, wait_until
 from lab.web import request
 
 MINUTES = 20 if THOROUGH else 0.5
@@ -185,13 +185,11 @@ def judge_growth(usages: list[Usage], short: bool) -> list[str]:
     before, after = (mean(each.resident for each in part) / 1e6 for part in (first, last))
     spare = 16 if short else 4
     row("resident memory, MB", before, after, before * 0.05 + spare, f"5 % + {spare} MB")
-    # In quiet moments: an open request holds a descriptor, and libgrpc some threads more when it is
-    # busy. Of its executor's it keeps as many as it ever needed, up to two for each processor.
+    # In quiet moments: libgrpc has some threads more when it is busy.
+    # Of its executor's it keeps as many as it ever needed, up to two for each processor.
     executor = 2 * (os.cpu_count() or 1)
     before, after = (quiet([each.threads for each in part]) for part in (first, last))
     row("threads when quiet", before, after, executor + 2, "none beyond libgrpc's executor")
-    before, after = (quiet([each.descriptors for each in part]) for part in (first, last))
-    row("descriptors when quiet", before, after, 6 if short else 2, "none beyond a reconnect's")
     tenth = max(1, len(usages) // 10)
     course = (usages[start : start + tenth] for start in range(0, len(usages), tenth))
     print("resident memory in tenths of the run, MB: "
@@ -214,6 +212,8 @@ class Endurance(LabTest):
         # fill, which looks like a leak and hides one.
         with mock.patch.dict(os.environ, GLIBC_TUNABLES="glibc.malloc.tcache_count=0"):
             warden = self.serve(config)
+        warden.page()
+        descriptors = Usage.of(warden.pid).descriptors
         scraper = Scraper(warden.url, SEED)
         flapping = Flapping(cluster, SEED)
         flapping.start()
@@ -224,6 +224,13 @@ class Endurance(LabTest):
         self.assertEqual("", flapping.failure)
         self.assertEqual([], scraper.faults[:20])
         self.assertEqual(MINUTES * 60 * RATE, scraper.answers.total())
+        # An open request holds a descriptor, so they are counted at rest. Two may be a reconnect's.
+        wait_until(
+            lambda: Usage.of(warden.pid).descriptors <= descriptors + 2,
+            60,
+            f"the daemon is back at about {descriptors} descriptors",
+            watch=[warden],
+        )
         # Sanitizers keep memory for themselves.
         if "WARDEN_SANITIZED" not in os.environ:
             self.assertEqual([], judge_growth(usages, short=not THOROUGH))
