@@ -11,9 +11,9 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 
-from cluster import Cluster, Machine
-
 from lab import ssh
+from lab.kubeadm import Cluster
+from lab.machine import Machine
 from lab.process import Process
 from lab.waiting import LabError, wait_until
 
@@ -26,11 +26,11 @@ START_ETCD = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/"
 
 
 def erase(machine: Machine) -> None:
-    shutil.rmtree(machine.files / "var/lib/etcd/member")
+    shutil.rmtree(machine.path("/var/lib/etcd/member"))
 
 
 def damage_log(machine: Machine) -> None:
-    with min((machine.files / "var/lib/etcd/member/wal").glob("*.wal")).open("r+b") as file:
+    with min(machine.path("/var/lib/etcd/member/wal").glob("*.wal")).open("r+b") as file:
         file.seek(3000)
         file.write(b"damage")
 
@@ -44,11 +44,12 @@ class Disasters:
         self.written: set[str] = set()
         ssh.write_files(shared / "ssh", path)
         for machine in cluster.machines:
-            machine.run("mkdir", "/run/sshd")
-            machine.serve("sshd", ["/usr/sbin/sshd", "-De", "-f", f"{shared}/ssh/sshd_config"])
+            machine.must("mkdir", "/run/sshd")
+            log = machine.logs / "sshd.log"
+            machine.spawn(log, "/usr/sbin/sshd", "-De", "-f", f"{shared}/ssh/sshd_config")
 
     def kubectl(self, machine: Machine, *words: str) -> str:
-        return machine.run("kubectl", f"--server=https://{machine.address}:6443", *words)
+        return machine.must("kubectl", f"--server=https://{machine.address}:6443", *words)
 
     def write(self, machine: Machine, name: str) -> None:
         self.kubectl(machine, "create", "configmap", name)
@@ -58,7 +59,7 @@ class Disasters:
         now = time.time()
 
         def has_all() -> bool:
-            page = self.cluster.machines[0].run("curl", "-s", f"{METRICS}/metrics")
+            page = self.cluster.machines[0].must("curl", "-s", f"{METRICS}/metrics")
             name = f"etcdwarden_{metric}_covered_timestamp_seconds"
             lines = [line for line in page.splitlines() if line.startswith(name)]
             return bool(lines) and float(lines[0].split()[-1]) > now
@@ -77,24 +78,24 @@ class Disasters:
         try:
             yield
         finally:
-            first.run("sh", "-c", "kill -9 $(cat /run/warden.pid)")
+            first.must("sh", "-c", "kill -9 $(cat /run/warden.pid)")
             process.kill()
 
     def strike(self, damages: dict[Machine, Callable[[Machine], None]]) -> None:
         """The kubelets start etcd again on what is left."""
         for machine in damages:
-            machine.type(STOP_ETCD)
+            machine.shell(STOP_ETCD)
         for machine, damage in damages.items():
             damage(machine)
-            machine.type(START_ETCD)
+            machine.shell(START_ETCD)
         time.sleep(15)
 
     def recover(self, title: str, way: str, machines: list[Machine], *flags: str) -> None:
         began = time.monotonic()
-        said = machines[0].run(
+        said = machines[0].must(
             *("etcd-warden", "recover", "--yes", "-w=json", self.config, *flags),
             *(f"--ssh-config={self.shared}/ssh/config", f"--report={self.shared / title}"),
-            timeout=900,
+            limit=900,
         )
         if json.loads(said)["way"] != way:
             raise LabError(f"{title}: the way is not {way}:\n{said}")
@@ -128,7 +129,7 @@ class Disasters:
             self.strike(dict.fromkeys(every, erase))
             self.recover("all-lost", "restore", every)
             self.await_archive("archive_copy")
-        first.run("ip", "link", "set", "eth0", "down")
+        first.set_online(False)
         # The other machines have never had the backups, which are below /var/lib of the first.
         self.strike(dict.fromkeys([second, third], erase))
         self.recover("backups-lost", "restore", [second, third], f"--gone={first.name}")

@@ -1,0 +1,253 @@
+"""Kubernetes as kubeadm makes it, on this machine: real programs, and namespaces for machines.
+
+Each machine has files, a network, processes and a name of its own, and in it a containerd and a
+kubelet; kubeadm starts the rest as static pods. When its first process ends, the kernel ends all
+others. Needs root, and control groups of version 1, beside those of version 2 or alone: there
+`mkdir` is all that a kubelet needs.
+"""
+
+import json
+import re
+import secrets
+from collections.abc import Sequence
+from contextlib import ExitStack
+from datetime import datetime
+from pathlib import Path
+from typing import Self
+
+from lab.machine import Machine, child_of, remove_control_group
+from lab.process import Process
+from lab.sandbox import UNSHARE, run
+from lab.waiting import LabError, wait_until
+
+CGROUPS = Path("/sys/fs/cgroup")
+BRIDGE = "warden-kube"
+NETWORK = "172.30.98"
+ENVIRONMENT = {
+    "KUBECONFIG": "/etc/kubernetes/admin.conf",
+    "CONTAINER_RUNTIME_ENDPOINT": "unix:///run/containerd/containerd.sock",
+}
+# Of the one kernel that they share, and changed by every kubelet.
+TUNABLES = [
+    Path("/proc/sys", name)
+    for name in ("vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops",
+                 "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes")
+]  # fmt: skip
+# What a machine has for itself. The rest, programs above all, is that of the machine around.
+OWN = ("/etc/cni/net.d", "/etc/etcd-warden", "/etc/kubernetes", "/run", "/var/lib", "/var/log")
+
+CONTAINERD = """\
+version = 3
+[plugins.'io.containerd.cri.v1.runtime']
+  restrict_oom_score_adj = true
+[plugins.'io.containerd.cri.v1.images'.pinned_images]
+  sandbox = '{pause}'
+"""
+# Pods of the host's network need none, but a kubelet is not ready without.
+CNI = {"cniVersion": "1.0.0", "name": "none", "plugins": [{"type": "loopback"}]}
+CLUSTER = """\
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+localAPIEndpoint: {{advertiseAddress: {address}}}
+nodeRegistration: {{name: {name}}}
+certificateKey: {key}
+patches: {{directory: {patches}}}
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: {version}
+controlPlaneEndpoint: {address}:6443
+etcd: {{local: {{imageTag: {etcd}}}}}
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: cgroupfs
+failCgroupV1: false
+imageGCHighThresholdPercent: 100
+evictionHard: {{nodefs.available: 0%, imagefs.available: 0%}}
+"""
+# kubeadm names these flags as etcd 3.6 does, wherever they are among the others.
+PATCHES = "/etc/kubernetes/patches"
+FLAGS_OF_3_5 = {
+    "--feature-gates=InitialCorruptCheck=true": "--experimental-initial-corrupt-check=true",
+    "--watch-progress-notify-interval=5s": "--experimental-watch-progress-notify-interval=5s",
+}
+# kubeadm leaves starting and restarting it to systemd, which is not here.
+KUBELET = """\
+while sleep 1; do
+  [ -f /var/lib/kubelet/kubeadm-flags.env ] || continue
+  . /var/lib/kubelet/kubeadm-flags.env
+  kubelet --config=/var/lib/kubelet/config.yaml --kubeconfig=/etc/kubernetes/kubelet.conf \
+    --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --cgroup-root=/{name} \
+    --node-ip={address} $KUBELET_KUBEADM_ARGS
+done
+"""
+
+
+def boot(number: int, state: Path, path: str, pause: str) -> Machine:
+    """A node with a running containerd. Its `logs` also has the directories of OWN."""
+    name, address = _name_and_address(number)
+    files, link = state / name, f"warden-cp{number}"
+    for place in OWN:
+        (files / place[1:]).mkdir(parents=True)
+    (files / "containerd.toml").write_text(CONTAINERD.format(pause=pause))
+    (files / "etc/cni/net.d/none.conflist").write_text(json.dumps(CNI))
+    (files / PATCHES[1:]).mkdir()
+    places = "".join(f"mkdir -p {each}; mount --bind {files}{each} {each}\n" for each in OWN)
+    script = f"""set -e
+mount --make-rprivate /
+{places}mount --bind {state}/hosts /etc/hosts
+mount --make-rshared /
+hostname {name}
+ip link set lo up
+exec env --ignore-signal=CHLD sleep infinity"""
+    with ExitStack() as cleanup:
+        for group in [each / name for each in CGROUPS.iterdir() if each.is_dir()]:
+            group.mkdir(exist_ok=True)
+            cleanup.callback(remove_control_group, group)
+            for setting in ("cpuset.cpus", "cpuset.mems"):
+                if (group / setting).exists():
+                    (group / setting).write_text((group.parent / setting).read_text())
+        holder = Process(name, [*UNSHARE, "sh", "-c", script], files / "log")
+        holder.start()
+        cleanup.callback(holder.kill)
+        pid = wait_until(lambda: child_of(holder.pid, "sleep"), 20, f"{name} is up", [holder])
+        remove_link(link)
+        run("ip", "link", "add", link, "type", "veth", "peer", "eth0", "netns", str(pid))
+        cleanup.callback(remove_link, link)
+        run("ip", "link", "set", link, "master", BRIDGE, "up")
+        machine = Machine(name, address, pid, files, ENVIRONMENT | {"PATH": path})
+        machine.must("ip", "address", "add", f"{address}/24", "dev", "eth0")
+        machine.set_online(True)
+        machine.spawn(files / "containerd.log", "containerd", f"--config={files}/containerd.toml")
+        wait_until(lambda: machine.must("ctr", "version"), 30, "containerd answers")
+        machine.cleanup.push(cleanup.pop_all())
+    return machine
+
+
+def _name_and_address(number: int) -> tuple[str, str]:
+    return f"warden-cp-{number}", f"{NETWORK}.{10 + number}"
+
+
+def name_flags_as_etcd_3_5(machine: Machine, has_joined: bool) -> None:
+    """By a patch for kubeadm; those that join have one flag more, between the two."""
+    places = (5, 20 if has_joined else 19)
+    patch = []
+    for place, (new, old) in zip(places, FLAGS_OF_3_5.items(), strict=True):
+        path = f"/spec/containers/0/command/{place}"
+        patch += [{"op": "test", "path": path, "value": new},
+                  {"op": "replace", "path": path, "value": old}]  # fmt: skip
+    machine.write(f"{PATCHES}/etcd+json.json", json.dumps(patch))
+
+
+def start_kubelet(machine: Machine) -> None:
+    script = KUBELET.format(name=machine.name, address=machine.address)
+    machine.spawn(machine.logs / "kubelet.log", "sh", "-c", script)
+
+
+def remove_link(name: str) -> None:
+    """Also one of a run that was killed."""
+    if Path("/sys/class/net", name).exists():
+        run("ip", "link", "delete", name)
+
+
+class Cluster:
+    """As a context manager it is there; only its files stay, and empty directories in /etc."""
+
+    def __init__(
+        self, size: int, state: Path, programs: Path, images: Sequence[Path], path: str, etcd: str
+    ) -> None:
+        self.machines: list[Machine] = []
+        self._numbers = range(1, size + 1)
+        self._state = state
+        self._path = path
+        self._programs = programs
+        self._images = images
+        self._etcd = etcd or etcd_of(programs)
+        self._cleanup = ExitStack()
+
+    def __enter__(self) -> Self:
+        try:
+            self._start()
+        except BaseException:
+            self._cleanup.close()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._cleanup.close()
+
+    def _start(self) -> None:
+        if not (CGROUPS / "cpuset").is_dir():
+            raise LabError("control groups of version 1 are needed: no /sys/fs/cgroup/cpuset")
+        for tunable in TUNABLES:
+            self._cleanup.callback(tunable.write_text, tunable.read_text())
+        remove_link(BRIDGE)
+        run("ip", "link", "add", BRIDGE, "type", "bridge")
+        self._cleanup.callback(remove_link, BRIDGE)
+        run("ip", "link", "set", BRIDGE, "up")
+        version = run(self._programs / "kubeadm", "version", "-o", "short").strip()
+        [pause] = [name for name in image_names(self._programs) if "/pause:" in name]
+        hosts = "127.0.0.1 localhost\n" + "".join(
+            f"{address} {name}\n" for name, address in map(_name_and_address, self._numbers)
+        )
+        (self._state / "hosts").write_text(hosts)
+        for number in self._numbers:
+            machine = boot(number, self._state, self._path, pause)
+            self._cleanup.callback(machine.close)
+            self.machines.append(machine)
+            if self._etcd.startswith("3.5."):
+                name_flags_as_etcd_3_5(machine, has_joined=number > 1)
+            for image in self._images:
+                machine.must("ctr", "-n", "k8s.io", "images", "import", image, limit=300)
+            start_kubelet(machine)
+        first, *others = self.machines
+        config = first.logs / "kubeadm.yaml"
+        key = secrets.token_hex(32)
+        config.write_text(
+            CLUSTER.format(
+                name=first.name, address=first.address, version=version, key=key,
+                etcd=image_tag(self._etcd), patches=PATCHES,
+            )
+        )  # fmt: skip
+        # Of systemd and of swap, among others; what matters shows itself.
+        careless = "--ignore-preflight-errors=all"
+        first.must("kubeadm", "init", f"--config={config}", "--skip-phases=addon", "--upload-certs",
+                   careless, limit=300)  # fmt: skip
+        join = first.must("kubeadm", "token", "create", "--print-join-command").split()
+        for machine in others:
+            machine.must(*join, "--control-plane", f"--certificate-key={key}", careless,
+                         f"--apiserver-advertise-address={machine.address}",
+                         f"--patches={PATCHES}", limit=300)  # fmt: skip
+        wait_until(self.is_ready, 120, "every node is ready")
+
+    def is_alive(self, since: float) -> bool:
+        """Whether every kubelet has renewed its lease after that moment."""
+        times = self.machines[0].must(
+            "kubectl", "get", "leases", "--namespace=kube-node-lease",
+            "--output=jsonpath={.items[*].spec.renewTime}",
+        ).split()  # fmt: skip
+        renewed = [each for each in times if datetime.fromisoformat(each).timestamp() > since]
+        return len(renewed) == len(self.machines)
+
+    def is_ready(self) -> bool:
+        lines = self.machines[0].must("kubectl", "get", "nodes", "--no-headers").splitlines()
+        return len([line for line in lines if re.search(r"\bReady\b", line)]) == len(self.machines)
+
+
+def image_tag(etcd: str) -> str:
+    """As the images of that version are tagged."""
+    return f"{etcd}-0"
+
+
+def etcd_of(programs: Path) -> str:
+    """The version that kubeadm starts by itself."""
+    [name] = [name for name in image_names(programs) if "/etcd:" in name]
+    return name.rpartition(":")[2].partition("-")[0]
+
+
+def image_names(programs: Path) -> list[str]:
+    """The images that kubeadm starts by default; the version is that of kubeadm."""
+    version = run(programs / "kubeadm", "version", "-o", "short").strip()
+    return run(programs / "kubeadm", "config", "images", "list", "--kubernetes-version",
+               version).split()  # fmt: skip
