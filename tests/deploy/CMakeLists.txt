@@ -27,7 +27,7 @@ foreach(subject debian manual recover restore runbooks settings upgrade)
     TIMEOUT 900
     RESOURCE_LOCK debian-root
     ENVIRONMENT WARDEN_BINARY=${warden_program})
-  warden_skips(deploy.${subject} "no Debian root is here")  # in the words of debian_machine.py
+  warden_skips(deploy.${subject} "no Debian root is here")  # in the words of lab/debian.py
 endforeach()
 
 # The container images, which tests/deploy/image_test.py has deploy/container/build make and runs.

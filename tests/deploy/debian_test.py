@@ -11,12 +11,15 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from debian_machine import BINARY, ROOT, Machine, await_true, build_package
 from terminal import Terminal
 
-sys.path.insert(0, str(ROOT / "tests"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
+from lab import ROOT
 from lab.certificates import Certificates  # noqa: E402
+from lab.debian import BINARY, PATIENCE, apt, boot, build_package, install, journal, show
+from lab.machine import Machine
+from lab.waiting import LabError, wait_until
 
 UNIT = "etcd-warden.service"
 CONFIG = "/etc/etcd-warden/etcd-warden.yaml"
@@ -128,23 +131,23 @@ class Service(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.machine = Machine("service")
+        cls.machine = boot("service")
         cls.addClassCleanup(cls.machine.close)
-        cls.machine.install(package())
-        cls.machine.apt("install", "--no-install-recommends", "etcd-server", "etcd-client",
+        install(cls.machine, package())
+        apt(cls.machine, "install", "--no-install-recommends", "etcd-server", "etcd-client",
                         "rclone", "age", "bash-completion", "zsh", "fish")  # fmt: skip
         cls.default = cls.machine.out("cat", CONFIG)
 
     def setUp(self) -> None:
         """Each test begins with what was installed."""
         machine = self.machine
-        machine.run("rm", "-rf", f"/etc/systemd/system/{UNIT}.d")
+        machine.must("rm", "-rf", f"/etc/systemd/system/{UNIT}.d")
         machine.write(CONFIG, self.default)
-        machine.run("systemctl", "daemon-reload")
-        machine.run("systemctl", "restart", UNIT)
+        machine.must("systemctl", "daemon-reload")
+        machine.must("systemctl", "restart", UNIT)
 
     def metrics(self) -> dict[str, float]:
-        page = self.machine.in_network("curl", "-sf", "http://127.0.0.1:12379/metrics")
+        page = run(*self.machine.in_network("curl", "-sf", "http://127.0.0.1:12379/metrics"))
         lines = (line.rsplit(" ", 1) for line in page.splitlines() if not line.startswith("#"))
         return {name: float(value) for name, value in lines}
 
@@ -153,30 +156,30 @@ class Service(unittest.TestCase):
             return self.metrics().get(name) == wanted
 
         try:
-            await_true(has_come, f"{name} {wanted}")
-        except AssertionError:
-            print(self.machine.journal(UNIT)[-4000:], file=sys.stderr)
+            wait_until(has_come, PATIENCE, f"{name} {wanted}")
+        except LabError:
+            print(journal(self.machine, UNIT)[-4000:], file=sys.stderr)
             raise
 
     def configure(self, text: str) -> None:
         self.machine.write(CONFIG, text)
-        self.machine.run("systemctl", "reload", UNIT)
+        self.machine.must("systemctl", "reload", UNIT)
 
     def override(self, text: str) -> None:
         self.machine.write(f"/etc/systemd/system/{UNIT}.d/test.conf", f"[Service]\n{text}\n")
-        self.machine.run("systemctl", "daemon-reload")
-        self.machine.run("systemctl", "restart", UNIT)
+        self.machine.must("systemctl", "daemon-reload")
+        self.machine.must("systemctl", "restart", UNIT)
 
     def test_it_serves_as_it_was_installed(self) -> None:
         self.assertEqual("active", self.machine.out("systemctl", "is-active", UNIT))
         self.assertEqual("enabled", self.machine.out("systemctl", "is-enabled", UNIT))
-        self.assertEqual("serving on 127.0.0.1:12379", self.machine.show(UNIT, "StatusText"))
+        self.assertEqual("serving on 127.0.0.1:12379", show(self.machine, UNIT, "StatusText"))
         self.await_metric('etcdwarden_up{etcd_cluster="local"}')
         self.assertIn("process_start_time_seconds", self.metrics())
         self.assertIn("process_open_fds", self.metrics())
 
     def test_it_can_do_little(self) -> None:
-        status = self.machine.out("cat", f"/proc/{self.machine.show(UNIT, 'MainPID')}/status")
+        status = self.machine.out("cat", f"/proc/{show(self.machine, UNIT, 'MainPID')}/status")
         facts = dict(line.split(":\t", 1) for line in status.splitlines())
         user = self.machine.out("id", "--user", "etcd-warden")
         self.assertEqual({user}, set(facts["Uid"].split()))
@@ -199,12 +202,12 @@ class Service(unittest.TestCase):
     def test_snapshots_copies_and_drills_work_in_there(self) -> None:
         """And a program over the network: rclone speaks WebDAV with another one."""
         machine = self.machine
-        machine.run("etcdctl", "put", "/a", "b")
+        machine.must("etcdctl", "put", "/a", "b")
         identity = machine.out("age-keygen")
         machine.write("/etc/etcd-warden/identity", identity + "\n")
         recipient = re.search("age1[0-9a-z]+", identity)
         assert recipient is not None
-        machine.run("systemd-run", "--quiet", "--unit=webdav", "--property=StateDirectory=webdav",
+        machine.must("systemd-run", "--quiet", "--unit=webdav", "--property=StateDirectory=webdav",
                     "rclone", "serve", "webdav", "/var/lib/webdav", "--addr", "127.0.0.1:8090")  # fmt: skip
         machine.write("/etc/etcd-warden/rclone.conf",
                       "[dav]\ntype = webdav\nurl = http://127.0.0.1:8090\nvendor = other\n")  # fmt: skip
@@ -253,10 +256,11 @@ try chown root /var/lib/etcd-warden/file
 try kill -0 1
 exec sleep infinity
 """, 0o755)  # fmt: skip
-        self.machine.run("mkdir", "-p", "/home/somebody")
+        self.machine.must("mkdir", "-p", "/home/somebody")
         self.override("Type=exec\nWatchdogSec=0\nExecStart=\nExecStart=/usr/local/bin/try-it")
-        await_true(lambda: "kill -0" in self.machine.journal(UNIT), "the end of what was tried")
-        tried = [line for line in self.machine.journal(UNIT).splitlines()
+        wait_until(lambda: "kill -0" in journal(self.machine, UNIT), PATIENCE,
+                   "the end of what was tried")  # fmt: skip
+        tried = [line for line in journal(self.machine, UNIT).splitlines()
                  if line.startswith(("yes: ", "no: "))]  # fmt: skip
         self.assertEqual([
             "yes: touch /var/lib/etcd-warden/file",
@@ -271,68 +275,69 @@ exec sleep infinity
             "no: chown root /var/lib/etcd-warden/file",
             "no: kill -0 1",
         ], tried)  # fmt: skip
-        self.machine.run("rm", f"{STATE}/true", f"{STATE}/file")
+        self.machine.must("rm", f"{STATE}/true", f"{STATE}/file")
 
     def test_a_reload_says_what_is_wrong_and_changes_nothing(self) -> None:
         machine = self.machine
-        before = machine.show(UNIT, "MainPID")
+        before = show(machine, UNIT, "MainPID")
         machine.write(CONFIG, "clusters: []\n")
-        self.assertNotEqual(0, machine.run("systemctl", "reload", UNIT, check=False).returncode)
-        self.assertIn(f"{CONFIG}:1:1", machine.journal(UNIT))
+        self.assertNotEqual(0, machine.run("systemctl", "reload", UNIT).code)
+        self.assertIn(f"{CONFIG}:1:1", journal(machine, UNIT))
         self.assertIn('etcdwarden_up{etcd_cluster="local"}', self.metrics())
         # A bad file that comes by another way is told in the status.
-        machine.run("systemctl", "kill", "--signal=HUP", "--kill-who=main", UNIT)
-        await_true(lambda: "with the old configuration" in machine.show(UNIT, "StatusText"),
-                   "word of a reload that failed")  # fmt: skip
+        machine.must("systemctl", "kill", "--signal=HUP", "--kill-who=main", UNIT)
+        wait_until(lambda: "with the old configuration" in show(machine, UNIT, "StatusText"),
+                   PATIENCE, "word of a reload that failed")  # fmt: skip
         self.configure(self.default.replace("name: local", "name: other"))
         self.await_metric('etcdwarden_up{etcd_cluster="other"}')
-        await_true(lambda: machine.show(UNIT, "StatusText") == "serving on 127.0.0.1:12379",
-                   "word of a reload that worked")  # fmt: skip
+        wait_until(lambda: show(machine, UNIT, "StatusText") == "serving on 127.0.0.1:12379",
+                   PATIENCE, "word of a reload that worked")  # fmt: skip
         self.assertEqual((before, "active"),
-                         (machine.show(UNIT, "MainPID"), machine.show(UNIT, "ActiveState")))  # fmt: skip
+                         (show(machine, UNIT, "MainPID"), show(machine, UNIT, "ActiveState")))  # fmt: skip
 
     def test_it_stops_in_order(self) -> None:
-        self.machine.run("systemctl", "stop", UNIT)
-        show = functools.partial(self.machine.show, UNIT)
+        self.machine.must("systemctl", "stop", UNIT)
+        shown = functools.partial(show, self.machine, UNIT)
         exited = "1"  # by itself, not by a signal
         self.assertEqual(("success", exited, "0"),
-                         (show("Result"), show("ExecMainCode"), show("ExecMainStatus")))  # fmt: skip
+                         (shown("Result"), shown("ExecMainCode"), shown("ExecMainStatus")))  # fmt: skip
 
     def test_the_watchdog_leaves_it_alone_while_it_answers(self) -> None:
         self.override("WatchdogSec=2s")
-        before = self.machine.show(UNIT, "MainPID")
-        fed = {self.machine.show(UNIT, "WatchdogTimestampMonotonic")}
+        before = show(self.machine, UNIT, "MainPID")
+        fed = {show(self.machine, UNIT, "WatchdogTimestampMonotonic")}
 
         def is_fed() -> bool:
-            fed.add(self.machine.show(UNIT, "WatchdogTimestampMonotonic"))
+            fed.add(show(self.machine, UNIT, "WatchdogTimestampMonotonic"))
             return len(fed) > 6  # in three seconds at least
 
-        await_true(is_fed, "signs of life")
-        self.assertEqual(before, self.machine.show(UNIT, "MainPID"))
+        wait_until(is_fed, PATIENCE, "signs of life")
+        self.assertEqual(before, show(self.machine, UNIT, "MainPID"))
 
     def test_the_watchdog_restarts_it_when_it_hangs(self) -> None:
         self.override("WatchdogSec=2s\nRestartSec=100ms")
-        before = self.machine.show(UNIT, "MainPID")
-        self.machine.run("systemctl", "kill", "--signal=STOP", "--kill-who=main", UNIT)
-        await_true(lambda: self.machine.show(UNIT, "NRestarts") != "0", "a restart")
-        await_true(lambda: self.machine.show(UNIT, "ActiveState") == "active", "its new start")
-        self.assertNotEqual(before, self.machine.show(UNIT, "MainPID"))
-        self.assertIn("Watchdog timeout", self.machine.journal(UNIT))
+        before = show(self.machine, UNIT, "MainPID")
+        self.machine.must("systemctl", "kill", "--signal=STOP", "--kill-who=main", UNIT)
+        wait_until(lambda: show(self.machine, UNIT, "NRestarts") != "0", PATIENCE, "a restart")
+        wait_until(lambda: show(self.machine, UNIT, "ActiveState") == "active", PATIENCE,
+                   "its new start")  # fmt: skip
+        self.assertNotEqual(before, show(self.machine, UNIT, "MainPID"))
+        self.assertIn("Watchdog timeout", journal(self.machine, UNIT))
 
     def test_files_of_root_are_handed_over_as_credentials(self) -> None:
         """The drop-in for kubeadm, with an etcd that wants a client's certificate."""
         machine = self.machine
         pki = "/etc/kubernetes/pki/etcd"
         certificates = Certificates.create(Path(scratch.name) / "pki")
-        machine.copy(certificates.ca, f"{pki}/ca.crt")
+        machine.write(f"{pki}/ca.crt", certificates.ca.read_text())
         for name, cert, key in (
             ("server", certificates.server_cert, certificates.server_key),
             ("healthcheck-client", certificates.client_cert, certificates.client_key),
         ):
-            machine.copy(cert, f"{pki}/{name}.crt")
-            machine.copy(key, f"{pki}/{name}.key", 0o600)
-        machine.run("chmod", "700", pki)
-        machine.run(
+            machine.write(f"{pki}/{name}.crt", cert.read_text())
+            machine.write(f"{pki}/{name}.key", key.read_text(), 0o600)
+        machine.must("chmod", "700", pki)
+        machine.must(
             "systemd-run", "--quiet", "--unit=kubeadm-etcd", "--property=StateDirectory=kubeadm-etcd",
             "etcd", "--name=node", "--data-dir=/var/lib/kubeadm-etcd",
             "--listen-client-urls=https://127.0.0.1:3379",
@@ -353,10 +358,10 @@ clusters:
         machine.write(CONFIG, text)
         drop_in = machine.out("cat", "/usr/share/doc/etcd-warden/examples/kubeadm.conf")
         machine.write(f"/etc/systemd/system/{UNIT}.d/kubeadm.conf", drop_in + "\n")
-        machine.run("systemctl", "daemon-reload")
-        machine.run("systemctl", "restart", UNIT)
+        machine.must("systemctl", "daemon-reload")
+        machine.must("systemctl", "restart", UNIT)
         self.await_metric('etcdwarden_up{etcd_cluster="node"}')
-        machine.run("systemctl", "reload", UNIT)
+        machine.must("systemctl", "reload", UNIT)
         self.await_metric('etcdwarden_up{etcd_cluster="node"}')
 
     def test_each_shell_completes(self) -> None:
@@ -390,50 +395,50 @@ class Lifecycle(unittest.TestCase):
     """Installed, upgraded, removed, purged, installed again."""
 
     def test_it_comes_and_goes_and_leaves_what_is_the_users(self) -> None:
-        machine = Machine("lifecycle")
+        machine = boot("lifecycle")
         self.addCleanup(machine.close)
 
         def ask(*words: str) -> str:
-            return machine.run(*words, check=False).stdout.strip()
+            return machine.run(*words).out.strip()
 
         def package_state() -> str:
             return ask("dpkg-query", "-W", "-f", "${db:Status-Status} ${Version}", "etcd-warden")
 
         with self.subTest("installed"):
-            machine.install(package())
+            install(machine, package())
             self.assertEqual("installed 1.0.0", package_state())
-            self.assertEqual("active", machine.show(UNIT, "ActiveState"))
+            self.assertEqual("active", show(machine, UNIT, "ActiveState"))
 
         edited = machine.out("cat", CONFIG).replace("name: local", "name: mine") + "\n"
         machine.write(CONFIG, edited)
         machine.write(f"{STATE}/mine/kept.db", "a backup")
-        machine.run("chown", "-R", "etcd-warden:", f"{STATE}/mine")
+        machine.must("chown", "-R", "etcd-warden:", f"{STATE}/mine")
         machine.write("/etc/etcd-warden/token", "a token")
-        machine.run("chmod", "o+rx", "/etc/etcd-warden")
+        machine.must("chmod", "o+rx", "/etc/etcd-warden")
 
         with self.subTest("upgraded"):
-            before = machine.show(UNIT, "MainPID")
-            machine.install(self.next_version())
+            before = show(machine, UNIT, "MainPID")
+            install(machine, self.next_version())
             self.assertEqual("installed 1.1.0", package_state())
-            self.assertEqual("active", machine.show(UNIT, "ActiveState"))
-            self.assertNotEqual(before, machine.show(UNIT, "MainPID"))
-            self.assertEqual(edited, machine.run("cat", CONFIG).stdout)
+            self.assertEqual("active", show(machine, UNIT, "ActiveState"))
+            self.assertNotEqual(before, show(machine, UNIT, "MainPID"))
+            self.assertEqual(edited, machine.must("cat", CONFIG))
             self.assertIn("# another", machine.out("cat", f"{CONFIG}.dpkg-dist"))
-            page = machine.in_network("curl", "-sf", "http://127.0.0.1:12379/metrics")
+            page = run(*machine.in_network("curl", "-sf", "http://127.0.0.1:12379/metrics"))
             self.assertIn('etcdwarden_up{etcd_cluster="mine"}', page)
             # Nor are permissions taken back that somebody gave.
             self.assertEqual("755", machine.out("stat", "-c", "%a", "/etc/etcd-warden"))
 
         with self.subTest("removed"):
-            machine.apt("remove", "etcd-warden")
+            apt(machine, "remove", "etcd-warden")
             self.assertEqual("config-files 1.1.0", package_state())
             self.assertNotEqual("active", ask("systemctl", "is-active", UNIT))
             self.assertEqual("", ask("pgrep", "-x", "etcd-warden"))
-            self.assertEqual(edited, machine.run("cat", CONFIG).stdout)
+            self.assertEqual(edited, machine.must("cat", CONFIG))
 
         with self.subTest("purged"):
-            said = machine.apt("purge", "etcd-warden")
-            self.assertIn("the backups in /var/lib/etcd-warden are kept", said.stdout + said.stderr)
+            said = apt(machine, "purge", "etcd-warden")
+            self.assertIn("the backups in /var/lib/etcd-warden are kept", said)
             self.assertEqual("", package_state())
             self.assertEqual("token", machine.out("ls", "/etc/etcd-warden"))
             self.assertEqual("", ask("sh", "-c", "ls -d /etc/default/etcd-warden"))
@@ -443,16 +448,16 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual("", failed)
 
         with self.subTest("installed again"):
-            machine.install(package())
+            install(machine, package())
             self.assertEqual("installed 1.0.0", package_state())
-            self.assertEqual("active", machine.show(UNIT, "ActiveState"))
+            self.assertEqual("active", show(machine, UNIT, "ActiveState"))
             self.assertIn("name: local", machine.out("cat", CONFIG))
             self.assertEqual("a backup", machine.out("cat", f"{STATE}/mine/kept.db"))
 
         with self.subTest("purged without backups"):
-            machine.run("rm", "-r", f"{STATE}/mine")
-            said = machine.apt("purge", "etcd-warden")
-            self.assertNotIn("are kept", said.stdout + said.stderr)
+            machine.must("rm", "-r", f"{STATE}/mine")
+            said = apt(machine, "purge", "etcd-warden")
+            self.assertNotIn("are kept", said)
             self.assertEqual("", ask("sh", "-c", f"ls -d {STATE}"))
 
     @staticmethod

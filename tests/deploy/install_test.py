@@ -5,12 +5,16 @@ import hashlib
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from functools import cache
 from pathlib import Path
 
-from debian_machine import ROOT, stripped_binary
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from lab import ROOT
+from lab.debian import stripped_binary
 
 INSTALL = ROOT / "deploy" / "install"
 UNIT = "etc/systemd/system/etcd-warden.service"

@@ -8,11 +8,13 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from debian_machine import ROOT, Machine, await_true, build_package
-
-sys.path.insert(0, str(ROOT / "tests" / "integration"))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 
 from harness.runbook_pages import Block, blocks
+
+from lab.debian import apt, boot, build_package, install
+from lab.waiting import wait_until
 
 CONFIG = "/etc/etcd-warden/etcd-warden.yaml"
 BACKUPS = "/var/lib/etcd-warden/prod"
@@ -24,10 +26,10 @@ KUBEADM = " --kubeadm"
 class Restore(unittest.TestCase):
     def setUp(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="warden-restore-"))
-        self.machine = Machine("restore")
+        self.machine = boot("restore")
         self.addCleanup(self.machine.close)
-        self.machine.install(build_package(Path(scratch), "1.0.0"))
-        self.machine.apt("install", "--no-install-recommends", "etcd-server", "etcd-client")
+        install(self.machine, build_package(Path(scratch), "1.0.0"))
+        apt(self.machine, "install", "--no-install-recommends", "etcd-server", "etcd-client")
         self.await_keys([])
         self.machine.write(
             CONFIG,
@@ -38,7 +40,7 @@ clusters:
     backup: {{directory: {BACKUPS}}}
 """,
         )
-        self.machine.run("systemctl", "reload", "etcd-warden")
+        self.machine.must("systemctl", "reload", "etcd-warden")
         self.variables = {"CLUSTER": "prod", "ETCDCTL_ENDPOINTS": "http://127.0.0.1:2379"}
 
     def keys(self) -> list[str]:
@@ -46,10 +48,10 @@ clusters:
 
     def await_keys(self, expected: list[str]) -> None:
         def has_them() -> bool:
-            health = self.machine.run("etcdctl", "endpoint", "health", check=False)
-            return health.returncode == 0 and self.keys() == expected
+            health = self.machine.run("etcdctl", "endpoint", "health")
+            return health.code == 0 and self.keys() == expected
 
-        await_true(has_them, f"{len(expected)} keys", 60)
+        wait_until(has_them, 60, f"{len(expected)} keys")
 
     def type(self, block: Block) -> str:
         """Runs the commands as root in a shell with the variables of the runbook."""
@@ -58,7 +60,7 @@ clusters:
                                 "bash", "-euo", "pipefail", "-c", "\n".join(block))  # fmt: skip
 
     def back_up(self) -> None:
-        self.machine.run("etcd-warden", "backup", "take", f"--config.file={CONFIG}")
+        self.machine.must("etcd-warden", "backup", "take", f"--config.file={CONFIG}")
         [backup] = json.loads(self.machine.out("etcd-warden", "backup", "list", "-w", "json",
                                                f"--config.file={CONFIG}"))  # fmt: skip
         members = json.loads(self.machine.out("etcdctl", "member", "list", "-w", "json"))["members"]
@@ -70,9 +72,9 @@ clusters:
     def test_ends_with_all_keys(self) -> None:
         machine = self.machine
         for key in KEYS:
-            machine.run("etcdctl", "put", key, "value")
+            machine.must("etcdctl", "put", key, "value")
         self.back_up()
-        machine.run("etcdctl", "put", "app/late", "lost")
+        machine.must("etcdctl", "put", "app/late", "lost")
         typed = blocks("README", "Restore a cluster")
         choose, plan, run, check, undo = [
             block for block in typed if not block[-1].endswith(KUBEADM)
@@ -80,21 +82,21 @@ clusters:
         self.assertIn(self.variables["BACKUP_ID"], self.type(choose[:1]))
         self.type(plan)
         self.assertIn(f"the old data is kept in {DATA}.pre-restore-", self.type(run))
-        machine.run("systemctl", "start", "etcd")
+        machine.must("systemctl", "start", "etcd")
         self.await_keys(KEYS)
         self.type(check)
         self.assertEqual("etcd", machine.out("stat", "-c", "%U", f"{DATA}/member/snap/db"))
 
-        machine.run("systemctl", "stop", "etcd")
+        machine.must("systemctl", "stop", "etcd")
         self.type(undo)
-        machine.run("systemctl", "start", "etcd")
+        machine.must("systemctl", "start", "etcd")
         self.await_keys([*KEYS, "app/late"])
 
         # On a new disk only the service names the directory and the user.
-        machine.run("systemctl", "stop", "etcd")
-        machine.run("rm", "-rf", "/var/lib/etcd")
+        machine.must("systemctl", "stop", "etcd")
+        machine.must("rm", "-rf", "/var/lib/etcd")
         self.type(run)
-        machine.run("systemctl", "start", "etcd")
+        machine.must("systemctl", "start", "etcd")
         self.await_keys(KEYS)
 
 

@@ -10,11 +10,12 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from debian_machine import ROOT, Machine, build_package
-
-sys.path.insert(0, str(ROOT / "tests" / "integration"))
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 
 from harness.runbook_pages import OF_A_MACHINE, OF_KUBERNETES, PAGES, blocks, calls  # noqa: E402
+
+from lab.debian import apt, boot, build_package, install, show
 
 PACKAGES = (
     "etcd-server etcd-client prometheus prometheus-alertmanager"
@@ -42,13 +43,13 @@ def lines() -> list[str]:
 class Runbooks(unittest.TestCase):
     def test_what_needs_a_machine_of_its_own(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="warden-runbooks-"))
-        machine = Machine("runbooks")
+        machine = boot("runbooks")
         self.addCleanup(machine.close)
-        machine.install(build_package(Path(scratch), "1.0.0"))
-        machine.apt("install", "--no-install-recommends", *PACKAGES)
+        install(machine, build_package(Path(scratch), "1.0.0"))
+        apt(machine, "install", "--no-install-recommends", *PACKAGES)
         # Alone on a machine without a network in which it could look for others.
         machine.write("/etc/default/prometheus-alertmanager", "ARGS=--cluster.listen-address=\n")
-        machine.run("systemctl", "restart", "prometheus-alertmanager")
+        machine.must("systemctl", "restart", "prometheus-alertmanager")
         # For `systemctl edit`: what the page says to write, by an editor that nobody has to sit at.
         machine.write("/usr/local/bin/editor", '#!/bin/sh\nprintf "[Service]\\nLimitNOFILE=65536\\n" >"$1"\n',
                       0o755)  # fmt: skip
@@ -59,11 +60,11 @@ class Runbooks(unittest.TestCase):
             command = ["bash", "-uo", "pipefail", "-c", script]
             if " edit " in line:
                 command = ["script", "--quiet", "--return", "--command", line, "/dev/null"]
-            done = machine.run(*command, check=False)
-            found_nothing = done.returncode == 1 and not done.stderr and SEARCHING.search(line)
-            if done.returncode == 0 or found_nothing:
+            done = machine.run(*command)
+            found_nothing = done.code == 1 and not done.err and SEARCHING.search(line)
+            if done.code == 0 or found_nothing:
                 return ""
-            return f"{line}\nexit code {done.returncode}\n{done.stdout[-500:]}{done.stderr}"
+            return f"{line}\nexit code {done.code}\n{done.out[-500:]}{done.err}"
 
         files = min(65_536, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
         every = lines()
@@ -76,7 +77,7 @@ class Runbooks(unittest.TestCase):
             wrong = [*pool.map(type_line, watching)]
         wrong += map(type_line, [*looking, *changing])
         self.assertEqual("", "\n".join(filter(None, wrong)))
-        limit = machine.show("etcd", "LimitNOFILE")
+        limit = show(machine, "etcd", "LimitNOFILE")
         self.assertEqual("65536", limit, "what was written in the editor")
 
 

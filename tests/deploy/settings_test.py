@@ -8,12 +8,16 @@ stopped, and without systemd, as in a rescue system.
 
 import json
 import re
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 from typing import NamedTuple
 
-from debian_machine import Machine, await_true, build_package
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from lab.debian import boot, build_package, install
+from lab.waiting import wait_until
 
 UNITS = "/etc/systemd/system"
 ETCD = "ExecStart=/usr/bin/etcd"
@@ -114,11 +118,11 @@ FORMS = {
 class Settings(unittest.TestCase):
     def setUp(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="warden-settings-"))
-        self.machine = Machine("settings")
+        self.machine = boot("settings")
         self.addCleanup(self.machine.close)
-        self.machine.install(build_package(Path(scratch), "1.0.0"), "etcd-server", "etcd-client")
-        self.machine.run("systemctl", "disable", "--now", "etcd", "etcd-warden")
-        self.machine.run("rm", "/lib/systemd/system/etcd.service")
+        install(self.machine, build_package(Path(scratch), "1.0.0"), "etcd-server", "etcd-client")
+        self.machine.must("systemctl", "disable", "--now", "etcd", "etcd-warden")
+        self.machine.must("rm", "/lib/systemd/system/etcd.service")
 
     def test_each_form_is_read_as_etcd_has_it_or_is_unknown(self) -> None:
         for title, form in FORMS.items():
@@ -129,26 +133,26 @@ class Settings(unittest.TestCase):
                 self.machine.write(path, content, 0o755 if content.startswith("#!") else 0o644)
             with self.subTest(title):
                 self.compare(form)
-            self.machine.run("systemctl", "disable", "--now", form.name)
-            self.machine.run("sh", "-c", 'rm -rf /srv/* /var/lib/form "$@"', "sh", *files)
+            self.machine.must("systemctl", "disable", "--now", form.name)
+            self.machine.must("sh", "-c", 'rm -rf /srv/* /var/lib/form "$@"', "sh", *files)
 
     def test_a_file_that_systemd_has_not_read_yet_is_unknown(self) -> None:
         self.machine.write(f"{UNITS}/etcd.service", f"[Service]\n{ETCD} --data-dir=/srv/data\n")
-        self.machine.run("systemctl", "daemon-reload")
-        self.machine.run("systemctl", "add-wants", "multi-user.target", "etcd.service")
+        self.machine.must("systemctl", "daemon-reload")
+        self.machine.must("systemctl", "add-wants", "multi-user.target", "etcd.service")
         self.machine.write(f"{UNITS}/etcd.service", f"[Service]\n{ETCD} --data-dir=/srv/new\n")
         self.assertIn("its settings are unknown", self.read("etcd.service"))
 
     def compare(self, form: Form) -> None:
-        self.machine.run("systemctl", "enable", "--now", form.name)
-        await_true(
-            lambda: self.machine.run("etcdctl", "put", "a", "b", check=False).returncode == 0,
-            f"etcd starts: {form.unit}",
+        self.machine.must("systemctl", "enable", "--now", form.name)
+        wait_until(
+            lambda: self.machine.run("etcdctl", "put", "a", "b").code == 0,
             30,
+            f"etcd starts: {form.unit}",
         )
         truth = self.ask_etcd()
         answers = {"running": self.read(form.name)}
-        self.machine.run("systemctl", "stop", form.name)
+        self.machine.must("systemctl", "stop", form.name)
         answers["stopped"] = self.read(form.name)
         hide = (
             "mount -t tmpfs none /run/systemd/private 2>&-; "
@@ -172,11 +176,9 @@ class Settings(unittest.TestCase):
     def read(self, unit: str, *prefix: str) -> str:
         """With an endpoint that does not answer, `doctor` describes every etcd of the machine."""
         doctor = ("etcd-warden", "doctor", "--endpoints=127.0.0.1:1", "--command-timeout=1s")
-        done = self.machine.run(*prefix, *doctor, "-w", "json", check=False)
+        done = self.machine.run(*prefix, *doctor, "-w", "json")
         [found] = [
-            each["found"]
-            for each in json.loads(done.stdout)
-            if each["subject"] == f"etcd of {unit}"
+            each["found"] for each in json.loads(done.out) if each["subject"] == f"etcd of {unit}"
         ]
         return found
 

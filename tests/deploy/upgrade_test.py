@@ -9,7 +9,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from debian_machine import ROOT, Machine, await_true, build_package, stripped_binary
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from lab import ROOT
+from lab.debian import PATIENCE, boot, build_package, install, show, stripped_binary
+from lab.waiting import wait_until
 
 FIRST = "90ec834"
 UNIT = "etcd-warden.service"
@@ -48,9 +52,9 @@ class Upgrade(unittest.TestCase):
         self.scratch = Path(
             self.enterContext(tempfile.TemporaryDirectory(prefix="warden-upgrade-"))
         )
-        self.machine = Machine("upgrade")
+        self.machine = boot("upgrade")
         self.addCleanup(self.machine.close)
-        self.machine.install(first_package(self.scratch))
+        install(self.machine, first_package(self.scratch))
 
     def state(self) -> dict[str, str]:
         """Everything that belongs to the administrator."""
@@ -64,41 +68,43 @@ class Upgrade(unittest.TestCase):
             "files": machine.out("sh", "-c", f"{files} | grep -v /requests/ | sort"),
             "owners": machine.out("sh", "-c", f"{owners} | sort"),
             "backups": listed,
-            "enabled": machine.run("systemctl", "is-enabled", UNIT, check=False).stdout,
-            "active": machine.run("systemctl", "is-active", UNIT, check=False).stdout,
+            "enabled": machine.run("systemctl", "is-enabled", UNIT).out,
+            "active": machine.run("systemctl", "is-active", UNIT).out,
         }
 
     def fill_catalogue(self) -> None:
-        self.machine.run("systemctl", "stop", UNIT)
+        self.machine.must("systemctl", "stop", UNIT)
         self.machine.write(CONFIG, MINE)
-        self.machine.run("mkdir", "-p", CATALOGUE)
+        self.machine.must("mkdir", "-p", CATALOGUE)
         for file in STORED.rglob("*"):
             if file.is_file():
                 place = f"{CATALOGUE}/{file.relative_to(STORED)}"
-                (self.machine.root / place[1:]).parent.mkdir(parents=True, exist_ok=True)
-                (self.machine.root / place[1:]).write_bytes(file.read_bytes())
-        self.machine.run("chown", "-R", "etcd-warden:", CATALOGUE)
+                self.machine.path(place).parent.mkdir(parents=True, exist_ok=True)
+                self.machine.path(place).write_bytes(file.read_bytes())
+        self.machine.must("chown", "-R", "etcd-warden:", CATALOGUE)
 
     def upgrade(self) -> None:
-        self.machine.install(build_package(self.scratch / "new", "1.0.0"))
-        await_true(
-            lambda: "1.0.0" in self.machine.out("dpkg-query", "-W", "etcd-warden"), "the upgrade"
+        install(self.machine, build_package(self.scratch / "new", "1.0.0"))
+        wait_until(
+            lambda: "1.0.0" in self.machine.out("dpkg-query", "-W", "etcd-warden"),
+            PATIENCE,
+            "the upgrade",
         )
 
     def test_keeps_what_is_the_administrators(self) -> None:
         self.fill_catalogue()
-        self.machine.run("systemctl", "disable", UNIT)
+        self.machine.must("systemctl", "disable", UNIT)
         before = self.state()
         self.assertNotIn(before["backups"], ("", "[]"))
         self.assertEqual(("disabled\n", "inactive\n"), (before["enabled"], before["active"]))
         self.upgrade()
-        self.machine.run("rm", f"{CONFIG}.dpkg-dist")  # dpkg has put the newer sample there
+        self.machine.must("rm", f"{CONFIG}.dpkg-dist")  # dpkg has put the newer sample there
         for subject, text in self.state().items():
             self.assertEqual(before[subject].splitlines(), text.splitlines(), subject)
 
-        self.machine.run("systemctl", "enable", "--now", UNIT)
-        self.machine.install(build_package(self.scratch / "newer", "1.1.0"))
-        self.assertEqual("active", self.machine.show(UNIT, "ActiveState"))
+        self.machine.must("systemctl", "enable", "--now", UNIT)
+        install(self.machine, build_package(self.scratch / "newer", "1.1.0"))
+        self.assertEqual("active", show(self.machine, UNIT, "ActiveState"))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,158 @@
+"""A booted Debian 12: a copy of build/debian-root/bookworm under systemd-nspawn.
+
+It has its own systemd, and a network of its own that leads nowhere.
+"""
+
+import atexit
+import functools
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+from contextlib import ExitStack
+from pathlib import Path
+
+from lab import ROOT
+from lab.aging import TOKEN, OldCluster
+from lab.machine import Machine, child_of, remove_control_group
+from lab.process import Process
+from lab.sandbox import OPERATOR, run
+from lab.waiting import LabError, wait_until
+
+BINARY = Path(os.environ.get("WARDEN_BINARY", ROOT / "build" / "dev" / "etcd-warden")).resolve()
+BASE = ROOT / "build" / "debian-root" / "bookworm"
+CGROUPS = [Path("/sys/fs/cgroup") / each for each in ("systemd", "unified")]
+PATIENCE = 180.0
+APT_LIMIT = 300
+ETCD_VERSION = "3.4"  # of the package etcd-server
+ETCD_DATA = "/var/lib/etcd/default"
+
+
+@functools.cache
+def stripped_binary() -> Path:
+    """A debug program is forty times as large, and the package has no symbols anyway."""
+    directory = tempfile.TemporaryDirectory(prefix="warden-stripped-")
+    atexit.register(directory.cleanup)
+    binary = Path(directory.name) / "etcd-warden"
+    subprocess.run(["strip", "-o", binary, BINARY], check=True)
+    return binary
+
+
+def build_package(directory: Path, version: str) -> Path:
+    """As deploy/debian/build does it, but packed as fast as can be."""
+    done = subprocess.run(
+        [ROOT / "deploy" / "debian" / "build", "--binary", stripped_binary(),
+         "--version", version, "--output", directory],
+        capture_output=True, text=True, check=False,
+        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"},
+    )  # fmt: skip
+    if done.returncode != 0:
+        raise LabError(done.stderr)
+    return Path(done.stdout.strip())
+
+
+def boot(name: str) -> Machine:
+    """Skips the test if there is no Debian. `close` shuts the machine down and deletes it."""
+    if os.geteuid() != 0 or not (BASE / ".made-by").exists():
+        raise unittest.SkipTest("no Debian root is here: tests/deploy/debian-root made none")
+    with ExitStack() as cleanup:
+        directory = Path(tempfile.mkdtemp(prefix="warden-debian-"))
+        cleanup.callback(shutil.rmtree, directory, ignore_errors=True)
+        root = directory / "root"
+        run("cp", "-a", "--reflink=auto", BASE, root)
+        (root / "etc/hostname").write_text(f"{name}\n")
+        with (root / "etc/hosts").open("a") as hosts:
+            hosts.write(f"127.0.1.1 {name}\n")
+        argv = _nspawn(f"warden-{name}-{os.getpid()}", root, cleanup)
+        nspawn = Process(name, argv, directory / "console")
+        nspawn.start()
+        cleanup.callback(nspawn.wait, 60)
+        cleanup.callback(nspawn.signal, signal.SIGTERM)  # asks for an orderly shutdown
+        pid = wait_until(
+            lambda: child_of(nspawn.pid, "systemd"), PATIENCE, "systemd runs", [nspawn]
+        )
+        environment = {"DEBIAN_FRONTEND": "noninteractive"}
+        machine = Machine(name, "127.0.0.1", pid, directory, environment)
+
+        def has_started() -> bool:
+            return machine.run("systemctl", "is-system-running").out in ("running\n", "degraded\n")
+
+        wait_until(has_started, PATIENCE, f"{name} has booted", [nspawn])
+        machine.cleanup.push(cleanup.pop_all())
+    return machine
+
+
+def _nspawn(name: str, root: Path, cleanup: ExitStack) -> list[str]:
+    # If the test dies, the SIGKILL that Process asks for would leave the machine running.
+    command = ["setpriv", "--pdeathsig=TERM",
+               "systemd-nspawn", f"--directory={root}", f"--machine={name}", "--boot",
+               "--private-network", "--link-journal=no", "--console=read-only"]  # fmt: skip
+    if Path("/run/systemd/system").exists():
+        return command
+    # Nobody here gives it a scope of its own: it goes into a control group that we remove.
+    groups = [each / name for each in CGROUPS if each.exists()]
+    for group in groups:
+        group.mkdir()
+        cleanup.callback(remove_control_group, group)
+    joins = "".join(f"echo $$ >{group}/cgroup.procs; " for group in groups)
+    return ["sh", "-c", f'{joins} exec "$@"', "sh", *command, "--register=no", "--keep-unit"]
+
+
+def apt(machine: Machine, *words: str) -> str:
+    """Returns all that apt-get and the scripts of the packages have printed."""
+    options = ("-o", "Dpkg::Options::=--force-confold", "-o", "APT::Keep-Downloaded-Packages=true")
+    script = 'exec apt-get -q --yes "$@" 2>&1'
+    return machine.must("sh", "-c", script, "sh", *options, *words, limit=APT_LIMIT)
+
+
+def install(machine: Machine, package: Path, *more: str) -> None:
+    """With what it depends on, by apt; what has to be fetched is kept for the next time."""
+    place = f"/var/cache/{package.name}"
+    shutil.copy(package, machine.path(place))
+    run("chroot", machine.path("/"), "apt-get", "-q", "--yes", "install", "--download-only",
+        "--no-install-recommends", place)  # fmt: skip
+    ours, theirs = machine.path("/var/cache/apt/archives"), BASE / "var/cache/apt/archives"
+    for each in ours.glob("*.deb"):
+        if not (theirs / each.name).exists():
+            shutil.copy(each, theirs / f".{each.name}.{os.getpid()}")
+            (theirs / f".{each.name}.{os.getpid()}").rename(theirs / each.name)
+    apt(machine, "install", "--no-install-recommends", place, *more)
+
+
+def show(machine: Machine, unit: str, name: str) -> str:
+    return machine.out("systemctl", "show", "--value", "-p", name, unit)
+
+
+def journal(machine: Machine, unit: str) -> str:
+    return machine.out("journalctl", "--no-pager", "-o", "cat", "-u", unit)
+
+
+def add_operator(machine: Machine) -> None:
+    """Adds the account OPERATOR, which may use sudo without a password."""
+    apt(machine, "install", "--no-install-recommends", "sudo")
+    machine.must("useradd", "--create-home", "--shell=/bin/bash", OPERATOR)
+    machine.write(f"/etc/sudoers.d/{OPERATOR}", f"{OPERATOR} ALL=(ALL) NOPASSWD: ALL\n", 0o440)
+
+
+def configure_etcd(machine: Machine, old: OldCluster, name: str, flags: dict[str, str]) -> None:
+    """Makes the stopped etcd of the package this member of `old`. `flags` have no dashes."""
+    shutil.rmtree(machine.path(ETCD_DATA))
+    old.copy(name, machine.path(ETCD_DATA))
+    machine.must("chown", "-R", "etcd:", ETCD_DATA)
+    settings = initial_flags(old, name) | flags
+    lines = [f'ETCD_{key.upper().replace("-", "_")}="{value}"\n' for key, value in settings.items()]
+    machine.write("/etc/default/etcd", "".join(lines))
+
+
+def initial_flags(old: OldCluster, name: str) -> dict[str, str]:
+    """The settings that this member has kept since its first start."""
+    members, state = old.initial_settings(name)
+    return {
+        "name": name,
+        "initial-advertise-peer-urls": dict(old.members)[name],
+        "initial-cluster": members,
+        "initial-cluster-state": state,
+        "initial-cluster-token": TOKEN,
+    }
