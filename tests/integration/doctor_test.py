@@ -9,6 +9,7 @@ from typing import Any
 
 from harness.support import LabTest, cluster_section, write_config
 
+from lab import ports
 from lab.certificates import Certificates
 from lab.loopback import EtcdCluster
 from lab.process import environment
@@ -145,7 +146,8 @@ class Troubled(DoctorTest):
             ["--cluster=a"],
             ["--config.file=/does/not/exist"],
             ["--command-timeout=0"],
-            ["--web.listen-address=here"],
+            # Without endpoints, the command would first choose among all etcds of this machine.
+            ["--web.listen-address=here", f"--endpoints=127.0.0.1:{ports.claim(1)[0]}"],
         ):
             done = self.command.run("doctor", *flags)
             self.assertEqual(USAGE, done.returncode, done.stdout)
