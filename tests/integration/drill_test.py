@@ -16,7 +16,7 @@ from harness.stages import delete, put
 from harness.support import BINARY, LabTest, cluster_section, etcd_release, write_config
 from harness.versions import MINORS, VersionTest, for_every_minor
 
-from lab.keys import Gateway
+from lab.keys import Gateway, count_keys, list_leases
 from lab.loopback import Command, EtcdCluster
 from lab.process import environment
 from lab.release import INSTALLED
@@ -130,6 +130,7 @@ class Drills(DrillCase, VersionTest):
         super().setUpClass()
         cls.cluster = cls.start_cluster(size=1, release=cls.release)
         fill(cls.cluster)
+        cls.keys, cls.leases = count_keys(cls.cluster), len(list_leases(cls.cluster))
         enable_users(cls.cluster)
         (cls.state / "password").write_text(PASSWORD)
         auth = {"username": "root", "password_file": "password"}
@@ -147,8 +148,8 @@ class Drills(DrillCase, VersionTest):
                 self.assertEqual(release.version, receipt["etcd_version"])
                 self.assertEqual(self.manifest["id"], receipt["backup_id"])
                 self.assertEqual(self.manifest["revision"], receipt["revision"])
-                self.assertEqual(KEYS + 1, receipt["keys"])
-                self.assertEqual(1, receipt["leases"])
+                self.assertEqual(self.keys, receipt["keys"])
+                self.assertEqual(self.leases, receipt["leases"])
                 self.assertEqual(50, receipt["samples"])
                 self.assertIs(True, receipt["hash_compared"], receipt["hash_not_compared_reason"])
                 self.assertGreater(receipt["restore_seconds"], 0)

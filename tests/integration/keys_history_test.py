@@ -171,15 +171,15 @@ class History(ArchiveTest):
                 self.keys(*command, "secret", "db", "typo", "--namespace=shop")
 
     def test_a_snapshot_and_the_running_cluster_need_no_archive(self) -> None:
-        for value in ("1", "22", "333"):
-            self.write("put", "/app/key", value)
+        _, second, third = (self.write("put", "/app/key", value) for value in ("1", "22", "333"))
         self.write("put", "/gone/key", "last")
         self.write("del", "/gone/key")
         file = self.directory / "snapshot.db"
         self.etcd.etcdctl("snapshot", "save", str(file))
         source = f"--from={file}"
         rows = self.command.json("keys", "history", "/app/key", "--limit=2", source)
-        self.assertEqual([(3, 2), (4, 3)], [(row["revision"], row["value_bytes"]) for row in rows])
+        found = [(row["revision"], row["value_bytes"]) for row in rows]
+        self.assertEqual([(second, 2), (third, 3)], found)
         shown = self.command.output("keys", "show", "/gone/key", "--before-deletion", source)
         self.assertEqual("last", shown)
         [row] = self.command.json("keys", "top", "--space", "--prefix=/app/", source)["top"]

@@ -9,9 +9,9 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
+from harness.load import Client
 from harness.support import BINARY, cluster_section, write_config
 from harness.versions import VersionTest, for_every_minor
-from harness.walk_load import Client
 from harness.writers import BackgroundWriter
 
 # isort: split
@@ -176,7 +176,7 @@ class KeysRestore(KeysTest):
         self.client.write("home/a", b"x")
         backup = self.save("home")
         self.cluster.etcdctl("del", "home/a")
-        other = self.start_cluster("other", size=1, release=self.release)
+        other = self.start_cluster("other", 1, release=self.release, is_old=False)  # not a clone
         restore = ["keys", "restore", "--from", backup, "home/a"]
         planned = self.command.run(*restore, *other.client_flags())
         self.assertEqual(0, planned.returncode, planned.stderr)
@@ -220,6 +220,7 @@ class KeysRestore(KeysTest):
 
     def test_locks_do_not_come_back(self) -> None:
         names = ["/etcd-warden/tick", "/locks/tick", "/locked"]
+        self.cluster.etcdctl("del", "/", "--prefix")
         for name in names:
             self.client.write(name, b"x")
         backup = self.save("locks")

@@ -125,7 +125,7 @@ class Kubeadm(RestoreTest):
     def start(self, name: str) -> tuple[Nodes, Path]:
         """Nodes that have lived, and a plan of what they had."""
         pairs = Ports.pairs(ports.claim(6))
-        cluster = self.make_cluster(name, pairs, self.certificates)
+        cluster = self.aged(self.make_cluster(name, pairs, self.certificates))
         nodes = self.enterContext(Nodes(cluster))
         nodes.wait_healthy()
         for key, value in KEYS.items():

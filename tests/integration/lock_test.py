@@ -73,6 +73,7 @@ class Claimer:
 class LockTest(VersionTest):
     """Two wardens with one cluster."""
 
+    is_old = False  # a lock does not depend on the members' files or ids
     size = 3
     flags: Sequence[str] = ()
 

@@ -21,7 +21,7 @@ from lab.web import request
 class MemberChanges(VersionTest):
     def start(self, name: str, count: int, flags: Sequence[str] = ()) -> None:
         pairs = Ports.pairs(ports.claim(2 * count))
-        self.etcd = self.enterContext(self.make_cluster(name, pairs, flags=flags))
+        self.etcd = self.enterContext(self.aged(self.make_cluster(name, pairs, flags=flags)))
         self.contact = self.etcd.members[0]
 
     def warden_says(self, code: int, *words: str) -> str:
@@ -59,6 +59,7 @@ class MemberChanges(VersionTest):
         self.assertIn("does not answer", self.warden_says(1, "member", "promote", learner))
         member.start()
         wait_until(lambda: name in self.members(), 60, "the learner joins", [member])
+        wait_until(lambda: self.etcd.status([member]), 60, "the learner answers", [member])
         self.warden_says(0, "member", "promote", name)
         self.assertNotIn("isLearner", self.members()[name])
         return member

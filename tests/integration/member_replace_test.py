@@ -43,10 +43,12 @@ class MemberReplace(VersionTest):
         super().setUpClass()
         cls.certificates = Certificates.create(cls.state / "pki")
 
-    def start(self, name: str) -> kubeadm.Nodes:
+    def start(self, name: str, is_old: bool = False) -> kubeadm.Nodes:
+        """In an old cluster, a member that starts without data founds a cluster with other ids.
+        `member replace` does not recognize this as a loss, so tests of a loss need a young one."""
         pairs = Ports.pairs(ports.claim(6))
         cluster = self.make_cluster(name, pairs, self.certificates, ["--snapshot-count=50"])
-        nodes = self.enterContext(kubeadm.Nodes(cluster))
+        nodes = self.enterContext(kubeadm.Nodes(self.aged(cluster) if is_old else cluster))
         nodes.wait_healthy()
         with closing(Gateway(cluster, cluster.members[0])) as gateway:
             for number in range(100):
@@ -138,7 +140,7 @@ class MemberReplace(VersionTest):
         return said
 
     def test_a_leader_with_other_data(self) -> None:
-        nodes = self.start("different")
+        nodes = self.start("different", is_old=True)
         node = next(each for each in nodes.all if each.name == self.leader(nodes))
         before = self.id_of(nodes, node)
         healthy = self.command.run(*self.flags(nodes, node))

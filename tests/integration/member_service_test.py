@@ -82,6 +82,9 @@ class Machine(Namespace):
 
 class MemberService(VersionTest):
     version = minor = "3.5"
+    # In an old cluster, a member that starts without data founds a cluster with other ids, and
+    # `member replace` does not recognize this as a loss.
+    is_old = False
 
     def setUp(self) -> None:
         super().setUp()
@@ -90,7 +93,7 @@ class MemberService(VersionTest):
 
     def test_each_member_in_turn(self) -> None:
         pairs = Ports.pairs(ports.claim(6))
-        cluster = self.make_cluster("services", pairs)
+        cluster = self.aged(self.make_cluster("services", pairs))
         machines = []
         for member in cluster.members:
             directory = cluster.directory / f"machine-of-{member.name}"
@@ -111,7 +114,7 @@ class MemberService(VersionTest):
             done = machine.replace(*flags, "--yes")
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
             settings = machine.settings.read_text()
-            self.assertIn("ETCD_INITIAL_CLUSTER_STATE=new\n", settings)
+            self.assertRegex(settings, r'ETCD_INITIAL_CLUSTER_STATE="?new"?\n')
             self.assertRegex(settings, r"INITIAL_CLUSTER=\"(etcd-\d=[^,]*,?){3}\"")
             self.assertEqual(0o640, machine.settings.stat().st_mode & 0o777)
             cluster.etcdctl(*wait_for)

@@ -98,7 +98,7 @@ class Members(RestoreTest):
         shutil.copytree(self.saved.parent, directory)
         renamed = (directory / "s.db").rename(directory / "renamed.db")
         self.assertEqual((self.peers, []), self.plan_of(renamed))
-        other = self.start_cluster("other", 1, release=self.release)
+        other = self.start_cluster("other", 1, release=self.release, is_old=False)  # not a clone
         other.etcdctl("snapshot", "save", str(directory / "s.db"))
         members, _ = self.plan_of(directory / "s.db")
         self.assertEqual({"etcd-1": [other.members[0].peer_url]}, members)

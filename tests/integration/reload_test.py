@@ -58,7 +58,7 @@ class ReloadTest(LabTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.staying = cls.start_cluster("staying", size=1)
-        cls.passing = cls.start_cluster("passing", size=1)
+        cls.passing = cls.start_cluster("passing", size=1, is_old=False)  # not a clone
         cls.staying.etcdctl("user", "add", f"root:{PASSWORD}")
         cls.staying.etcdctl("user", "grant-role", "root", "root")
         cls.staying.etcdctl("auth", "enable")

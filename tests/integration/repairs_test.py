@@ -34,6 +34,8 @@ class Services(VersionTest):
             self.skipTest("only root can mount")
         name = self.id().rpartition(".")[2][:30]
         self.etcd = self.make_cluster(name, Ports.pairs(ports.claim(2 * count)), flags=flags)
+        if count == 3:  # old data of another size would be made for only one test
+            self.aged(self.etcd)
         self.machines = [self.install(member) for member in self.etcd.members]
         self.await_health(self.machines)
 

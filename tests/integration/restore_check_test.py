@@ -15,7 +15,7 @@ from harness.support import BINARY
 from harness.versions import for_every_minor
 
 from lab import ports
-from lab.keys import Gateway
+from lab.keys import Gateway, count_keys, list_leases
 from lab.loopback import Ports
 from lab.process import environment
 
@@ -50,6 +50,7 @@ class RestoreCheck(RestoreTest):
         leases = [gateway.grant_lease(3_600) for _ in range(LEASES)]
         for number in range(KEYS):
             gateway.txn([put(b"lab/%03d" % number, b"%d" % number, leases[number % LEASES])])
+        cls.keys, cls.leases = count_keys(source), len(list_leases(source))
         cls.snapshot, cls.later = cls.state / "snapshot.db", cls.state / "later.db"
         source.etcdctl("snapshot", "save", str(cls.snapshot))
         gateway.txn([put(b"lab/later", b"1")])
@@ -116,8 +117,8 @@ class RestoreCheck(RestoreTest):
         self.assert_results(checks)
         self.assertEqual((0, ""), (code, said))
         self.assertIn("3 of 3 answer", checks["members"]["found"])
-        self.assertIn(f"{KEYS} keys at revision", checks["keys"]["found"])
-        self.assertEqual(f"{LEASES} leases, as in the snapshot", checks["leases"]["found"])
+        self.assertIn(f"{self.keys} keys at revision", checks["keys"]["found"])
+        self.assertEqual(f"{self.leases} leases, as in the snapshot", checks["leases"]["found"])
         flags = (f"--snapshot={self.snapshot}", "--wait=0", *self.cluster.client_flags())
         table = self.command.output("restore", "check", *flags)
         self.assertEqual(f"{len(NAMES)} ok", table.splitlines()[-1])

@@ -140,6 +140,10 @@ class OnDebian(PlacesTest):
 
 
 class Anywhere(PlacesTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.aged(self.cluster)
+
     def test_snapshots_in_the_data_directory(self) -> None:
         """Users of kubeadm keep snapshots there: etcd can write to no other directory."""
         data = self.member.data

@@ -30,7 +30,7 @@ from harness.versions import MINORS, for_every_minor
 
 from lab import ports
 from lab.certificates import Certificates
-from lab.keys import Gateway
+from lab.keys import Gateway, list_leases
 from lab.loopback import Command, EtcdCluster, EtcdMember, Ports
 from lab.process import Process, environment
 from lab.release import Release
@@ -65,6 +65,7 @@ class Restored(RestoreTest):
     hash: int
     history: dict[int, list[dict[str, Any]]]  # every key, by revision
     leases: dict[str, list[str]]  # the keys of each
+    older_leases: list[str]  # that the cluster had before the test
     highest: int  # revision that a watcher saw before the loss
 
     @classmethod
@@ -72,8 +73,12 @@ class Restored(RestoreTest):
         super().setUpClass()
         cls.certificates = Certificates.create(cls.state / "pki")
         cls.pairs = Ports.pairs(ports.claim(6))
-        cls.cluster = cls.make("lost", cls.release)
+        cls.cluster = cls.aged(cls.make("lost", cls.release))
+        second = cls.cluster.members[1]
+        if second.data.exists():
+            (second.data / "member" / "wal").rename(wal_flag(second))
         with cls.cluster:
+            cls.older_leases = list_leases(cls.cluster)
             cls.add_and_remove()
             cls.write()
             cls.enable_auth()
@@ -327,10 +332,10 @@ class Restored(RestoreTest):
             "compact_revision": self.compacted,
             "hash": self.hash,
             "keys": len(self.history[self.revision]),
-            "leases": len(self.leases),
+            "leases": len(self.leases) + len(self.older_leases),
             "auth_enabled": True,
             "users": 3,
-            "removed_members": 1,
+            "removed_members": 2 if self.older_leases else 1,  # an old cluster has replaced one
         }
         self.assertEqual(expected, {name: facts[name] for name in expected})
 
@@ -352,8 +357,7 @@ class Restored(RestoreTest):
     def assert_leases(self, cluster: EtcdCluster, start: float) -> None:
         """Each with its keys, and its time begins anew: no more of it is gone than has passed since
         the restore."""
-        listed = ask(cluster, "lease", "list").split()
-        self.assertEqual(sorted(self.leases), sorted(each for each in listed if len(each) == 16))
+        self.assertCountEqual([*self.leases, *self.older_leases], list_leases(cluster))
         answer = ask(cluster, "get", "leased/", "--prefix", "-w", "json")
         leased = [each["lease"] for each in json.loads(answer)["kvs"]]
         for lease, names in self.leases.items():

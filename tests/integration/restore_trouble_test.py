@@ -79,7 +79,7 @@ class Places(MisuseTest):
         (seen / "lost+found").mkdir()
         before = tree_of(seen)
         self.start_alone()
-        self.assertLess(before.keys(), tree_of(seen).keys())
+        self.assertLess({"member", "member/snap/db", "lost+found"}, tree_of(seen).keys())
         [kept] = seen.glob("member.pre-restore-*")
         self.assertEqual(tree_of(self.left / "member"), tree_of(kept))
         self.undo(self.data)

@@ -27,6 +27,7 @@ class Twice(RestoreTest):
 
     cluster: EtcdCluster
     config: Path
+    all_keys: int
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -36,6 +37,7 @@ class Twice(RestoreTest):
         section = cluster_section(cls.cluster, backup={"directory": "backups", "drill": drill})
         cls.config = write_config(cls.state / "warden.yaml", [section])
         cls.start_warden(cls.config)
+        cls.all_keys = len(read_all(cls.cluster)[0]) + KEYS
 
     def write(self, count: int) -> None:
         gateway = Gateway(self.cluster, self.cluster.members[0])
@@ -81,8 +83,8 @@ class Twice(RestoreTest):
             del told["version"], told["totalKey"]
         ours = self.command.json("snapshot", "status", snapshot)
         self.assertEqual(told, {name: ours[name] for name in told})
-        self.assertEqual(KEYS, ours["contents"]["keys"]["live"])
-        self.assertEqual(KEYS, len(self.command.json("snapshot", "keys", snapshot)))
+        self.assertEqual(self.all_keys, ours["contents"]["keys"]["live"])
+        self.assertEqual(self.all_keys, len(self.command.json("snapshot", "keys", snapshot)))
 
     def test_restores_drills_and_backups_go_on(self) -> None:
         directory = self.state / "backups"
@@ -104,7 +106,7 @@ class Twice(RestoreTest):
         )
         self.command.output("drill", f"--config.file={self.config}")
         keys, revision = read_all(self.cluster)
-        self.assertEqual((KEYS, third["revision"]), (len(keys), revision))
+        self.assertEqual((self.all_keys, third["revision"]), (len(keys), revision))
 
         # Revisions that only a restore has raised do not count as lost with an older backup.
         _, plan = self.plan(first)

@@ -272,7 +272,7 @@ class Retention(ScheduledTest):
         taken = [self.take() for _ in range(5)]
         self.keeping()
         # Another cluster's data is refused.
-        stranger = self.start_cluster("stranger", 1)
+        stranger = self.start_cluster("stranger", 1, is_old=False)  # not a clone
         section = cluster_section(
             stranger,
             backup={"directory": str(self.backups), "retention": {"rules": self.RULES}},

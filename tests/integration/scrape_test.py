@@ -133,7 +133,7 @@ class StrangeEndpoints(LabTest):
     def test_each_is_reported_with_its_reason_beside_the_real_ones(self) -> None:
         certificates = Certificates.create(self.state / "pki")
         cluster = self.start_cluster("etcd", 3, certificates)
-        foreign = self.start_cluster("foreign", 1, certificates)
+        foreign = self.start_cluster("foreign", 1, certificates, is_old=False)  # not a clone
         plain = self.start_cluster("plain", 1)
         silent, silent_tls = self.enterContext(Impostor()), self.enterContext(Impostor())
         garbage, garbage_tls = (

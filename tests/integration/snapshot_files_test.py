@@ -56,6 +56,7 @@ class FilesTest(LabTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cluster = cls.start_cluster(size=1)
+        cls.older_keys = keys.count_keys(cluster)
         cls.fill(Gateway(cluster, cluster.members[0]))
         cls.snapshot, cls.member_file = cls.state / "snapshot.db", cls.state / "member.db"
         cluster.etcdctl("snapshot", "save", str(cls.snapshot))
@@ -95,7 +96,7 @@ class FilesTest(LabTest):
         self.assertIn(warning, "".join(verified["warnings"]))
         self.assertEqual(bool(warning), bool(verified["warnings"]), verified)
         status = self.command.json("snapshot", "status", file)
-        self.assertEqual(40 + len(WILD_KEYS), status["contents"]["keys"]["live"])
+        self.assertEqual(self.older_keys + 40 + len(WILD_KEYS), status["contents"]["keys"]["live"])
         self.assertEqual(40, len(self.command.json("snapshot", "keys", file, "--prefix=lab/")))
 
     def with_metas(self, change: Callable[[bytearray], None], *pages: int) -> bytes:
@@ -262,9 +263,10 @@ class GoodFiles(FilesTest):
             return kept, sha256_of(file), list(self.directory.iterdir())
 
         before = look()
+        earlier = self.command.json("snapshot", "status", self.snapshot)["revision"] - 5
         for command in (
             ("verify", file), ("verify", self.directory), ("verify", file, "--skip-hash-check"),
-            ("status", file), ("keys", file), ("keys", file, "--at-revision=5"),
+            ("status", file), ("keys", file), ("keys", file, f"--at-revision={earlier}"),
             ("get", file, "lab/00"), ("diff", file, file), ("diff", file, file, "--keys"),
         ):  # fmt: skip
             done = self.command.run_binary("snapshot", *command)
@@ -275,6 +277,7 @@ class GoodFiles(FilesTest):
 class LargeFiles(FilesTest):
     """A database that takes a moment to read: much of it real, the rest a hole."""
 
+    is_old = False  # only the size of the file matters
     REAL, WHOLE = 48, 1_024  # mebibytes
 
     @classmethod

@@ -81,8 +81,8 @@ class Packed(FormsTest):
                 self.assertEqual(sha256_of(self.snapshot), verified["sha256"])
                 for reader, said in plain.items():
                     self.assertEqual(said, self.command.json("snapshot", reader, file, *flags))
-                first = plain["keys"][0]["key"]
-                value = self.command.run_binary("snapshot", "get", file, first, *flags)
+                last = plain["keys"][-1]["key"]
+                value = self.command.run_binary("snapshot", "get", file, last, *flags)
                 self.assertEqual((0, 1_000), (value.returncode, len(value.stdout)), value.stderr)
                 same = self.command.json("snapshot", "diff", self.snapshot, file, "--keys", *flags)
                 self.assertEqual([], same)

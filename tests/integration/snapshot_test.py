@@ -23,6 +23,7 @@ class SnapshotTest(LabTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.cluster = cls.start_tls_cluster()
+        cls.older_keys = keys.count_keys(cls.cluster)
 
     def setUp(self) -> None:
         self.directory = self.state / self.id().rpartition(".")[2]
@@ -41,8 +42,8 @@ class SnapshotTest(LabTest):
         return self.enterContext(cluster)
 
     def assert_holds(self, cluster: EtcdCluster, hashes: dict[str, str]) -> None:
-        """Exactly these keys, each with the value that was written."""
-        self.assertEqual(len(hashes), keys.count_keys(cluster))
+        """The older keys and exactly these keys, each with the value that was written."""
+        self.assertEqual(self.older_keys + len(hashes), keys.count_keys(cluster))
         self.assertEqual(hashes, keys.read_hashes(cluster, list(hashes)))
 
 
@@ -73,7 +74,7 @@ class SmallDatabase(SnapshotTest):
         }.items():
             self.assertEqual(value, saved[name], name)
         self.assertIn(saved["endpoint"], self.cluster.endpoints)
-        self.assertEqual(SMALL_KEYS, saved["contents"]["keys"]["live"])
+        self.assertEqual(self.older_keys + SMALL_KEYS, saved["contents"]["keys"]["live"])
 
     def test_the_table_says_how_far_it_is_proven(self) -> None:
         flags = self.cluster.client_flags()

@@ -56,6 +56,8 @@ def differences(before: Records, after: Records) -> set[tuple[bytes, str, int]]:
 class Fresh(VersionTest):
     """Three members that have just started: nothing was written, and no version agreed upon."""
 
+    is_old = False
+
     def test_its_snapshot_is_whole(self) -> None:
         self.cluster = self.start_tls_cluster(self.release)
         ours, theirs = self.state / "ours.db", self.state / "theirs.db"

@@ -99,6 +99,12 @@ def count_keys(cluster: EtcdCluster) -> int:
         gateway.close()
 
 
+def list_leases(cluster: EtcdCluster) -> list[str]:
+    """The ids, in 16 hexadecimal digits."""
+    listed = cluster.etcdctl("lease", "list", endpoints=cluster.endpoints[:1])
+    return [word for word in listed.split() if len(word) == 16]
+
+
 def _for_each_key(
     cluster: EtcdCluster, keys: Sequence[str], act: Callable[[Gateway, str], str]
 ) -> dict[str, str]:

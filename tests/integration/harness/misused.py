@@ -40,7 +40,7 @@ class MisuseTest(RestoreTest):
         cls.pairs = Ports.pairs(ports.claim(6))
         cls.snapshot, cls.later = cls.state / "snapshot.db", cls.state / "later.db"
         cls.foreign = cls.state / "foreign.db"
-        cls.cluster = cluster = cls.make_cluster("left", cls.pairs)
+        cls.cluster = cluster = cls.aged(cls.make_cluster("left", cls.pairs))
         with cluster:
             gateway = Gateway(cluster, cluster.members[0])
             gateway.txn([put(b"lab/%03d" % number, b"value") for number in range(100)])

@@ -21,6 +21,7 @@ from lab.exposition import Page  # noqa: E402
 from lab.loopback import Command, EtcdCluster, Ports, Warden  # noqa: E402
 from lab.process import environment  # noqa: E402
 from lab.release import INSTALLED, Release, SnapshotStatus  # noqa: E402
+from lab.relocation import make_old  # noqa: E402
 from lab.state import StateDirectory  # noqa: E402
 
 # Large databases, and everything that can go wrong, where otherwise smaller ones and a part will do:
@@ -29,6 +30,13 @@ THOROUGH = "WARDEN_THOROUGH" in os.environ
 BINARY = Path(os.environ.get("WARDEN_BINARY", ROOT / "build" / "dev" / "etcd-warden")).resolve()
 if not BINARY.exists():
     sys.exit(f"{BINARY} is not built; name another binary in WARDEN_BINARY")
+# The subjects that have not passed with old clusters yet. Remove a subject when it has.
+YOUNG_SUBJECTS = {
+    "age", "alertmanager", "archive", "cli", "defaults", "endurance", "etcdctl", "install",
+    "objects", "page", "prometheus", "requests", "restore_formats", "rewrite", "runbooks",
+    "schedules", "scrape", "slow_backup", "space", "upgrade_check", "versions", "versions_attest",
+    "versions_auth", "versions_options", "versions_snapshot", "wardens", "webhook", "webhook_storm",
+}  # fmt: skip
 
 
 def etcd_release(version: str) -> Release:
@@ -96,6 +104,7 @@ class LabTest(unittest.TestCase):
 
     state: StateDirectory
     release: Release = INSTALLED
+    is_old = True  # whether the clusters of the class have the data of lab.aging
     _running_test: "LabTest | None" = None
     _outcomes: list[bool]  # of the tests of the class: whether each has passed
 
@@ -103,6 +112,7 @@ class LabTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         super().setUpClass()
         module = Path(sys.modules[cls.__module__].__file__ or "").stem
+        cls.is_old = cls.is_old and module.removesuffix("_test") not in YOUNG_SUBJECTS
         directory = BINARY.parent / "integration" / module / cls.__name__
         cls.state = cls.enterClassContext(StateDirectory(directory))
         cls._outcomes = []
@@ -134,14 +144,22 @@ class LabTest(unittest.TestCase):
         flags: Sequence[str] = (),
         release: Release | None = None,
     ) -> EtcdCluster:
-        """A cluster that is not started; by default one member with plain text and the release of
-        the class. The members' data is deleted after the test or class that made the cluster."""
+        """A cluster that has no data and is not started; by default one member with plain text and
+        the release of the class. The members' data is deleted after the test or class that made the
+        cluster."""
         chosen = pairs or Ports.pairs(ports.claim(2))
         made = EtcdCluster(cls.state / name, chosen, certificates, flags, release or cls.release)
         made.directory.mkdir(parents=True, exist_ok=True)
         if LabTest._running_test:
             LabTest._running_test.addCleanup(drop_databases, made.directory)
         return made
+
+    @classmethod
+    def aged(cls, cluster: EtcdCluster) -> EtcdCluster:
+        """Gives old data to a cluster of `make_cluster`, unless `is_old` of the class is false."""
+        if cls.is_old:
+            make_old(cluster)
+        return cluster
 
     @classmethod
     def start_cluster(
@@ -151,11 +169,15 @@ class LabTest(unittest.TestCase):
         certificates: Certificates | None = None,
         flags: Sequence[str] = (),
         release: Release = INSTALLED,
+        is_old: bool = True,
     ) -> EtcdCluster:
         """A healthy cluster; plain text without certificates. The cluster ends with the test or
-        the class that started it."""
+        the class that started it. Old clusters of one size and scheme are clones, so a
+        cluster that needs ids of its own must be young."""
         pairs = Ports.pairs(ports.claim(2 * size))
         cluster = cls.make_cluster(name, pairs, certificates, flags, release)
+        if is_old:
+            cls.aged(cluster)
         if LabTest._running_test:
             return LabTest._running_test.enterContext(cluster)
         return cls.enterClassContext(cluster)
