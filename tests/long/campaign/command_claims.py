@@ -41,9 +41,9 @@ def is_usage_error(result: Result) -> bool:
 
 
 def reason_of(result: Result) -> str:
-    """The cause of a refusal, without the numbers that change from one run to the next."""
-    causes = [line for line in result.err.splitlines() if line.startswith("etcd-warden: ")]
-    return re.sub(r"\b[0-9a-f]*\d[\w.:-]*", "#", causes[-1] if causes else str(result))
+    """The first clause of a refusal, without the numbers that change from one run to the next."""
+    errors = re.findall(r"^etcd-warden: (.*?)(?:[:;] |$)", result.err, re.MULTILINE)
+    return re.sub(r"\b[0-9a-f]*\d[\w.-]*", "#", errors[-1] if errors else str(result))
 
 
 def _promises(result: Result) -> dict[str, Any]:

@@ -6,6 +6,7 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from lab import credentials, sandbox, ssh
+from lab.aging import RETIRED
 from lab.cluster import Member
 from lab.disk import make_private
 from lab.faults.damage import DAMAGES
@@ -19,7 +20,7 @@ from lab.terminal import AS_OPERATOR, Terminal
 from lab.waiting import wait_until
 from lab.world import World
 from long.campaign import disaster_claims
-from long.campaign.command_claims import Preview, reason_of
+from long.campaign.command_claims import Preview
 
 if TYPE_CHECKING:
     from long.campaign.disaster import Disaster
@@ -186,6 +187,8 @@ class Play:
             for member, damage in self.damages.items()
             if damage in CAUSES and re.search(CAUSES[damage].format(member.name), said)
         ]
+        if not named and self.name_machine(said):
+            return True
         # After an image or an empty start, the program may ask which history is the right one.
         is_in_doubt = {*STARTED_AGAIN, "cloned"} & set(self.damages.values())
         if not named and is_in_doubt and "--from" in said and not self.state_flags:
@@ -210,16 +213,30 @@ class Play:
                 member.machine.set_online(True)
         return True
 
+    def name_machine(self, said: str) -> bool:
+        """Answers a refusal that asks for a machine. Returns whether it does."""
+        answers = {
+            f"--host {m.name}=": f"--host={m.name}={m.machine.address}" for m in self.damages
+        }
+        answers[f"--gone {RETIRED}"] = f"--gone={RETIRED}"  # stale settings still name it
+        for question, flag in answers.items():
+            if question in said and flag not in self.flags:
+                self.flags.append(flag)
+                if RETIRED not in flag:
+                    self.judge("true-cause", f"it asks for a configured endpoint: {said}")
+                return True
+        return False
+
     def recover(self) -> Result | None:
         """Returns the result of the run that has succeeded."""
         result = self.recover_with_kills() if self.disaster.kills_after else self.type()
-        for _ in range(len(self.cluster.members) + 1):
+        for _ in range(len(self.cluster.members) + 2):
             if result.code == 0:
                 break
             if not self.cure(result):
                 return None
             refusal, result = result, self.type()
-            is_loop = result.code != 0 and reason_of(result) == reason_of(refusal)
+            is_loop = result.code != 0 and str(result) == str(refusal)
             evidence = f"the remedy leads back to the same refusal: {result}"
             if not self.judge("advice", evidence if is_loop else None):
                 return None
