@@ -1,6 +1,7 @@
 // Holds the tree to the rules of the house. The rules are code in tests/unit/tidy/, their data is
 // here.
 #include <gtest/gtest.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <array>
@@ -334,7 +335,9 @@ TEST(Tidy, NoFileIsHuge) {
 TEST(Tidy, NoFileNamesTheMachineItWasWrittenOn) {
   // In two parts, so that this file passes too.
   for (const std::string& path : AllPaths()) {
-    const std::string text = ReadFile(path);
+    std::string text = ReadFile(path);
+    // `recover` has a directory of this name, which its recorded receipts name.
+    RE2::GlobalReplace(&text, "(etcd-warden-recover/[0-9a-f]+)/work", "\\1");
     Report(CheckWord(path, text,
                      "/work"
                      "/"));
