@@ -1,6 +1,6 @@
 #!/usr/bin/env -S python3 -B
 """`restore run --kubeadm` on nodes whose etcd joined as a learner, as kubeadm does it, with an etcd
-that never corrects this in its database. tests/deploy/kubernetes/run --etcd 3.5.19 does it for real.
+that never corrects this in its database. tests/run --kubernetes --etcd 3.5.19 does it for real.
 """
 
 import unittest

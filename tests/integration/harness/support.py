@@ -90,15 +90,6 @@ def sha256_of(file: Path) -> str:
         return hashlib.file_digest(opened, "sha256").hexdigest()
 
 
-class CampaignDirectory(StateDirectory):
-    """The state directory of a script. Large files stay only if the script ends with an error."""
-
-    def __exit__(self, *error: object) -> None:
-        if not any(error):
-            drop_large_files(self.path)
-        super().__exit__(*error)
-
-
 class LabTest(unittest.TestCase):
     """A test class with a state directory of its own; what the class starts ends with it."""
 
