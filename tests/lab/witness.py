@@ -10,7 +10,7 @@ from typing import Any
 from lab.attempts import NOTICE_TIME, Attempt, was_blocked, was_writable
 from lab.cluster import Cluster, Member
 from lab.gateway import LONG_TIMEOUT, TIMEOUT, EtcdError, Gateway, encode
-from lab.history import Acknowledgement, Change, Delete, History, Put, State
+from lab.history import Acknowledgement, Change, Delete, History, Put, State, describe_difference
 from lab.sandbox import LOGS
 from lab.waiting import LabError, wait_until
 
@@ -30,6 +30,21 @@ def _operation(change: Change) -> Any:
         return {"request_put": {"key": key, "value": encode(change.value), "lease": change.lease}}
     end = change.key[:-1] + bytes([change.key[-1] + 1]) if change.is_prefix else b""
     return {"request_delete_range": {"key": key, "range_end": encode(end)}}
+
+
+def describe_restored(gateway: Gateway, expected: State, revision: int) -> str | None:
+    """How the keys that a restored etcd has at this revision differ from the log."""
+    try:
+        return describe_difference(expected, gateway.state(revision))
+    except EtcdError as error:
+        if "has been compacted" not in str(error):
+            raise
+    # The restore has raised the revision, so only the present can be read.
+    lasting = [
+        {key: record for key, record in state.items() if not key.startswith(b"/short/")}
+        for state in (expected, gateway.state(0))
+    ]
+    return describe_difference(*lasting)
 
 
 class Witness:

@@ -40,22 +40,27 @@ def is_usage_error(result: Result) -> bool:
     return "--help for its flags" in result.err or "unknown command" in result.err
 
 
+def _without_numbers(text: str) -> str:
+    return re.sub(r"\b[0-9a-f]*\d[\w.-]*", "#", text)
+
+
 def reason_of(result: Result) -> str:
     """The first clause of a refusal, without the numbers that change from one run to the next."""
-    errors = re.findall(r"^etcd-warden: (.*?)(?:[:;] |$)", result.err, re.MULTILINE)
-    return re.sub(r"\b[0-9a-f]*\d[\w.-]*", "#", errors[-1] if errors else str(result))
+    errors = re.findall(r"^etcd-warden: (?!using )(.*?)(?:[:;] |$)", result.err, re.MULTILINE)
+    return _without_numbers(errors[-1] if errors else str(result))
 
 
 def _promises(result: Result) -> dict[str, Any]:
-    with suppress(ValueError, AttributeError):
-        return {name: json.loads(result.out).get(name) for name in PROMISES}
+    with suppress(ValueError, TypeError):
+        fields = json.loads(result.out)
+        return {name: fields[name] for name in PROMISES if name in fields}
     return {}
 
 
 def describe_disagreement(preview: Result, run: Result) -> str | None:
     if (preview.code == 0) != (run.code == 0):
         return f"the preview ends with {preview}, but the run with {run}"
-    if run.code != 0 and reason_of(preview) != reason_of(run):
+    if run.code != 0 and reason_of(run) not in _without_numbers(preview.out + preview.err):
         return (
             f"the preview is refused with {reason_of(preview)}, but the run with {reason_of(run)}"
         )

@@ -7,6 +7,7 @@ from lab.cluster import Member
 from lab.history import UnknownStateError, describe_difference
 from lab.machine import START_LIMIT, Job
 from lab.waiting import LabError, wait_until
+from lab.witness import describe_restored
 
 if TYPE_CHECKING:
     from long.campaign.disaster_play import Play
@@ -41,9 +42,11 @@ def _check_data(play: "Play", way: str) -> bool:
         play.world.report.skip("restored-keys", reason)
         expected = None
     for member in left:
-        member.connect().call("kv/put", START_LIMIT, key="YQ==", value="YQ==")
+        _await_revision(member)
         if expected is not None:
-            judge("restored-keys", describe_difference(expected, member.connect().state(kept)))
+            judge("restored-keys", describe_restored(member.connect(), expected, kept))
+    for member in left:
+        member.connect().call("kv/put", START_LIMIT, key="YQ==", value="YQ==")
         _check_machine(play, member)
     return True
 

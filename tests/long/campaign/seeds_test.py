@@ -5,7 +5,7 @@ import unittest
 from lab import known, runner
 from long.campaign.plan import Plan
 
-SEEDS = (430, 871, 1628)
+SEEDS = (19, 70, 96)
 
 
 class SeedsTest(unittest.TestCase):

@@ -8,12 +8,12 @@ from contextlib import contextmanager
 from typing import Any
 
 from lab.gateway import PORT, Gateway
-from lab.history import History, State, describe_difference
+from lab.history import History, State
 from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT, Machine
 from lab.sandbox import LOGS, TOP
 from lab.waiting import LabError, wait_until
-from lab.witness import LONG_LIFE
+from lab.witness import LONG_LIFE, describe_restored
 from lab.world import World
 
 DATA = TOP / "trial"
@@ -96,13 +96,12 @@ def compare(
     world: World, gateway: Gateway, plan: RestorePlan, history: History, title: str, tags: set[str]
 ) -> bool:
     """Returns whether the etcd has the keys that the cluster had at the revision of the plan."""
+    expected = world.witness.state(history, plan.revision)
     try:
         wait_until(gateway.revision, START_LIMIT, "the restored etcd answers")
-        found = gateway.state(plan.revision)
+        difference = describe_restored(gateway, expected, plan.revision)
     except (LabError, OSError) as error:
         return world.report.judge("restored-keys", f"{title}: {error}", tags)
-    expected = world.witness.state(history, plan.revision)
-    difference = describe_difference(expected, found)
     if not world.report.judge("restored-keys", difference and f"{title}: {difference}", tags):
         return False
     granted = dict(world.witness.leases)
