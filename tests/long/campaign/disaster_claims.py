@@ -35,7 +35,9 @@ def _check_data(play: "Play", way: str) -> bool:
         member.is_damaged = True
     listed = left[0].connect().call("cluster/member/list")["members"]
     voters = sorted(each["name"] for each in listed if not each.get("isLearner"))
-    judge("members", None if voters == [each.name for each in left] else f"voters: {voters}")
+    if voters != [each.name for each in left]:
+        return judge("members", f"voters: {voters}")
+    judge("members", None)
     try:
         expected = play.witness.state(play.witness.history, kept)
     except UnknownStateError as reason:
