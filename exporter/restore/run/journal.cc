@@ -122,6 +122,7 @@ void Journal::ListFields(RecordFields& fields) {
     if (inner.from() != nullptr) staging.name = member;
   });
   fields("moves", moves);
+  fields("old_files", old_files, Presence::kAdded);
   fields("moved", moved);
   if (moved > moves.size()) fields.Complain("moved");
   std::optional<OwnerFields> owner;

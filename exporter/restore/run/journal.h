@@ -57,6 +57,8 @@ struct Journal {
   MemberPlace staging;      // where the new data is written
   std::vector<Move> moves;  // in this order: the old aside, the new into its place
   std::size_t moved = 0;    // so many of them are made; the next may be, too
+  // The database and the log files of the old data, at the places where they are kept.
+  std::vector<std::string> old_files = {};
   // The previous owner of the data directory, if the restore changed it: the root directory of a
   // new disk belongs to root.
   std::optional<FileOwner> owner_before = {};

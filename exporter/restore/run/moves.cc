@@ -97,6 +97,39 @@ Result<std::set<std::string>> LogFiles(Files& files, const Path& wal) {
   return names;
 }
 
+// Adds the database and the log files in a directory that was moved aside: a data directory, its
+// "member", or a WAL directory.
+Status ListOldFiles(Files& files, const Path& kept, std::vector<std::string>& found) {
+  for (const char* inner : {"", "snap", "wal", "member/snap", "member/wal"}) {
+    const Path directory = *inner == '\0' ? kept : kept / inner;
+    const Result<DirectoryEntry> stat = files.Stat(directory);
+    if (stat.status().code() == Code::kNotFound) continue;
+    if (!stat.ok()) return stat.error();
+    if (!stat->is_directory && directory == kept) return {};
+    if (!stat->is_directory) continue;
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.List(directory));
+    for (const DirectoryEntry& entry : entries) {
+      if (entry.name != "db" && !entry.name.ends_with(".wal")) continue;
+      found.push_back((directory / entry.name).string());
+    }
+  }
+  return {};
+}
+
+Status MissingOldData(const std::string& cause) {
+  return {Code::kFailedPrecondition, cause + ", so it cannot be put back; nothing was changed"};
+}
+
+// A directory that a cleanup has emptied would let etcd found an empty cluster.
+Status CheckOldFiles(Files& files, const Journal& journal, const Path& kept) {
+  for (const std::string& file : journal.old_files) {
+    if (!datadir::IsWithin(file, kept)) continue;
+    WARDEN_ASSIGN_OR_RETURN(const bool is_there, Exists(files, file));
+    if (!is_there) return MissingOldData("the old data no longer has " + file);
+  }
+  return {};
+}
+
 // What is in a mount point: the files of a log, each by itself.
 Result<std::vector<Move>> MovesInside(Files& files, const Path& wal, const Path& aside) {
   WARDEN_ASSIGN_OR_RETURN(const std::set<std::string> names, LogFiles(files, wal));
@@ -171,6 +204,9 @@ Status MakeMoves(Files& files, Journal& journal) {
   while (journal.moved < journal.moves.size()) {
     const Move& next = journal.moves[journal.moved];
     WARDEN_RETURN_IF_ERROR(Make(files, next, UsualPathOf(journal, next)));
+    if (!IsOfNewData(journal, next)) {
+      WARDEN_RETURN_IF_ERROR(ListOldFiles(files, next.to, journal.old_files));
+    }
     ++journal.moved;
     WARDEN_RETURN_IF_ERROR(SaveJournal(files, journal));
   }
@@ -195,16 +231,17 @@ Status CheckOldIsKept(Files& files, const Journal& journal) {
   for (const Move& move : made) {
     if (IsOfNewData(journal, move)) continue;
     WARDEN_ASSIGN_OR_RETURN(const bool is_kept, Exists(files, move.to));
-    if (is_kept) continue;
+    if (is_kept) {
+      WARDEN_RETURN_IF_ERROR(CheckOldFiles(files, journal, move.to));
+      continue;
+    }
     // Somebody may have put it back by hand, unless new data is there.
     const bool is_replaced = std::ranges::any_of(made, [&](const Move& other) {
       return IsOfNewData(journal, other) && other.to == move.from;
     });
     WARDEN_ASSIGN_OR_RETURN(const bool is_back, Exists(files, move.from));
     if (is_back && !is_replaced) continue;
-    return {Code::kFailedPrecondition,
-            "the old data is not in " + move.to.string() +
-                " any more, so it cannot be put back; nothing was changed"};
+    return MissingOldData("the old data is not in " + move.to.string() + " any more");
   }
   return {};
 }

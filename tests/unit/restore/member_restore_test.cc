@@ -105,6 +105,22 @@ TEST_F(MemberRestoreTest, ThePreviewOfAnUndoLooksForTheOldData) {
   EXPECT_EQ(refused.message(), UndoLast({.data_dir = kDataDir}).status().message());
 }
 
+TEST_F(MemberRestoreTest, AnUndoIsRefusedIfTheOldDirectoryHasLostAFile) {
+  for (const char* part : {"member/snap/db", "member/wal", "member"}) {
+    ASSERT_TRUE(disk_.RemoveTree(kDataDir.parent_path()).ok());
+    AddOldData();
+    const auto journal = Restore(Options());
+    ASSERT_TRUE(journal.ok()) << journal.status().message();
+    const auto restored = TreeOf(disk_, kDataDir);
+    ASSERT_TRUE(disk_.RemoveTree(*KeptIn(*journal).begin() / part).ok());
+    for (const bool is_preview : {true, false}) {
+      const Status refused = UndoLast({.data_dir = kDataDir, .is_preview = is_preview}).status();
+      EXPECT_TRUE(refused.message().starts_with("the old data no longer has")) << part;
+    }
+    EXPECT_EQ(TreeOf(disk_, kDataDir), restored);
+  }
+}
+
 class StaticPodRestoreTest : public KubeadmNodeTest {
  protected:
   testing::RecordedProgress progress_;
