@@ -127,10 +127,17 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
   if (!newer.empty()) report_.remarks.insert(report_.remarks.begin(), newer);
   const bool has_none = report_.comparison.total.all() == 0;
   if (has_none || !missing.empty()) {
+    const bool names_missing = !missing.empty() && (!has_none || !selection.type.empty());
+    const bool has_several = options_.is_after_deletion && !has_none;
     return {Code::kNotFound,
-            source.name + (has_none ? " has none of these keys" : " does not have " + missing) +
-                " at this revision; `etcd-warden snapshot keys " + source.file +
-                "` lists the keys that it has" + (newer.empty() ? "" : "; " + newer)};
+            source.name +
+                (names_missing ? " does not have " + missing : " has none of these keys") +
+                " at this revision; " +
+                (has_several ? "if the keys were deleted at different times, restore one deletion "
+                               "at a time; "
+                             : "") +
+                "`etcd-warden snapshot keys " + source.file + "` lists the keys that it has" +
+                (newer.empty() ? "" : "; " + newer)};
   }
   WARDEN_ASSIGN_OR_RETURN(report_.losses, FindReplaced(past_, report_.comparison.recreated,
                                                        options_.is_after_deletion, tools));

@@ -126,7 +126,13 @@ std::string NameCheck::Missing() const {
   }
   for (const std::string& name : namespaces_) missing.push_back("the namespace " + name);
   for (std::string& each : missing) each = ToSingleLine(each);
-  return Join(missing, ", ");
+  // The user may have meant several types, as in `deploy svc`.
+  const bool is_in_doubt = !selector_.type.empty() && !are_keys && !has_typed_object_;
+  return Join(missing, ", ") +
+         (is_in_doubt && !missing.empty()
+              ? " (read as TYPE NAME; for several types, write the plurals of built-in types, or "
+                "name one type at a time)"
+              : "");
 }
 
 }  // namespace warden::kubernetes

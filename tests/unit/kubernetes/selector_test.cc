@@ -55,6 +55,7 @@ TEST(NameCheck, NamesWhatHasMatchedNothing) {
   EXPECT_EQ(missing({"secret", "db"}), "");
   EXPECT_EQ(missing({"secret", "db", "typo", "two"}), "secret two, secret typo");
   EXPECT_EQ(missing({"secret/db", "secret/typo", "/a", "/b"}), "/b, secret/typo");
+  EXPECT_TRUE(missing({"secret", "cm"}).starts_with("secret cm (read as TYPE NAME; for several"));
   EXPECT_EQ(missing({"one", "two"}), "");
   EXPECT_EQ(missing({"one", "three"}), "three");
   EXPECT_EQ(missing({"three", "one"}), "three");
