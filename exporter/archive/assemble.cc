@@ -153,8 +153,13 @@ Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const Archi
     WARDEN_RETURN_IF_ERROR(CheckFreeSpace(tools.files, catalogue, found));
   }
   const PastOfKeys past = ChoosePast(archive, found, tools.quota_bytes);
-  WARDEN_RETURN_IF_ERROR(WriteMoment(
-      archive, found, {tools.files, file.file(), file.path(), past, tools.stop, tools.progress}));
+  const Status written = WriteMoment(
+      archive, found, {tools.files, file.file(), file.path(), past, tools.stop, tools.progress});
+  // Only the preview needs this room, so the caller must not take it for a full catalogue.
+  if (written.code() == Code::kResourceExhausted) {
+    return Status(Code::kFailedPrecondition, written.message());
+  }
+  WARDEN_RETURN_IF_ERROR(written);
   return VerifyAndDescribe(archive, found, past, file.path(), tools);
 }
 
