@@ -112,18 +112,7 @@ class Recover(unittest.TestCase):
         now, metric = time.time(), f"etcdwarden_{kind}_covered_timestamp_seconds"
 
         def has_all() -> bool:
-            page = run(
-                *self.machines[0].in_network(
-                    *(
-                        "curl",
-                        "-s",
-                        "--retry",
-                        "9",
-                        "--retry-connrefused",
-                        "127.0.0.1:12379/metrics",
-                    )
-                )
-            )
+            page = run(*self.machines[0].in_network("curl", "-s", "127.0.0.1:12379/metrics"))
             lines = [line for line in page.splitlines() if line.startswith(metric)]
             return bool(lines) and float(lines[0].split()[-1]) > now
 
@@ -166,7 +155,9 @@ class Recover(unittest.TestCase):
 
         self.await_archive()
         self.strike(ERASE, ERASE, ERASE)
-        self.recover("all-lost", "restore")
+        # The stale settings found an empty cluster without m3: see endpoints-are-not-visited in
+        # tests/lab/known_faults.toml.
+        self.recover("all-lost", "restore", f"--host=m3={NETWORK}.3")
 
         # The operator has kept the configuration and the destination.
         self.await_archive("archive_copy")
