@@ -57,7 +57,7 @@ def files_in(config: Any) -> dict[str, str]:
     return found
 
 
-class Machine:
+class MountedFiles:
     """A directory in which the mounted directories are; the binary's word on a configuration."""
 
     def __init__(self, directory: Path) -> None:
@@ -109,7 +109,7 @@ def config_text(objects: list[Object]) -> str | None:
 
 class Configurations(unittest.TestCase):
     def setUp(self) -> None:
-        self.machine = Machine(Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.machine = MountedFiles(Path(self.enterContext(tempfile.TemporaryDirectory())))
 
     def assert_good(self, text: str, container: Object | None = None) -> None:
         done = self.machine.check(text, container)

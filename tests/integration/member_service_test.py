@@ -28,8 +28,8 @@ ExecStart={program}
 """
 
 
-class Machine(Namespace):
-    """A machine whose etcd has all settings in an environment file, as Debian's package has them."""
+class EtcdService(Namespace):
+    """A service with all settings in an environment file, as in Debian's package."""
 
     def __init__(self, member: EtcdMember, directory: Path, program: str) -> None:
         super().__init__(directory / "namespace.log")
@@ -98,7 +98,7 @@ class MemberService(VersionTest):
         for member in cluster.members:
             directory = cluster.directory / f"machine-of-{member.name}"
             directory.mkdir(parents=True)
-            machine = Machine(member, directory, self.release.server)
+            machine = EtcdService(member, directory, self.release.server)
             machines.append(self.enterContext(machine))
         wait_for = ("endpoint", "health", "--command-timeout=20s")
         cluster.etcdctl(*wait_for)
@@ -123,7 +123,7 @@ class MemberService(VersionTest):
         found = cluster.etcdctl("get", "key/", "--prefix", "--keys-only").split()
         self.assertEqual([f"key/{number}" for number in range(3)], found)
 
-    def lose_data_again(self, cluster: EtcdCluster, machine: Machine) -> None:
+    def lose_data_again(self, cluster: EtcdCluster, machine: EtcdService) -> None:
         """Its etcd must not come back by itself: it would vote without what it has promised."""
         machine.systemctl("stop")
         shutil.rmtree(machine.member.data)

@@ -16,7 +16,7 @@ from pathlib import Path
 from harness.support import BINARY
 from harness.versions import VersionTest, for_every_minor
 from harness.writers import Writer
-from member_service_test import Machine
+from member_service_test import EtcdService
 
 # isort: split
 from lab import ports
@@ -39,19 +39,19 @@ class Services(VersionTest):
         self.machines = [self.install(member) for member in self.etcd.members]
         self.await_health(self.machines)
 
-    def install(self, member: EtcdMember) -> Machine:
+    def install(self, member: EtcdMember) -> EtcdService:
         directory = self.etcd.directory / f"machine-of-{member.name}"
         directory.mkdir()
-        return self.enterContext(Machine(member, directory, self.release.server))
+        return self.enterContext(EtcdService(member, directory, self.release.server))
 
-    def await_health(self, machines: Sequence[Machine]) -> None:
+    def await_health(self, machines: Sequence[EtcdService]) -> None:
         urls = [each.member.client_url for each in machines]
         wait_until(lambda: self.etcd.etcdctl("put", "a", "b", endpoints=urls), 60, "a write")
         wait_until(
             lambda: self.etcd.etcdctl("endpoint", "health", endpoints=urls) or True, 60, "health"
         )
 
-    def endpoints(self, *without: Machine) -> str:
+    def endpoints(self, *without: EtcdService) -> str:
         urls = [each.member.client_url for each in self.machines if each not in without]
         return f"--endpoints={','.join(urls)}"
 
@@ -60,17 +60,17 @@ class Services(VersionTest):
         listed = json.loads(self.etcd.etcdctl("member", "list", "-w", "json"))["members"]
         return {each.get("name"): each["ID"] for each in listed if not each.get("isLearner")}
 
-    def replace(self, machine: Machine, code: int, *flags: str) -> str:
+    def replace(self, machine: EtcdService, code: int, *flags: str) -> str:
         done = machine.replace(self.endpoints(machine), "--yes", "--timeout=60s", *flags)
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
-    def lose(self, machine: Machine) -> None:
+    def lose(self, machine: EtcdService) -> None:
         machine.systemctl("stop")
         shutil.rmtree(machine.member.data)
         self.await_health([each for each in self.machines if each.member.data.exists()])
 
-    def spoil(self, machine: Machine, letter: bytes = b"z") -> None:
+    def spoil(self, machine: EtcdService, letter: bytes = b"z") -> None:
         """Changes a value in the database, as a bad disk does."""
         database = machine.member.data / "member" / "snap" / "db"
         wait_until(lambda: VICTIM in database.read_bytes(), 20, "the value is on the disk")
@@ -103,7 +103,7 @@ class Corruption(Services):
         self.assertTrue(writer.written)
         self.assertEqual(set(), writer.lost(), "etcd had taken these writes")
 
-    def repair(self, bad: Machine) -> None:
+    def repair(self, bad: EtcdService) -> None:
         before = self.ids()
         self.spoil(bad)
         wait_until(lambda: "CORRUPT" in self.etcd.etcdctl("alarm", "list"), 60, "etcd's alarm")
