@@ -105,7 +105,7 @@ class Monitoring:
         }
         if new := [labels for key, labels in firing.items() if key not in self._told]:
             self.notifications.append(Notification(time.time(), new))
-            print(f"{time.time():.3f} people are told of", [each["alertname"] for each in new])
+            print(f"{time.time():.3f} people are notified of", [each["alertname"] for each in new])
         self._told |= firing.keys()
 
     def query(self, expression: str) -> list[Sample]:

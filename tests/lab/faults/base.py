@@ -1,4 +1,4 @@
-"""What all faults have in common."""
+"""The classes from which all faults derive."""
 
 import re
 from collections.abc import Iterator

@@ -76,7 +76,7 @@ def set_back(warden: Warden, image: Path) -> None:
 
 @dataclass(frozen=True)
 class WardenSetBack(WardenFault):
-    """The backup directory is set back to an older image, while the cluster goes on."""
+    """The backup directory is set back to an older image, while the cluster keeps its data."""
 
     weight = 0.7
 

@@ -1,4 +1,4 @@
-"""What the lab needs to know of an installer of etcd."""
+"""The interface of an installer of etcd."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

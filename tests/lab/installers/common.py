@@ -1,4 +1,4 @@
-"""What most installers do alike: certificates, the basic flags, and a unit of systemd."""
+"""The parts that most installers share: certificates, the basic flags, and a unit of systemd."""
 
 import os
 import shutil

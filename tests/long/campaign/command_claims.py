@@ -70,7 +70,7 @@ def describe_disagreement(preview: Result, run: Result) -> str | None:
 
 
 def _observe(world: World) -> dict[str, Any]:
-    """What a command can change. The parts that etcd does not tell are missing."""
+    """The things that a command can change. If etcd does not answer, its parts are missing."""
     seen: dict[str, Any] = {}
     for member in world.cluster.members:
         settings = (TOP / "machines" / member.name / "upper" / "etc").rglob("*")
