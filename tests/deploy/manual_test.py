@@ -8,6 +8,7 @@ With WARDEN_MANUAL=update, the pages get the output that has changed.
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -168,7 +169,8 @@ class Manual(unittest.TestCase):
 
     def restore_others(self) -> None:
         plan = self.machine.path(HOME / "plan.json")
-        snapshot = self.machine.path(json.loads(plan.read_text())["snapshot"]["file"])
+        original = self.machine.path(json.loads(plan.read_text())["snapshot"]["file"])
+        snapshot = shutil.copy(original, self.scratch)
         self.machine.must("systemctl", "stop", "etcd")
         for other in self.others.values():
             other.kill()
