@@ -97,9 +97,10 @@ Result<std::set<std::string>> LogFiles(Files& files, const Path& wal) {
   return names;
 }
 
-// Adds the database and the log files in a directory that was moved aside: a data directory, its
-// "member", or a WAL directory.
+// Adds what was moved aside, and the files in it that etcd needs. It is a data directory, its
+// "member", a WAL directory, or one file of a log.
 Status ListOldFiles(Files& files, const Path& kept, std::vector<std::string>& found) {
+  found.push_back(kept.string());
   for (const char* inner : {"", "snap", "wal", "member/snap", "member/wal"}) {
     const Path directory = *inner == '\0' ? kept : kept / inner;
     const Result<DirectoryEntry> stat = files.Stat(directory);
@@ -109,7 +110,8 @@ Status ListOldFiles(Files& files, const Path& kept, std::vector<std::string>& fo
     if (!stat->is_directory) continue;
     WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.List(directory));
     for (const DirectoryEntry& entry : entries) {
-      if (entry.name != "db" && !entry.name.ends_with(".wal")) continue;
+      const std::string_view name = entry.name;
+      if (name != "db" && !name.ends_with(".wal") && !name.ends_with(".snap")) continue;
       found.push_back((directory / entry.name).string());
     }
   }
@@ -121,7 +123,15 @@ Status MissingOldData(const std::string& cause) {
 }
 
 // A directory that a cleanup has emptied would let etcd found an empty cluster.
-Status CheckOldFiles(Files& files, const Journal& journal, const Path& kept) {
+Status CheckOldFiles(Files& files, const Journal& journal, const Move& move) {
+  const Path& kept = move.to;
+  const bool is_data = move.from == journal.data_dir || move.from == journal.data_dir / "member";
+  // The receipt of an earlier build does not say whether the old data had a database.
+  if (journal.old_files.empty() && journal.ended_well() && is_data) {
+    const Path database = kept / (move.from == journal.data_dir ? "member/snap/db" : "snap/db");
+    WARDEN_ASSIGN_OR_RETURN(const bool is_there, Exists(files, database));
+    if (!is_there) return MissingOldData("the old data has no database " + database.string());
+  }
   for (const std::string& file : journal.old_files) {
     if (!datadir::IsWithin(file, kept)) continue;
     WARDEN_ASSIGN_OR_RETURN(const bool is_there, Exists(files, file));
@@ -232,7 +242,7 @@ Status CheckOldIsKept(Files& files, const Journal& journal) {
     if (IsOfNewData(journal, move)) continue;
     WARDEN_ASSIGN_OR_RETURN(const bool is_kept, Exists(files, move.to));
     if (is_kept) {
-      WARDEN_RETURN_IF_ERROR(CheckOldFiles(files, journal, move.to));
+      WARDEN_RETURN_IF_ERROR(CheckOldFiles(files, journal, move));
       continue;
     }
     // Somebody may have put it back by hand, unless new data is there.

@@ -106,9 +106,10 @@ TEST_F(MemberRestoreTest, ThePreviewOfAnUndoLooksForTheOldData) {
 }
 
 TEST_F(MemberRestoreTest, AnUndoIsRefusedIfTheOldDirectoryHasLostAFile) {
-  for (const char* part : {"member/snap/db", "member/wal", "member"}) {
+  for (const char* part : {"member/snap/db", "member/snap/1.snap", "member/wal", "member"}) {
     ASSERT_TRUE(disk_.RemoveTree(kDataDir.parent_path()).ok());
     AddOldData();
+    Put(disk_, kDataDir / "member/snap/1.snap", "the old state of raft");
     const auto journal = Restore(Options());
     ASSERT_TRUE(journal.ok()) << journal.status().message();
     const auto restored = TreeOf(disk_, kDataDir);
@@ -119,6 +120,18 @@ TEST_F(MemberRestoreTest, AnUndoIsRefusedIfTheOldDirectoryHasLostAFile) {
     }
     EXPECT_EQ(TreeOf(disk_, kDataDir), restored);
   }
+}
+
+TEST_F(MemberRestoreTest, AReceiptWithoutTheOldFilesNeedsTheOldDatabase) {
+  AddOldData();
+  auto journal = Restore(Options());
+  ASSERT_TRUE(journal.ok()) << journal.status().message();
+  journal->old_files.clear();
+  ASSERT_TRUE(SaveJournal(disk_, *journal).ok());
+  EXPECT_TRUE(UndoLast({.data_dir = kDataDir, .is_preview = true}).ok());
+  ASSERT_TRUE(disk_.RemoveTree(*KeptIn(*journal).begin() / "member").ok());
+  const Status refused = UndoLast({.data_dir = kDataDir}).status();
+  EXPECT_TRUE(refused.message().starts_with("the old data has no database")) << refused.message();
 }
 
 class StaticPodRestoreTest : public KubeadmNodeTest {
