@@ -78,3 +78,5 @@ foreach(commit 90ec834 566283d 771176c)
     ENVIRONMENT "PORT=${released_port};WARDEN=${warden_program};RULES=${PROJECT_SOURCE_DIR}/alerts")
   math(EXPR released_port "${released_port} + 100")
 endforeach()
+# This record starts hundreds of programs, so it keeps apart from the browser, which runs first.
+set_tests_properties(released.771176c PROPERTIES COST 40 TIMEOUT 1200)

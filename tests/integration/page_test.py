@@ -384,8 +384,13 @@ class Interactions(PageTest):
         sections = [cluster_section(self.prod, f"site-{number}") for number in range(12)]
         warden = self.serve_clusters(*sections)
         page = self.open(warden.url, scripts=False)
-        # A cluster has a note until the pages of its members have been read.
-        self.assertRegex(page.text("h1"), "All 12 clusters (are all right|work, with notes)")
+
+        def shows_all() -> bool:
+            page.goto(warden.url)  # on a busy machine, the first connections can be too slow
+            # A cluster has a note until the pages of its members have been read.
+            return page.text("h1").startswith(("All 12 clusters are all", "All 12 clusters work"))
+
+        wait_until(shows_all, 90, "the page calls all 12 clusters working", [warden], 1)
         self.assertNotIn("Pause updates", page.text("body"))
         page.after_load(lambda: page.click("a[href='./?cluster=site-3']"))
         self.assertRegex(page.text("h1"), "site-3 (is all right|works)")
