@@ -1,8 +1,11 @@
 #include "exporter/restore/run/moves.h"
 
 #include <algorithm>
+#include <chrono>
+#include <filesystem>
 #include <span>
 #include <string>
+#include <system_error>
 
 #include "exporter/datadir/wal.h"
 
@@ -122,6 +125,18 @@ Status MissingOldData(const std::string& cause) {
   return {Code::kFailedPrecondition, cause + ", so it cannot be put back; nothing was changed"};
 }
 
+// Whether no file on the way from `kept` to `file` was deleted after the restore, by the times of
+// the directories. A time that cannot be read counts as a change.
+bool IsUntouched(const Journal& journal, const Path& kept, const Path& file) {
+  for (Path each = file.parent_path(); datadir::IsWithin(each, kept); each = each.parent_path()) {
+    std::error_code error;
+    const auto modified = std::filesystem::last_write_time(each, error);
+    if (error == std::errc::no_such_file_or_directory) continue;
+    return !error && journal.ended && std::chrono::file_clock::to_sys(modified) <= *journal.ended;
+  }
+  return false;
+}
+
 // A directory that a cleanup has emptied would let etcd found an empty cluster.
 Status CheckOldFiles(Files& files, const Journal& journal, const Move& move) {
   const Path& kept = move.to;
@@ -130,7 +145,9 @@ Status CheckOldFiles(Files& files, const Journal& journal, const Move& move) {
   if (journal.old_files.empty() && journal.ended_well() && is_data) {
     const Path database = kept / (move.from == journal.data_dir ? "member/snap/db" : "snap/db");
     WARDEN_ASSIGN_OR_RETURN(const bool is_there, Exists(files, database));
-    if (!is_there) return MissingOldData("the old data has no database " + database.string());
+    if (!is_there && !IsUntouched(journal, kept, database)) {
+      return MissingOldData("the old data has no database " + database.string());
+    }
   }
   for (const std::string& file : journal.old_files) {
     if (!datadir::IsWithin(file, kept)) continue;
