@@ -6,10 +6,10 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from harness.load import Client
 from harness.payload import alert, notification
 from harness.support import cluster_section, write_config
 from harness.versions import VersionTest, for_every_minor
-from harness.walk_load import Client
 
 # isort: split
 from lab import templates
