@@ -33,7 +33,9 @@ class MemberDiskHangs(MemberFault):
 
     def apply(self, world: World) -> Iterator[None]:
         member = world.ranks[self.member]
-        only = member.database if self.files == "database" else None
+        # strace sees the path that the file has on the member's machine.
+        database = world.cluster.installer.data_dir / member.database.relative_to(member.data)
+        only = database if self.files == "database" else None
         with delayed_syncs(running(member), FOREVER, only):
             yield
 
