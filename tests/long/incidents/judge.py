@@ -77,13 +77,18 @@ def _names_cause(world: World, incident: Incident, findings: list[dict[str, str]
     return members <= expected <= members | peers
 
 
-def _await_verdict(world: World, incident: Incident) -> tuple[int, float]:
-    """Returns the scrapes and the seconds from the first failed write to the right verdict."""
-    begun, starts = time.time(), []
+def _await_verdict(world: World, incident: Incident) -> tuple[int, float, int]:
+    """Returns the scrapes and the seconds from the first failed write to the right verdict.
+
+    The third value counts the scrapes until an alert can begin. A lost quorum needs no cause.
+    """
+    begun, starts, quorum_lost = time.time(), [], None
     for _ in range(SCRAPES_MAX):
         starts.append(time.time())
         findings = find_findings(world)
         print(f"{time.time() - begun:.1f} s:", [(f["cause"], f.get("member")) for f in findings])
+        if any(each["cause"] == "no_quorum" for each in findings):
+            quorum_lost = quorum_lost or len(starts)
         if _names_cause(world, incident, findings):
             break
         time.sleep(PAUSE_SECONDS)
@@ -96,7 +101,8 @@ def _await_verdict(world: World, incident: Incident) -> tuple[int, float]:
         raise LabError(f"a member without a fault is blamed: {wrong}")
     if incident.hurts:
         begun = wait_until(lambda: _first_failed_write(world, begun), LIMIT, "a write fails")
-    return sum(start >= begun for start in starts), max(0.0, right - begun)
+    late = [start >= begun for start in starts]
+    return sum(late), max(0.0, right - begun), sum(late[:quorum_lost])
 
 
 def _on_page(world: World, cause: str | None = None) -> list[dict[str, str]]:
@@ -149,13 +155,13 @@ def _play(incident: Incident, world: World) -> str:
     """Returns one line about the verdict, or raises LabError. The fault is never ended."""
     lasting = contextmanager(incident.fault)(world)
     lasting.__enter__()
-    scrapes, seconds = _await_verdict(world, incident)
+    scrapes, seconds, until_alert = _await_verdict(world, incident)
     # On a busy machine the scrapes count; quick scrapes leave time for more than three.
     if scrapes > SCRAPES and seconds > NOTICE_SECONDS:
         raise LabError(f"the verdict needed {scrapes} scrapes and {seconds:.0f} s")
     found = wait_until(lambda: _on_page(world, incident.cause), LIMIT, "the page has the cause")[0]
     _check_status(world, incident)
-    alert = _await_alert(world, incident, scrapes, found["alert"])
+    alert = _await_alert(world, incident, until_alert, found["alert"])
     if not incident.hurts:
         wait_until(
             lambda: (
