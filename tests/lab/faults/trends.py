@@ -16,6 +16,7 @@ from lab.gateway import ALL_KEYS, LONG_TIMEOUT, PORT, EtcdError, encode
 from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT
 from lab.sandbox import BIN, LOGS, NETWORK, TOP, run
+from lab.terminal import as_user
 from lab.waiting import wait_until
 from lab.web import request
 from lab.world import World
@@ -154,7 +155,8 @@ def memory_runs_out(world: World) -> Iterator[None]:
 
 def descriptors_run_out(world: World) -> Iterator[None]:
     member = world.ranks[1]
-    run("prlimit", f"--pid={member.pid()}", "--nofile=400:400")
+    owner = as_user(Path(f"/proc/{member.pid()}").stat().st_uid)  # root may lack this right
+    run(*owner, "prlimit", f"--pid={member.pid()}", "--nofile=400:400")
     files, clients = Path(f"/proc/{member.pid()}/fd"), []
     while len(list(files.iterdir())) < 360:
         clients.append(member.connect())
