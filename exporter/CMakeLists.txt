@@ -131,7 +131,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd
   SOURCES addresses.cc client_access.cc
-          container.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
+          container.cc control_plane.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
           services.cc settings_files.cc shell_command.cc static_pod.cc systemd.cc unit_files.cc unit_syntax.cc)
@@ -192,11 +192,9 @@ warden_module(recovery_point
 
 warden_module(restore
   LAYER procedures
-  USES backup base config datadir diagnosis etcd machine mvcc offsite recovery_point snapshot
-  SOURCES directory.cc member_restore.cc planner.cc undo.cc
+  USES backup base datadir diagnosis etcd machine mvcc offsite recovery_point snapshot
+  SOURCES directory.cc local_run.cc member_restore.cc peers.cc planner.cc stages.cc undo.cc
           check/check.cc check/gather.cc check/hash.cc check/members.cc check/reference.cc
-          kubeadm/describe.cc
-          kubeadm/inspect.cc kubeadm/kubeadm.cc kubeadm/node_run.cc kubeadm/peers.cc kubeadm/procedure.cc
           run/apart.cc run/bump.cc run/crashed.cc run/down.cc run/facts.cc run/foreign_tool.cc
           run/journal.cc run/moment.cc run/moves.cc run/place.cc run/plan.cc run/plan_maker.cc
           run/plan_text.cc run/preflight.cc run/run.cc run/snapshot_source.cc run/staging.cc

@@ -8,26 +8,58 @@
 #include "exporter/base/prompt.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/output.h"
+#include "exporter/machine/pods.h"
+#include "exporter/restore/peers.h"
 
 namespace warden::cli {
 namespace {
 
-using restore::KubeadmAnswer;
-
 // Until somebody answers with one of the letters; an empty answer is none.
-Result<KubeadmAnswer> AskSomebody(Console& console, const std::stop_token& stop) {
+Result<restore::OperatorAnswer> AskSomebody(Console& console, const std::stop_token& stop) {
   while (true) {
     console.err << "  Continue? [y]es, [n]o: stop here, [u]ndo: " << std::flush;
     WARDEN_ASSIGN_OR_RETURN(const std::string line, ReadInputLine(stop));
     const std::string answer = ToLower(Trim(line));
-    if (answer == "y" || answer == "yes") return KubeadmAnswer::kGoOn;
-    if (answer == "n" || answer == "no") return KubeadmAnswer::kLeave;
-    if (answer == "u" || answer == "undo") return KubeadmAnswer::kUndo;
+    if (answer == "y" || answer == "yes") return restore::OperatorAnswer::kContinue;
+    if (answer == "n" || answer == "no") return restore::OperatorAnswer::kLeave;
+    if (answer == "u" || answer == "undo") return restore::OperatorAnswer::kUndo;
   }
 }
 
 Status BadFlag(const std::string& what) {
   return {Code::kInvalidArgument, what};
+}
+
+std::vector<std::string> ListKubeadmSteps(const restore::Plan& plan,
+                                          const restore::MemberPlace& place,
+                                          const restore::LocalOptions& options) {
+  const std::string manifests = options.manifests.string();
+  const std::string holding = machine::HoldingIn(options.manifests.parent_path(), "<id>").string();
+  const std::string clients =
+      "kube-apiserver.yaml, kube-controller-manager.yaml, kube-scheduler.yaml";
+  std::vector<std::string> others;
+  for (const restore::MemberPlace& other : plan.places) {
+    if (other.name != place.name) others.push_back(other.name);
+  }
+  const std::size_t count = plan.places.size();
+  const std::string wal = place.wal_dir ? " and " + place.wal_dir->string() : "";
+  return {
+      "prepare: write the new data next to " + place.data_dir.string() + wal +
+          " and verify it; etcd can continue to run",
+      "stop: move " + clients + " (if they exist) and etcd.yaml " + "from " + manifests + " to " +
+          holding +
+          ", one after the other; after each, wait until its ports are closed, its containers have "
+          "stopped and the database is unlocked",
+      "peers: wait until " + Join(others, ", ") + (others.empty() ? "" : " and ") +
+          "every member of the old cluster has refused a connection, or has not answered for " +
+          FormatDuration(restore::Peers::kSilence),
+      "swap: rename the old data, and move the new data to " + place.data_dir.string() + wal,
+      "etcd: move etcd.yaml back to " + manifests +
+          ", and wait for a linearizable read, which needs " + std::to_string(count / 2 + 1) +
+          " of " + std::to_string(count) + " members",
+      "start: move " + clients + " back, one after the other; after each, wait until it listens",
+      "finish: write the receipt next to " + place.data_dir.string(),
+  };
 }
 
 }  // namespace
@@ -84,14 +116,14 @@ Status KubeadmFlags::Check() const {
   return {};
 }
 
-Result<restore::KubeadmOptions> KubeadmFlags::Options() const {
-  restore::KubeadmOptions options;
+Result<restore::LocalOptions> KubeadmFlags::Options() const {
+  restore::LocalOptions options;
   std::error_code ignored;  // leaves what was given, which is then not found
   const auto manifests = std::filesystem::absolute(manifests_, ignored).lexically_normal();
-  options.node.manifests = manifests.has_filename() ? manifests : manifests.parent_path();
+  options.manifests = manifests.has_filename() ? manifests : manifests.parent_path();
   options.peers_stopped = peers_stopped_;
   if (!until_.empty()) {
-    options.until = restore::ParseKubeadmStep(until_);
+    options.until = restore::ParseUntil(until_);
     if (!options.until) return BadFlag("--until: use stopped, swapped or etcd");
   }
   Result<Milliseconds> timeout = ParseDuration(timeout_);
@@ -102,10 +134,20 @@ Result<restore::KubeadmOptions> KubeadmFlags::Options() const {
 }
 
 int DescribeRestoreKubeadm(Console& console, const KubeadmFlags& flags, const restore::Plan& plan) {
-  const Result<restore::KubeadmOptions> options = flags.Options();
+  const Result<restore::LocalOptions> options = flags.Options();
   if (!options.ok()) return Fail(console, kUsage, options.error());
-  for (const std::string& line : restore::DescribeKubeadm(plan, *options)) {
-    console.out << line << "\n";
+  console.out << "Run the command on all nodes at the same time. Or run it with --until stopped on "
+                 "each node,\n"
+                 "then with --until swapped on each node, then with --until etcd, and then without "
+                 "--until.\n"
+                 "If one of the steps 2 to 5 fails, the command undoes it.\n";
+  for (const restore::MemberPlace& place : plan.places) {
+    const std::string urls = Join(restore::PeerUrlsOf(plan, place.name), ", ");
+    console.out << "\nnode of " << place.name << " (" << urls << "):\n";
+    int number = 0;
+    for (const std::string& step : ListKubeadmSteps(plan, place, *options)) {
+      console.out << "  " << ++number << ". " << step << "\n";
+    }
   }
   return kSuccess;
 }
@@ -117,14 +159,14 @@ Status KubeadmFlags::CheckCanAsk() const {
       "add --yes to run all steps without questions");
 }
 
-Result<std::optional<restore::Journal>> KubeadmFlags::Execute(
-    Console& console, restore::MemberRestore& member, const restore::RestoreTools& tools) const {
-  WARDEN_ASSIGN_OR_RETURN(const restore::KubeadmOptions options, Options());
+Result<restore::Journal> KubeadmFlags::Execute(Console& console, restore::MemberRestore& member,
+                                               const restore::RestoreTools& tools) const {
+  WARDEN_ASSIGN_OR_RETURN(const restore::LocalOptions options, Options());
   const config::TlsConfig tls{
       .ca_file = ca_cert_, .cert_file = cert_, .key_file = key_, .server_name = {}};
   const auto node = machine::MakeNodeProbes(tls, kCrictl, tools.clock);
-  const auto ask = [&](const std::string& /*step*/) -> Result<KubeadmAnswer> {
-    if (yes_) return KubeadmAnswer::kGoOn;
+  const auto ask = [&](const std::string& /*step*/) -> Result<restore::OperatorAnswer> {
+    if (yes_) return restore::OperatorAnswer::kContinue;
     return AskSomebody(console, tools.stop);
   };
   return member.ExecuteKubeadm(options, *node, ask);

@@ -8,7 +8,6 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/cli/command.h"
-#include "exporter/restore/kubeadm/kubeadm.h"
 #include "exporter/restore/member_restore.h"
 #include "exporter/restore/run/journal.h"
 #include "exporter/restore/run/plan.h"
@@ -31,12 +30,12 @@ class KubeadmFlags {
   bool dry_run() const { return dry_run_; }
   // kInvalidArgument for a flag without --kubeadm, or one whose value is none.
   Status Check() const;
-  Result<restore::KubeadmOptions> Options() const;
+  Result<restore::LocalOptions> Options() const;
   // Fails if the user must be asked, but standard input is not a terminal.
   Status CheckCanAsk() const;
   // Calls MemberRestore::ExecuteKubeadm, and asks its questions on the terminal.
-  Result<std::optional<restore::Journal>> Execute(Console& console, restore::MemberRestore& member,
-                                                  const restore::RestoreTools& tools) const;
+  Result<restore::Journal> Execute(Console& console, restore::MemberRestore& member,
+                                   const restore::RestoreTools& tools) const;
 
  private:
   const CLI::App* app_ = nullptr;

@@ -101,6 +101,13 @@ Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags&
   return options;
 }
 
+Status PreviewRun(const restore::RunOptions& options, const restore::RestoreTools& tools) {
+  if (const Status opened = tools.files.Open(options.snapshot).status(); !opened.ok()) {
+    tools.progress.Note("the run will need the snapshot: " + opened.message());
+  }
+  return restore::PreviewMember(options, tools);
+}
+
 int Report(Console& console, const RestoreRunFlags& flags, const restore::Journal& journal) {
   if (flags.format.format() == Format::kJson) {
     console.out << DumpJson(restore::ToJson(journal), restore::kPlanIndent) << "\n";
@@ -115,7 +122,7 @@ Status CompleteForAll(const RestoreRunFlags& flags, recover::Options& options) {
   if (flags.plan.empty())
     return BadFlags("--all-members needs --plan FILE; or use `recover --from`");
   WARDEN_RETURN_IF_ERROR(flags.make.CheckUnused());
-  WARDEN_ASSIGN_OR_RETURN(const restore::KubeadmOptions kubeadm, flags.kubeadm.Options());
+  WARDEN_ASSIGN_OR_RETURN(const restore::LocalOptions kubeadm, flags.kubeadm.Options());
   PosixFiles files;
   WARDEN_ASSIGN_OR_RETURN(options.plan, restore::LoadPlan(files, flags.plan));
   options.source = {.source = flags.snapshot, .fetch = flags.make.identity().ForFetch()};
@@ -140,8 +147,7 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
   Result<restore::RunOptions> options = MakeOptions(console, flags, tools);
   if (!options.ok()) return FailOnFlags(console, options.error());
   if (flags.kubeadm.dry_run()) {
-    const Status ready =
-        options->member.empty() ? Status() : restore::PreviewMember(*options, tools);
+    const Status ready = options->member.empty() ? Status() : PreviewRun(*options, tools);
     if (!ready.ok()) return Fail(console, kFailed, ready);
     if (flags.format.format() == Format::kJson) {
       PrintLine(console, Format::kJson, "",
@@ -159,7 +165,7 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
       return Fail(console, kUsage, can);
     const auto journal = flags.kubeadm.Execute(console, *member, tools);
     if (!journal.ok()) return Fail(console, kFailed, journal.error());
-    return *journal ? Report(console, flags, **journal) : kSuccess;
+    return Report(console, flags, *journal);
   }
   const Result<restore::Journal> journal = member->Execute();
   return journal.ok() ? Report(console, flags, *journal) : Fail(console, kFailed, journal.error());

@@ -7,7 +7,7 @@
 namespace warden::machine {
 namespace {
 
-class ManualNode final : public MemberNode {
+class ManualNode : public MemberNode {
  public:
   ManualNode(std::string name, std::function<void(const std::string& line)> say)
       : name_(std::move(name)), say_(std::move(say)) {}
@@ -50,7 +50,17 @@ class ManualNode final : public MemberNode {
   std::string initial_cluster_;
 };
 
+class StoppedNode final : public ManualNode {
+ public:
+  StoppedNode() : ManualNode("", nullptr) {}
+  Status Start() override { return {}; }
+};
+
 }  // namespace
+
+std::unique_ptr<MemberNode> MakeStoppedNode() {
+  return std::make_unique<StoppedNode>();
+}
 
 std::unique_ptr<MemberNode> MakeManualNode(std::string name,
                                            std::function<void(const std::string& line)> say) {

@@ -4,12 +4,15 @@
 #include <utility>
 
 #include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/machine/addresses.h"
+#include "exporter/machine/control_plane.h"
 #include "exporter/machine/etcd_log.h"
 #include "exporter/machine/join_edit.h"
 #include "exporter/machine/join_settings.h"
+#include "exporter/machine/manual_node.h"
 #include "exporter/machine/pods.h"
 #include "exporter/machine/static_pod.h"
 
@@ -92,16 +95,11 @@ class TextNode : public MemberNode {
 class PodNode final : public TextNode {
  public:
   PodNode(const InstalledEtcd& etcd, const InstalledOptions& options, const NodeTools& tools,
-          PodFiles files)
+          ControlPlane files, bool is_restoring = false)
       : TextNode(etcd, options, tools),
         files_(std::move(files)),
-        pods_(files_, {datadir::DatabaseIn(etcd.data_dir)},
-              {.files = tools.files,
-               .clock = tools.clock,
-               .node = tools.probes,
-               .say = tools.say,
-               .stop = tools.stop,
-               .timeout = tools.timeout}) {}
+        pods_(files_, {datadir::DatabaseIn(etcd.data_dir)}, tools),
+        is_restoring_(is_restoring) {}
 
   Status Stop() override {
     return pods_.Stop(files_.etcd(), [] { return Status(); });
@@ -124,10 +122,116 @@ class PodNode final : public TextNode {
     return "mv " + ShellWord((files_.holding / files_.etcd().file).string()) + " " +
            ShellWord(files_.manifests.string() + "/");
   }
+  void StartManager() override {
+    ReadOutput({"systemctl", "--no-block", "start", "kubelet"}, Seconds(30)).ok();
+  }
+
+  Result<std::vector<std::string>> CheckRestore(const RestoredMember& member) override {
+    const Path holding = is_restoring_ ? files_.holding : Path();
+    WARDEN_ASSIGN_OR_RETURN(InspectedPods found,
+                            InspectPods(tools().files, member, files_.manifests, holding));
+    WARDEN_RETURN_IF_ERROR(tools().probes.CanCheckHealth(found.control_plane.client_url));
+    inspected_ = std::move(found.control_plane);
+    return std::move(found.remarks);
+  }
+  Json BeginRestore(const std::string& id) override {
+    files_ = inspected_;
+    files_.holding = HoldingIn(files_.manifests.parent_path(), id);
+    is_restoring_ = true;
+    return WriteRecord(files_);
+  }
+  Status StopWithClients(const std::vector<Path>& databases,
+                         const std::function<Status()>& while_waiting) override {
+    pods_.set_databases(databases);
+    for (const Pod& pod : files_.InStopOrder()) {
+      WARDEN_RETURN_IF_ERROR(pods_.Stop(pod, while_waiting));
+    }
+    return {};
+  }
+  Status CheckStopped(const std::vector<Path>& databases) override {
+    pods_.set_databases(databases);
+    return pods_.CheckStopped();
+  }
+  Status AwaitStart() override {
+    if (!is_restoring_) return {};
+    // Before etcd has a quorum, it serves only its peers.
+    Pod peer_side = files_.etcd();
+    peer_side.addresses = {files_.peer_url};
+    return WithLog(pods_.WaitUntilItListens(peer_side));
+  }
+  Status AwaitQuorum(const RestoredMember& member) override {
+    if (!is_restoring_) return {};
+    const std::size_t count = member.members.size();
+    tools().say("wait for a linearizable read through " + files_.client_url + ", which needs " +
+                std::to_string(count / 2 + 1) + " of " + std::to_string(count) +
+                " restored members");
+    const Status healthy = WaitFor(tools(), [&]() -> Result<std::string> {
+      const Status read = tools().probes.CheckHealth(files_.client_url, tools().stop);
+      if (read.ok()) return std::string();
+      const std::string absent = ListAbsentPeers(member);
+      if (absent.empty()) return "etcd is not healthy: " + read.message();
+      return "etcd is not healthy; these members do not listen yet: " + absent;
+    });
+    return WithLog(healthy.WithContext("start etcd"));
+  }
+  Status StartClients() override {
+    for (const Pod& pod : files_.pods) {
+      if (pod.name == kEtcdPod) continue;
+      WARDEN_RETURN_IF_ERROR(pods_.PutBack(pod));
+      WARDEN_RETURN_IF_ERROR(pods_.WaitUntilItListens(pod));
+    }
+    return ClearUp();
+  }
+  // The manifests were in their places before the restore, even if etcd could not run.
+  Status Reinstate(bool /*was_running*/) override {
+    if (!is_restoring_) return {};
+    WARDEN_RETURN_IF_ERROR(pods_.PutAllBack());
+    return ClearUp();
+  }
+  bool IsHeld() override {
+    return std::ranges::any_of(files_.pods, [&](const Pod& pod) {
+      return tools().files.Stat(files_.holding / pod.file).ok();
+    });
+  }
+  Status ClearUp() override { return pods_.RemoveHolding(); }
+
+  Result<std::vector<NodePart>> ListParts() override {
+    std::vector<NodePart> parts;
+    for (const Pod& pod : files_.InStopOrder()) {
+      WARDEN_ASSIGN_OR_RETURN(const Whereabouts where, pods_.Find(pod));
+      parts.push_back({.name = pod.name, .is_started = where == Whereabouts::kInPlace});
+    }
+    return parts;
+  }
+  std::string DescribeParts() override { return pods_.Describe(); }
+  std::string DescribeDoubts() override { return pods_.NotLookedAt(); }
 
  private:
-  const PodFiles files_;
+  // Reports the end of the log of etcd if its start has timed out.
+  Status WithLog(const Status& start) {
+    if (start.code() != Code::kDeadlineExceeded) return start;
+    for (const std::string& line : DescribeLog()) tools().say(line);
+    return start;
+  }
+
+  std::string ListAbsentPeers(const RestoredMember& member) const {
+    std::vector<std::string> absent;
+    for (const datadir::NewMember& peer : member.members) {
+      if (peer.name == member.name) continue;
+      for (const std::string& url : peer.peer_urls) {
+        const Result<TcpAnswer> answer = tools().probes.Ask(url, tools().stop);
+        const bool listens = answer.ok() && *answer == TcpAnswer::kAccepted;
+        if (!listens) absent.push_back(peer.name + " (" + url + ")");
+      }
+    }
+    std::ranges::sort(absent);
+    return Join(absent, ", ");
+  }
+
+  ControlPlane files_;  // has the pods of the clients only during a restore
+  ControlPlane inspected_;
   StaticPods pods_;
+  bool is_restoring_;
 };
 
 class ServiceNode final : public TextNode {
@@ -190,16 +294,33 @@ Result<std::unique_ptr<MemberNode>> OpenPod(const InstalledEtcd& etcd,
   const std::vector<std::string> peers =
       ReachableUrls(pod, "listen-peer-urls", "http://localhost:2380");
   addresses.insert(addresses.end(), peers.begin(), peers.end());
-  PodFiles files{.manifests = options.manifests.front(),
-                 .holding = options.holding,
-                 .pods = {{.name = std::string(kEtcdPod),
-                           .file = manifest.filename().string(),
-                           .addresses = std::move(addresses)}}};
+  ControlPlane files;
+  files.manifests = options.manifests.front();
+  files.holding = options.holding;
+  files.pods = {{.name = std::string(kEtcdPod),
+                 .file = manifest.filename().string(),
+                 .addresses = std::move(addresses)}};
   return std::unique_ptr<MemberNode>(
       std::make_unique<PodNode>(etcd, options, tools, std::move(files)));
 }
 
 }  // namespace
+
+Status WaitFor(const NodeTools& tools, const std::function<Result<std::string>()>& missing) {
+  const SteadyTime end = tools.clock.Steady() + tools.timeout;
+  std::string told;
+  while (true) {
+    if (tools.stop.stop_requested()) return {Code::kCancelled, "stopped"};
+    WARDEN_ASSIGN_OR_RETURN(const std::string what, missing());
+    if (what.empty()) return {};
+    if (tools.clock.Steady() >= end) {
+      return {Code::kDeadlineExceeded, "after " + FormatDuration(tools.timeout) + ", " + what};
+    }
+    if (what != told) tools.say("  waiting: " + what);
+    told = what;
+    tools.probes.Wait(kPause, tools.stop);
+  }
+}
 
 InstalledOptions MachineOptions(const Path& manifests) {
   InstalledOptions options = ThisMachine();
@@ -220,6 +341,19 @@ Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
   }
   if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, tools);
   return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, tools));
+}
+
+std::unique_ptr<MemberNode> OpenControlPlane(const Path& manifests, const NodeTools& tools) {
+  ControlPlane files;
+  files.manifests = manifests;
+  return std::make_unique<PodNode>(InstalledEtcd(), InstalledOptions(), tools, std::move(files));
+}
+
+Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeTools& tools) {
+  if (record.is_null()) return MakeStoppedNode();
+  WARDEN_ASSIGN_OR_RETURN(ControlPlane files, ParseControlPlane(record));
+  return std::unique_ptr<MemberNode>(std::make_unique<PodNode>(InstalledEtcd(), InstalledOptions(),
+                                                               tools, std::move(files), true));
 }
 
 }  // namespace warden::machine

@@ -1,21 +1,41 @@
 // The etcd of this machine, which can be stopped, told to join a cluster, and started: a static pod
-// of the kubelet, or a systemd service.
+// of the kubelet, or a systemd service. Procedures know no other property of a machine, so a new
+// kind of node needs only another implementation.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
+#include "exporter/base/json.h"
 #include "exporter/base/result.h"
+#include "exporter/datadir/membership.h"
 #include "exporter/machine/installed.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/machine/probes.h"
 
 namespace warden::machine {
+
+// The member that a restore puts on a node.
+struct RestoredMember {
+  std::string name;
+  Files::Path data_dir;
+  std::optional<Files::Path> wal_dir;
+  datadir::Target target{};
+  std::vector<datadir::NewMember> members;  // of the new cluster
+  std::string initial_cluster;
+};
+
+// A program of the node that a restore stops and starts.
+struct NodePart {
+  std::string name;
+  bool is_started = false;
+};
 
 // For one thread.
 class MemberNode {
@@ -46,6 +66,48 @@ class MemberNode {
   // The commands with which a person does the same. StopCommand is empty if there is no such step.
   virtual std::string StopCommand() const = 0;
   virtual std::string StartCommand() const = 0;
+
+  // Starts the program that runs etcd, such as the kubelet. A failure shows when etcd is awaited.
+  virtual void StartManager() {}
+
+  // A restore also needs the functions below. The local clients of a node are the programs that
+  // stop and start with its etcd, such as a control plane. The defaults are for a node without any.
+
+  // Checks that the node can be stopped and would start as this member, and returns remarks.
+  // Changes nothing.
+  virtual Result<std::vector<std::string>> CheckRestore(const RestoredMember& /*member*/) {
+    return std::vector<std::string>();
+  }
+  // Follows CheckRestore, and returns the record for ReopenNode. The record is null if a stopped
+  // node can be found as a running node can.
+  virtual Json BeginRestore(const std::string& /*id*/) { return {}; }
+  // Stops the clients and then etcd, until no process locks one of `databases`. `while_waiting` is
+  // called again and again.
+  virtual Status StopWithClients(const std::vector<Files::Path>& /*databases*/,
+                                 const std::function<Status()>& /*while_waiting*/) {
+    return Stop();
+  }
+  // Checks that no part was started since then.
+  virtual Status CheckStopped(const std::vector<Files::Path>& /*databases*/) { return {}; }
+  // Waits until etcd listens for its peers.
+  virtual Status AwaitStart() { return {}; }
+  // Waits until the clients could read through etcd.
+  virtual Status AwaitQuorum(const RestoredMember& /*member*/) { return {}; }
+  // Starts one client after the other, and waits for each.
+  virtual Status StartClients() { return {}; }
+  // Brings the node back to its state before the restore, and does not wait.
+  virtual Status Reinstate(bool was_running) { return was_running ? Start() : Status(); }
+  // Whether the restore still keeps a part from starting.
+  virtual bool IsHeld() { return false; }
+  // Removes the traces of a restore that holds no part.
+  virtual Status ClearUp() { return {}; }
+
+  // The clients in their order, and etcd last.
+  virtual Result<std::vector<NodePart>> ListParts() { return std::vector<NodePart>{{"etcd"}}; }
+  // Says for people how far each part is stopped.
+  virtual std::string DescribeParts() { return ""; }
+  // Says which evidence of a stop was missing. It is empty if none was.
+  virtual std::string DescribeDoubts() { return ""; }
 };
 
 // What the work on the machine needs; all outlive the node.
@@ -59,6 +121,10 @@ struct NodeTools {
   Milliseconds timeout{600'000};  // for etcd to stop
 };
 
+// Waits until `missing` returns an empty text, and reports each new text. kDeadlineExceeded ends
+// with the last text.
+Status WaitFor(const NodeTools& tools, const std::function<Result<std::string>()>& missing);
+
 // Where to look for the etcd of this machine, also while its work is in progress.
 InstalledOptions MachineOptions(const Files::Path& manifests);
 
@@ -66,5 +132,12 @@ InstalledOptions MachineOptions(const Files::Path& manifests);
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const NodeTools& tools);
+
+// The static pods in this directory. The node serves only a restore, and CheckRestore comes first.
+std::unique_ptr<MemberNode> OpenControlPlane(const Files::Path& manifests, const NodeTools& tools);
+
+// The node of a restore, from the record of BeginRestore. Without a record, the operator stops and
+// starts the node.
+Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeTools& tools);
 
 }  // namespace warden::machine

@@ -6,11 +6,6 @@
 #include "exporter/base/text.h"
 
 namespace warden::machine {
-namespace {
-
-constexpr Milliseconds kLook{200};
-
-}  // namespace
 
 std::vector<Pod> PodFiles::InStopOrder() const {
   std::vector<Pod> order = pods;
@@ -54,11 +49,11 @@ Status StaticPods::Stop(const Pod& pod, const std::function<Status()>& while_wai
 }
 
 Status StaticPods::WaitUntilGone(const Pod& pod, const std::function<Status()>& while_waiting) {
-  return WaitFor([&]() -> Result<std::string> {
-           WARDEN_RETURN_IF_ERROR(while_waiting());
-           return WhatIsLeft(pod);
-         })
-      .WithContext("stop " + pod.name);
+  const auto left = [&]() -> Result<std::string> {
+    WARDEN_RETURN_IF_ERROR(while_waiting());
+    return WhatIsLeft(pod);
+  };
+  return WaitFor(tools_, left).WithContext("stop " + pod.name);
 }
 
 Status StaticPods::CheckStopped() {
@@ -91,14 +86,14 @@ Status StaticPods::PutAllBack() {
 }
 
 Status StaticPods::WaitUntilItListens(const Pod& pod) {
-  return WaitFor([&] { return PortMissing(pod, Wanted::kListening); })
+  return WaitFor(tools_, [&] { return PortMissing(pod, Wanted::kListening); })
       .WithContext("start " + pod.name);
 }
 
 Result<std::string> StaticPods::PortMissing(const Pod& pod, Wanted wanted) {
   const bool is_to_listen = wanted == Wanted::kListening;
   for (const std::string& address : pod.addresses) {
-    const Result<TcpAnswer> answer = tools_.node.Ask(address, tools_.stop);
+    const Result<TcpAnswer> answer = tools_.probes.Ask(address, tools_.stop);
     if (!answer.ok()) {
       if (!MayPass(answer.error())) return answer.error();
       return "it is unknown whether " + pod.name + " listens at " + address + ": " +
@@ -123,7 +118,7 @@ Result<std::string> StaticPods::LockLeft() {
 
 Result<std::string> StaticPods::ContainerLeft(const Pod& pod) {
   const SteadyTime asked = tools_.clock.Steady();
-  const auto containers = tools_.node.Containers(pod.name, tools_.stop);
+  const auto containers = tools_.probes.Containers(pod.name, tools_.stop);
   if (containers.ok()) {
     crictl_fails_since_.reset();
     not_looked_at_.erase(pod.name);
@@ -157,22 +152,6 @@ Status StaticPods::RemoveHolding() {
   const Status removed = tools_.files.RemoveDirectory(node_.holding);
   const bool stays = removed.code() == Code::kFailedPrecondition;
   return stays || removed.code() == Code::kNotFound ? Status() : removed;
-}
-
-Status StaticPods::WaitFor(const std::function<Result<std::string>()>& missing) {
-  const SteadyTime end = tools_.clock.Steady() + tools_.timeout;
-  std::string told;
-  while (true) {
-    if (tools_.stop.stop_requested()) return {Code::kCancelled, "stopped"};
-    WARDEN_ASSIGN_OR_RETURN(const std::string what, missing());
-    if (what.empty()) return {};
-    if (tools_.clock.Steady() >= end) {
-      return {Code::kDeadlineExceeded, "after " + FormatDuration(tools_.timeout) + ", " + what};
-    }
-    if (what != told) tools_.say("  waiting: " + what);
-    told = what;
-    tools_.node.Wait(kLook, tools_.stop);
-  }
 }
 
 std::string StaticPods::Describe() const {

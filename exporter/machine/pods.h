@@ -12,7 +12,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/record.h"
 #include "exporter/base/result.h"
-#include "exporter/machine/probes.h"
+#include "exporter/machine/member_node.h"
 
 namespace warden::machine {
 
@@ -53,18 +53,11 @@ class StaticPods {
   // How long crictl may fail, at most half of the wait, before ports and locks have to do.
   static constexpr Seconds kCrictlPatience{15};
 
-  struct Tools {
-    Files& files;
-    const Clock& clock;
-    NodeProbes& node;
-    std::function<void(const std::string& line)> say;
-    std::stop_token stop;
-    Milliseconds timeout;  // of each wait
-  };
-  // `node` outlives it and has a holding directory. `databases` are the files of which this
-  // node's etcd may lock one; not all of them need be there.
-  StaticPods(const PodFiles& node, std::vector<Files::Path> databases, Tools tools)
+  // `node` outlives it. `databases` are the files of which this node's etcd may lock one; not all
+  // of them need be there.
+  StaticPods(const PodFiles& node, std::vector<Files::Path> databases, NodeTools tools)
       : node_(node), databases_(std::move(databases)), tools_(std::move(tools)) {}
+  void set_databases(std::vector<Files::Path> databases) { databases_ = std::move(databases); }
 
   // kFailedPrecondition if it is in both directories or in none: somebody else was at work.
   Result<Whereabouts> Find(const Pod& pod) const;
@@ -85,10 +78,6 @@ class StaticPods {
   // Removes the holding directory, once it is empty; one that is not, or is gone, may be.
   Status RemoveHolding();
 
-  // Waits until `missing` says nothing; every new thing that it says is told. kDeadlineExceeded
-  // ends with the last one, kCancelled is a stop.
-  Status WaitFor(const std::function<Result<std::string>()>& missing);
-
   // "etcd.yaml is in /etc/kubernetes/manifests, ...": of every pod.
   std::string Describe() const;
   // What was taken for stopped without a look at its containers, and why; empty if nothing was.
@@ -106,8 +95,8 @@ class StaticPods {
   Result<std::string> WhatIsLeft(const Pod& pod);
 
   const PodFiles& node_;
-  const std::vector<Files::Path> databases_;
-  const Tools tools_;
+  std::vector<Files::Path> databases_;
+  const NodeTools tools_;
   std::optional<SteadyTime> crictl_fails_since_;
   std::map<std::string, std::string> not_looked_at_;  // a pod, and what crictl said
 };

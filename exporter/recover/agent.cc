@@ -98,6 +98,8 @@ class Agent {
         ClearWork().ok();  // a failure shows when the file is created
         WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, steps.snapshot));
         return steps.Preview(request);
+      case Step::kPreview:
+        return steps.Preview(request);
       case Step::kRecord:
         return Record(request.journal.value_or(Journal()));
       case Step::kCheck:
@@ -105,7 +107,7 @@ class Agent {
       case Step::kPreviewUndo:
         return steps.PreviewUndo(request);
       case Step::kUndo:
-        return steps.Undo(request);
+        return steps.Undo(request, journal_.was_running);
       default:
         return steps.Advance(request);
     }

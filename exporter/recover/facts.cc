@@ -36,13 +36,6 @@ bool IsSameMember(const Member& one, const Member& other) {
   return std::ranges::find_first_of(one.peer_urls, other.peer_urls) != one.peer_urls.end();
 }
 
-std::string_view StageName(Stage stage) {
-  constexpr std::array<std::string_view, 9> kNames = {"prepared", "stopping", "swapping",
-                                                      "starting", "checking", "resuming",
-                                                      "done",     "undoing",  "undone"};
-  return kNames.at(static_cast<std::size_t>(stage));
-}
-
 std::string_view DataStateName(DataState state) {
   constexpr std::array<std::string_view, 4> kNames = {"unknown", "whole", "lost", "damaged"};
   return kNames.at(static_cast<std::size_t>(state));

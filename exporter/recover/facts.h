@@ -10,6 +10,7 @@
 #include "exporter/base/record.h"
 #include "exporter/mvcc/cluster_state.h"
 #include "exporter/restore/run/plan.h"
+#include "exporter/restore/stages.h"
 
 namespace warden::recover {
 
@@ -23,18 +24,8 @@ Members ParseMembers(std::string_view initial_cluster);
 bool IsSameMember(const Member& one, const Member& other);
 
 // The stage that all machines have reached. A stage is recorded on all before it begins on any.
-enum class Stage : std::uint8_t {
-  kPrepared,  // nothing has changed yet
-  kStopping,
-  kSwapping,
-  kStarting,
-  kChecking,
-  kResuming,
-  kDone,
-  kUndoing,
-  kUndone,
-};
-std::string_view StageName(Stage stage);
+using restore::Stage;
+using restore::StageName;
 
 // The restore of all members. Each machine keeps a copy, so any machine can continue or undo it.
 struct Journal {

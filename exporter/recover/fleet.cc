@@ -74,8 +74,7 @@ void Fleet::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
   const std::string line = "  " + member(index).Label() + ": " + text;
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(tools_.clock.Now()) + " " + line);
-  const bool is_known = text.starts_with("data directory: ");
-  if (shows_steps || (note && !is_known)) tools_.progress.Step(line);
+  if (shows_steps || note) tools_.progress.Step(line);
 }
 
 Result<ParsedJson> Fleet::Exchange(std::size_t index, const Request& request, const Call& call) {

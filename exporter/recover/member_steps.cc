@@ -1,6 +1,8 @@
 #include "exporter/recover/member_steps.h"
 
 #include <algorithm>
+#include <functional>
+#include <memory>
 #include <utility>
 
 #include "exporter/base/log.h"
@@ -13,94 +15,99 @@ namespace {
 
 constexpr const char* kManifests = "/etc/kubernetes/manifests";
 
-template <typename Action>
-Status WithNode(const MemberSteps& steps, const Action& action) {
-  const restore::RestoreTools& tools = steps.tools;
-  const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
-  WARDEN_ASSIGN_OR_RETURN(const auto node,
-                          machine::OpenNode(steps.etcd, machine::MachineOptions(kManifests),
-                                            {tools.files, tools.clock, *probes, tools.resolver,
-                                             tools.ForSteps().say, tools.stop, steps.timeout}));
-  return action(*node);
+// Calls the action for the member of this machine, whose journal can be empty.
+Status WithMember(const MemberSteps& steps, const restore::Journal& journal,
+                  const std::function<Status(restore::MemberRun&)>& action) {
+  WARDEN_RETURN_IF_ERROR(restore::CheckWriter(journal));
+  const restore::RunTools tools = steps.tools.ForSteps();
+  const auto probes = machine::MakeNodeProbes(steps.access.tls, "crictl", tools.clock);
+  const machine::NodeTools node_tools{tools.files, tools.clock, *probes,      tools.resolver,
+                                      tools.say,   tools.stop,  steps.timeout};
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto node,
+      journal.procedure.is_null()
+          ? machine::OpenNode(steps.etcd, machine::MachineOptions(kManifests), node_tools)
+          : machine::ReopenNode(journal.procedure, node_tools));
+  restore::MemberRun member{.node = *node, .tools = tools, .journal = journal};
+  return action(member);
 }
 
 Result<restore::Plan> PlanOf(const Request& request) {
   return restore::ParsePlan(request.journal ? request.journal->plan : "");
 }
 
-// The newest run of the plan on this machine.
-Result<std::optional<restore::Journal>> FindRun(const MemberSteps& steps,
-                                                const restore::Plan& plan) {
+// Returns the newest journal of the plan on this machine, or else a journal without an id.
+Result<restore::Journal> FindRun(const MemberSteps& steps, const Request& request) {
+  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
   auto journals = restore::FindJournals(steps.tools.files, steps.etcd.data_dir);
-  if (journals.status().code() == Code::kNotFound) return std::optional<restore::Journal>();
+  if (journals.status().code() == Code::kNotFound) return restore::Journal();
   if (!journals.ok()) return journals.error();
   const auto own = std::ranges::find(*journals, plan.id, &restore::Journal::plan_id);
-  return own == journals->end() ? std::nullopt : std::optional(std::move(*own));
+  return own == journals->end() ? restore::Journal() : std::move(*own);
 }
 
-Result<restore::RunOptions> PlaceRun(const MemberSteps& steps, const Request& request,
-                                     bool is_preview) {
+Result<restore::RunOptions> RunOf(const MemberSteps& steps, const Request& request) {
   restore::RunOptions run;
   WARDEN_ASSIGN_OR_RETURN(run.plan, PlanOf(request));
   WARDEN_ASSIGN_OR_RETURN(run.member, restore::ChooseMember(run.plan, request.member.name));
   run.snapshot = steps.snapshot;
   run.ignored = request.ignored;
-  WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, {.is_preview = is_preview}, steps.tools));
   return run;
 }
 
-Status AdvancePod(const MemberSteps& steps, Step step, restore::MemberRestore& member) {
-  restore::KubeadmOptions options;
-  options.peers_stopped = true;    // the stages ensure it
-  options.undoes_failure = false;  // the old member must not serve next to the new cluster
-  options.timeout = steps.timeout;
-  if (step == Step::kStop) options.until = restore::KubeadmStep::kStopped;
-  if (step == Step::kSwap) options.until = restore::KubeadmStep::kSwapped;
-  if (step == Step::kStartRestored) options.until = restore::KubeadmStep::kEtcd;
-  const auto probes = machine::MakeNodeProbes(steps.access.tls, "crictl", steps.tools.clock);
-  const auto agree = [](const std::string&) -> Result<restore::KubeadmAnswer> {
-    return restore::KubeadmAnswer::kGoOn;
-  };
-  return member.ExecuteKubeadm(options, *probes, agree).status();
+// A member whose restore is done must also start where the lock cannot be written.
+Result<std::unique_ptr<FileLock>> LockIf(bool is_needed, const MemberSteps& steps) {
+  if (!is_needed) return std::unique_ptr<FileLock>();
+  return restore::LockRuns(steps.tools.files, steps.etcd.data_dir, steps.etcd.wal_dir);
 }
 
 }  // namespace
 
 Status MemberSteps::Start() const {
-  // A static pod needs the kubelet. Without systemd, the wait for etcd shows whether it runs.
-  if (!etcd.image.empty()) {
-    machine::ReadOutput({"systemctl", "--no-block", "start", "kubelet"}, Seconds(30)).ok();
-  }
-  return WithNode(*this, [](machine::MemberNode& node) { return node.Start(); });
+  return WithMember(*this, {}, [](restore::MemberRun& member) {
+    member.node.StartManager();
+    return member.node.Start();
+  });
 }
 
 void MemberSteps::ShowLog() const {
-  WithNode(*this, [&](machine::MemberNode& node) {
-    for (const std::string& line : node.DescribeLog()) tools.progress.Note(line);
+  WithMember(*this, {}, [&](restore::MemberRun& member) {
+    for (const std::string& line : member.node.DescribeLog()) tools.progress.Note(line);
     return Status();
   }).ok();
 }
 
 Status MemberSteps::Preview(const Request& request) const {
-  WARDEN_RETURN_IF_ERROR(WithNode(*this, [](machine::MemberNode&) { return Status(); }));
-  WARDEN_ASSIGN_OR_RETURN(const restore::RunOptions run, PlaceRun(*this, request, true));
-  return restore::PreviewMember(run, tools);
+  WARDEN_ASSIGN_OR_RETURN(restore::RunOptions run, RunOf(*this, request));
+  WARDEN_ASSIGN_OR_RETURN(restore::Journal journal, FindRun(*this, request));
+  if (journal.is_over()) journal = {};
+  return WithMember(*this, journal, [&](restore::MemberRun& member) {
+    WARDEN_RETURN_IF_ERROR(
+        restore::PlaceMember(run, {.is_preview = true, .notes_choice = false}, tools));
+    WARDEN_RETURN_IF_ERROR(restore::PreviewMember(run, tools));
+    return restore::CheckNode(run, member);
+  });
 }
 
 Status MemberSteps::Advance(const Request& request) const {
-  const bool is_pod = !etcd.image.empty();
-  if (!is_pod && request.step == Step::kStop) {
-    return WithNode(*this, [](machine::MemberNode& node) { return node.Stop(); });
+  const Stage stage = request.stage;
+  WARDEN_ASSIGN_OR_RETURN(restore::RunOptions run, RunOf(*this, request));
+  WARDEN_ASSIGN_OR_RETURN(restore::Journal journal, FindRun(*this, request));
+  if (stage == Stage::kPrepared && journal.state == restore::RunState::kUndone) journal = {};
+  const bool needs_place = stage == Stage::kPrepared || stage == Stage::kSwapping;
+  if (needs_place && !journal.ended_well()) {
+    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, {.notes_choice = false}, tools));
   }
-  if (!is_pod && request.step == Step::kStartRestored) return Start();
-  if (!is_pod && request.step == Step::kResume) return {};
-  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
-  WARDEN_ASSIGN_OR_RETURN(const auto earlier, FindRun(*this, plan));
-  if (earlier && earlier->ended_well()) return {};
-  WARDEN_ASSIGN_OR_RETURN(restore::RunOptions run, PlaceRun(*this, request, false));
-  WARDEN_ASSIGN_OR_RETURN(restore::MemberRestore member,
-                          restore::MemberRestore::Prepare(std::move(run), {}, tools));
-  return is_pod ? AdvancePod(*this, request.step, member) : member.Execute().status();
+  const bool can_write = stage == Stage::kPrepared || !journal.id.empty();
+  WARDEN_ASSIGN_OR_RETURN(const auto lock, LockIf(can_write && !journal.ended_well(), *this));
+  // A member that is not in the plan can still serve the old data.
+  if (stage == Stage::kSwapping && !journal.is_swapped()) {
+    WARDEN_RETURN_IF_ERROR(restore::CheckAllIsDown(run, tools.ForSteps()));
+  }
+  return WithMember(*this, journal, [&](restore::MemberRun& member) {
+    if (stage == Stage::kStarting) member.node.StartManager();
+    return restore::RunStage(stage, run, member);
+  });
 }
 
 Status MemberSteps::Check(const Request& request) const {
@@ -129,30 +136,26 @@ Status MemberSteps::Check(const Request& request) const {
 }
 
 Status MemberSteps::PreviewUndo(const Request& request) const {
-  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
-  WARDEN_ASSIGN_OR_RETURN(const auto run, FindRun(*this, plan));
-  if (!run && request.is_related) {
+  WARDEN_ASSIGN_OR_RETURN(const restore::Journal journal, FindRun(*this, request));
+  if (journal.id.empty() && request.is_related) {
     return {Code::kFailedPrecondition, "the receipt of the restore of " + etcd.data_dir.string() +
                                            " is missing, so the place of the old data is unknown"};
   }
-  if (!run || run->state == restore::RunState::kUndone) return {};
+  if (journal.id.empty() || journal.state == restore::RunState::kUndone) return {};
   const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
-  return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = run->id, .is_preview = true},
+  return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = journal.id, .is_preview = true},
                                   *probes, tools)
       .status();
 }
 
-Status MemberSteps::Undo(const Request& request) const {
-  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
-  WARDEN_ASSIGN_OR_RETURN(const auto run, FindRun(*this, plan));
-  if (!run) return {};
-  const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
-  // The call also puts back the manifests of an interrupted undo.
-  Status undone =
-      restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = run->id}, *probes, tools).status();
-  const bool is_over =
-      run->state == restore::RunState::kUndone && !restore::HoldsManifests(tools.files, *run);
-  return is_over ? Status() : undone;
+Status MemberSteps::Undo(const Request& request, bool was_running) const {
+  WARDEN_ASSIGN_OR_RETURN(const restore::Journal journal, FindRun(*this, request));
+  if (request.undo_stage == restore::UndoStage::kRevert && journal.is_swapped()) return {};
+  WARDEN_ASSIGN_OR_RETURN(const auto lock, LockIf(!journal.id.empty(), *this));
+  return WithMember(*this, journal, [&](restore::MemberRun& member) {
+    member.was_running = was_running;
+    return restore::RunUndoStage(request.undo_stage, member);
+  });
 }
 
 }  // namespace warden::recover

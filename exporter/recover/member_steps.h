@@ -22,16 +22,17 @@ struct MemberSteps {
   // Starts etcd on the data that it has, and returns at once.
   Status Start() const;
   void ShowLog() const;
-  // Runs the preflight, and changes nothing.
+  // Runs the preflight and the checks of the node, and changes nothing. Needs no snapshot.
   Status Preview(const Request& request) const;
-  // Runs kStop, kSwap, kStartRestored or kResume.
+  // Runs the stage of the request.
   Status Advance(const Request& request) const;
   // Compares the whole cluster with the plan.
   Status Check(const Request& request) const;
-  // Changes nothing. kFailedPrecondition: the old data cannot be put back.
+  // Changes nothing. kFailedPrecondition: old data is missing. kPermissionDenied: a directory
+  // cannot be written.
   Status PreviewUndo(const Request& request) const;
-  // Puts the old data back. A static pod starts again, and a service stays stopped.
-  Status Undo(const Request& request) const;
+  // Runs the undo stage of the request. etcd `was_running` before the restore.
+  Status Undo(const Request& request, bool was_running) const;
 };
 
 }  // namespace warden::recover

@@ -6,11 +6,10 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 20> kNames = {
-      "open",   "ask",     "compare",         "start",   "show-log", "await",
-      "remove", "replace", "preview-replace", "salvage", "receive",  "record",
-      "stop",   "swap",    "start-restored",  "check",   "resume",   "preview-undo",
-      "undo",   "save"};
+  constexpr std::array<std::string_view, 18> kNames = {
+      "open",    "ask",     "compare",         "start",        "show-log", "await",
+      "remove",  "replace", "preview-replace", "salvage",      "receive",  "record",
+      "preview", "advance", "check",           "preview-undo", "undo",     "save"};
   return kNames.at(static_cast<std::size_t>(step));
 }
 
@@ -67,6 +66,8 @@ void Request::ListFields(RecordFields& fields) {
   fields("timeout", timeout);
   fields("members", members);
   fields("journal", journal);
+  fields("stage", Named{stage, StageName, Stage::kUndone});
+  fields("undo_stage", Named{undo_stage, restore::UndoStageName, restore::UndoStage::kRevert});
   fields("ignored", ignored);
   fields("is_forced", is_forced);
   fields("is_related", is_related);

@@ -24,17 +24,15 @@ enum class Step : std::uint8_t {
   kRemove,  // removes the member of this machine from the cluster
   kReplace,
   kPreviewReplace,
-  kSalvage,  // sends a snapshot of the data of the member before its result
-  kReceive,  // receives the snapshot, and runs the preflight of the plan
-  kRecord,   // stores the journal
-  kStop,
-  kSwap,
-  kStartRestored,
-  kCheck,
-  kResume,       // starts the control plane
+  kSalvage,      // sends a snapshot of the data of the member before its result
+  kReceive,      // receives the snapshot, and runs the preflight of the plan
+  kRecord,       // stores the journal
+  kPreview,      // runs the preflight of the plan, without the snapshot
+  kAdvance,      // runs `stage`
+  kCheck,        // compares the cluster with the plan
   kPreviewUndo,  // checks that the old data can be put back
-  kUndo,
-  kSave,  // saves a snapshot of the cluster, and returns its path
+  kUndo,         // runs `undo_stage`
+  kSave,         // saves a snapshot of the cluster, and returns its path
 };
 std::string_view StepName(Step step);
 
@@ -61,6 +59,8 @@ struct Request {
   Nanoseconds timeout{};                        // kOpen: of each later step that waits
   Members members = {};                         // the members to ask, or to reach
   std::optional<Journal> journal = {};
+  Stage stage = Stage::kPrepared;
+  restore::UndoStage undo_stage = restore::UndoStage::kStop;
   std::vector<std::string> ignored = {};
   bool is_forced = false;   // kReplace: also good data; kSalvage: without the log
   bool is_related = false;  // kReplace: as Assessment; kPreviewUndo: has the restored data

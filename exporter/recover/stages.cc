@@ -1,7 +1,6 @@
 #include "exporter/recover/stages.h"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <utility>
 
@@ -14,19 +13,6 @@ namespace warden::recover {
 namespace {
 
 constexpr Seconds kStartTime{120};
-
-struct StageOfRestore {
-  Stage stage;
-  Step step;
-  const char* title;
-};
-constexpr std::array<StageOfRestore, 5> kRestoreStages = {{
-    {Stage::kStopping, Step::kStop, "Stop the old cluster"},
-    {Stage::kSwapping, Step::kSwap, "Put the new data in place, and keep the old data"},
-    {Stage::kStarting, Step::kStartRestored, "Start etcd"},
-    {Stage::kChecking, Step::kCheck, "Compare the cluster with the plan"},
-    {Stage::kResuming, Step::kResume, "Start the control plane"},
-}};
 
 }  // namespace
 
@@ -168,27 +154,37 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
   return Record(members, Stage::kPrepared, journal);
 }
 
+Status Stages::Compare(const Indexes& members, const Journal& journal) {
+  return RunOnAll("Compare the cluster with the plan", {members.front()}, [&](std::size_t i) {
+    return fleet_.Ask(i, {.step = Step::kCheck, .members = MembersAt(members), .journal = journal})
+        .status();
+  });
+}
+
 Status Stages::Restore(const Indexes& members, const Decision& decision, Journal journal) {
   // A machine that has rebooted meanwhile can run an old member, or lack a new one.
-  Stage first = journal.stage <= Stage::kSwapping ? Stage::kStopping : Stage::kStarting;
-  if (journal.stage >= Stage::kResuming) first = journal.stage;
-  const bool has_pods = std::ranges::any_of(
-      members, [&](std::size_t i) { return fleet_.member(i).machine.value().is_pod; });
-  for (const StageOfRestore& each : kRestoreStages) {
-    if (each.stage < first || (each.step == Step::kResume && !has_pods)) continue;
+  Stage first = journal.stage <= Stage::kSwapping ? Stage::kPrepared : Stage::kStarting;
+  if (journal.stage == Stage::kDone) first = Stage::kDone;
+  for (const restore::TitledStage& each : restore::kStages) {
+    if (each.stage < first) continue;
     if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-    WARDEN_RETURN_IF_ERROR(Record(members, std::max(each.stage, journal.stage), journal));
-    const bool is_check = each.step == Step::kCheck;
-    const Indexes acting = is_check ? Indexes{members.front()} : members;
-    Status done = RunOnAll(each.title, acting, [&](std::size_t i) {
-      Request request = RequestFor(each.step, i, decision, journal);
-      if (is_check) request.members = MembersAt(members);
+    // From the first written file on, the restore must be continued or undone.
+    const Stage reached = std::max({each.stage, journal.stage, Stage::kStopping});
+    WARDEN_RETURN_IF_ERROR(Record(members, reached, journal));
+    Status done = RunOnAll(each.title, members, [&](std::size_t i) {
+      Request request = RequestFor(Step::kAdvance, i, decision, journal);
+      request.stage = each.stage;
       return fleet_.Ask(i, std::move(request)).status();
     });
-    for (const std::size_t i : is_check && !done.ok() ? members : Indexes()) {
-      fleet_.Ask(i, {.step = Step::kShowLog}).ok();
+    // After this stage, clients can have written.
+    if (done.ok() && each.stage == Stage::kChecking && reached == Stage::kChecking) {
+      done = Compare(members, journal);
     }
-    WARDEN_RETURN_IF_ERROR(done);
+    if (done.ok()) continue;
+    if (each.stage == Stage::kStarting || each.stage == Stage::kChecking) {
+      for (const std::size_t i : members) fleet_.Ask(i, {.step = Step::kShowLog}).ok();
+    }
+    return done;
   }
   return Record(members, Stage::kDone, journal);
 }
@@ -209,29 +205,69 @@ Status Stages::CheckUndo(const Indexes& members, const Journal& journal) {
                    : "restore an earlier state with `etcd-warden recover --from BACKUP-ID`")};
 }
 
-Status Stages::Undo(const Indexes& members, Journal journal) {
-  const auto run = [&](const char* title, Step step, bool (*is_for)(const MachineFacts&)) {
-    Indexes acting;
-    std::ranges::copy_if(members, std::back_inserter(acting),
-                         [&](std::size_t i) { return is_for(fleet_.member(i).machine.value()); });
-    if (acting.empty()) return Status();
-    return RunOnAll(title, acting, [&](std::size_t i) {
-      return fleet_.Ask(i, {.step = step, .journal = journal}).status();
+Status Stages::RunUndoStage(const std::string& title, restore::UndoStage stage,
+                            const Indexes& members, const Journal& journal) {
+  return RunOnAll(title, members, [&](std::size_t i) {
+    return fleet_.Ask(i, {.step = Step::kUndo, .journal = journal, .undo_stage = stage}).status();
+  });
+}
+
+Status Stages::RevertUndo(const Indexes& members, Journal journal) {
+  // An undo that was interrupted has not kept the stage of its restore.
+  const bool is_continued = journal.stage >= Stage::kUndoing;
+  const Stage before = is_continued ? Stage::kDone : journal.stage;
+  std::vector<Status> outcomes(fleet_.situation().members.size(), {Code::kCancelled, ""});
+  const Status reverted = RunOnAll("Put the restored data back", members, [&](std::size_t i) {
+    const Request request{
+        .step = Step::kUndo, .journal = journal, .undo_stage = restore::UndoStage::kRevert};
+    return outcomes[i] = fleet_.Ask(i, request).status();
+  });
+  // Then some members may never have had the restored data, and can run on the old data.
+  if (is_continued) WARDEN_RETURN_IF_ERROR(reverted);
+  // A machine that fails must not keep a quorum from starting.
+  Indexes ready = members;
+  Status failure = reverted;
+  for (const restore::TitledStage& each : restore::kStages) {
+    if (each.stage < Stage::kStarting || each.stage > before) continue;
+    std::erase_if(ready, [&](std::size_t i) { return !outcomes[i].ok(); });
+    const Status done = RunOnAll(each.title, ready, [&](std::size_t i) {
+      const Request request{.step = Step::kAdvance, .journal = journal, .stage = each.stage};
+      return outcomes[i] = fleet_.Ask(i, request).status();
     });
-  };
+    if (failure.ok()) failure = done;
+  }
+  WARDEN_RETURN_IF_ERROR(failure);
+  WARDEN_RETURN_IF_ERROR(Record(members, before, journal));
+  return AwaitMembers(members);
+}
+
+Status Stages::Undo(const Indexes& members, Journal journal) {
+  using restore::UndoStage;
   // The operator can have read the plan for a long time.
   WARDEN_RETURN_IF_ERROR(CheckUndo(members, journal));
-  WARDEN_RETURN_IF_ERROR(Record(members, Stage::kUndoing, journal));
-  // The undo of a static pod stops and starts it.
-  WARDEN_RETURN_IF_ERROR(
-      run("Stop etcd", Step::kStop, [](const MachineFacts& each) { return !each.is_pod; }));
-  WARDEN_RETURN_IF_ERROR(
-      run("Put the old data back", Step::kUndo, [](const MachineFacts&) { return true; }));
-  WARDEN_RETURN_IF_ERROR(
-      run("Start the members that ran before", Step::kStart, [](const MachineFacts& each) {
-        return !each.is_pod && each.journal && each.journal->was_running;
-      }));
-  return Record(members, Stage::kUndone, journal);
+  const Journal before = journal;
+  Status back = Record(members, Stage::kUndoing, journal);
+  if (back.ok()) back = RunUndoStage("Stop the cluster", UndoStage::kStop, members, journal);
+  if (back.ok())
+    back = RunUndoStage("Put the old data back", UndoStage::kPutBack, members, journal);
+  if (back.ok()) {
+    WARDEN_RETURN_IF_ERROR(
+        RunUndoStage("Start the members that ran before", UndoStage::kStart, members, journal));
+    return Record(members, Stage::kUndone, journal);
+  }
+  const std::string again = "; correct this, and run `etcd-warden recover --undo` again";
+  // Before the start of the new members, there is no restored cluster to return to.
+  if (before.stage < Stage::kStarting || tools_.stop.stop_requested()) {
+    return {back.code(), back.message() + again};
+  }
+  const Status reverted = RevertUndo(members, before);
+  if (!reverted.ok()) {
+    return {back.code(), back.message() + "; the return to the restored data has failed, too: " +
+                             reverted.message() + again};
+  }
+  return {back.code(),
+          "the undo was taken back, and the restored cluster runs with all its writes: " +
+              back.message() + again};
 }
 
 Status Stages::TakeBackup(std::size_t member) {

@@ -25,8 +25,9 @@ class Stages {
                     Journal& journal);
   // Runs the stages of a restore from that of the journal to the end.
   Status Restore(const Indexes& members, const Decision& decision, Journal journal);
-  // Changes nothing. kFailedPrecondition: a machine cannot put its old data back.
+  // Changes nothing. kFailedPrecondition: a machine lacks its old data.
   Status CheckUndo(const Indexes& members, const Journal& journal);
+  // If a machine cannot put its old data back, all machines return to the restored data.
   Status Undo(const Indexes& members, Journal journal);
 
   // Waits until each of these members works.
@@ -38,6 +39,11 @@ class Stages {
   Status RunOnAll(const std::string& title, const Indexes& members,
                   const std::function<Status(std::size_t)>& action);
   Status Record(const Indexes& members, Stage stage, Journal& journal);
+  Status Compare(const Indexes& members, const Journal& journal);
+  Status RunUndoStage(const std::string& title, restore::UndoStage stage, const Indexes& members,
+                      const Journal& journal);
+  // `journal` has the stage from before the undo.
+  Status RevertUndo(const Indexes& members, Journal journal);
   Request RequestFor(Step step, std::size_t member, const Decision& decision,
                      const Journal& journal) const;
   Members MembersAt(const Indexes& members) const;

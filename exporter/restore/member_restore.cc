@@ -5,6 +5,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/machine/manual_node.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/apart.h"
@@ -68,7 +69,7 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
   const Result<PlaceFound> found = FindPlace(files, options.plan, options.member, installed);
   if (found.ok()) {
     *place = found->place;
-    if (!found->why.empty()) {
+    if (placement.notes_choice && !found->why.empty()) {
       tools.progress.Note("data directory: " + place->data_dir.string() + " (" + found->why + ")");
     }
     if (!found->doubt.empty()) {
@@ -132,17 +133,6 @@ Status CheckOldCluster(const RunOptions& options, const RunTools& tools,
   return {};
 }
 
-Status CheckAllIsDown(const RunOptions& options, const RunTools& tools) {
-  const PeerTools peer_tools{
-      .files = tools.files, .resolver = tools.resolver, .clock = tools.clock, .stop = tools.stop};
-  WARDEN_RETURN_IF_ERROR(CheckOldCluster(options, tools, peer_tools));
-  WARDEN_ASSIGN_OR_RETURN(const std::string down,
-                          CheckIsDown(PeerUrlsOf(options.plan, options.member),
-                                      options.plan.PlaceOf(options.member)->data_dir, peer_tools));
-  tools.say("preflight down: ok: " + down);
-  return CheckPeers(options, tools, peer_tools);
-}
-
 // Whatever the plan was made from, the snapshot that was restored here may lie in a catalogue.
 void ContinueBackups(const RunOptions& options, const RunTools& tools) {
   const auto told = TellCatalogue(tools.files, options.plan, options.snapshot, tools.clock.Now());
@@ -166,11 +156,13 @@ Result<Journal> RestoreStopped(const RunOptions& options, const RunTools& tools)
   // Once the new data is in place, only the receipt is left.
   const bool is_swapped = begun && begun->state == RunState::kSwapped;
   if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckAllIsDown(options, tools));
-  WARDEN_ASSIGN_OR_RETURN(Journal journal, Prepare(options, tools));
-  WARDEN_RETURN_IF_ERROR(Swap(journal, options.plan, tools));
-  WARDEN_RETURN_IF_ERROR(Finish(journal, tools));
+  const auto node = machine::MakeStoppedNode();
+  MemberRun member{.node = *node, .tools = tools};
+  for (const TitledStage& each : kStages) {
+    WARDEN_RETURN_IF_ERROR(RunStage(each.stage, options, member));
+  }
   ContinueBackups(options, tools);
-  return journal;
+  return member.journal;
 }
 
 }  // namespace
@@ -182,6 +174,17 @@ RunTools RestoreTools::ForSteps() const {
           .say = [&sink = progress](const std::string& line) { sink.Step(line); },
           .stop = stop,
           .progress = {}};
+}
+
+Status CheckAllIsDown(const RunOptions& options, const RunTools& tools) {
+  const PeerTools peer_tools{
+      .files = tools.files, .resolver = tools.resolver, .clock = tools.clock, .stop = tools.stop};
+  WARDEN_RETURN_IF_ERROR(CheckOldCluster(options, tools, peer_tools));
+  WARDEN_ASSIGN_OR_RETURN(const std::string down,
+                          CheckIsDown(PeerUrlsOf(options.plan, options.member),
+                                      options.plan.PlaceOf(options.member)->data_dir, peer_tools));
+  tools.say("preflight down: ok: " + down);
+  return CheckPeers(options, tools, peer_tools);
 }
 
 Result<std::string> ChooseMember(const Plan& plan, const std::string& name) {
@@ -202,9 +205,6 @@ Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Resto
 
 Status PreviewMember(const RunOptions& run, const RestoreTools& tools) {
   WARDEN_RETURN_IF_ERROR(FindBegun(tools.files, run).status());
-  if (const Status opened = tools.files.Open(run.snapshot).status(); !opened.ok()) {
-    tools.progress.Note("the run will need the snapshot: " + opened.message());
-  }
   MemberPlace place = *run.plan.PlaceOf(run.member);
   const Files::Path parent = machine::NearestDirectory(tools.files, place.data_dir.parent_path());
   // The run creates a missing parent, on the disk of the next directory.
@@ -244,16 +244,14 @@ Result<Journal> MemberRestore::Execute() {
   return journal;
 }
 
-Result<std::optional<Journal>> MemberRestore::ExecuteKubeadm(const KubeadmOptions& options,
-                                                             machine::NodeProbes& node,
-                                                             decltype(KubeadmTools::ask) ask) {
-  const Status done =
-      RunKubeadm(run_, options, {.run = tools_, .node = node, .ask = std::move(ask)});
-  if (!done.ok()) return Named(done);
+Result<Journal> MemberRestore::ExecuteKubeadm(const LocalOptions& options,
+                                              machine::NodeProbes& probes,
+                                              decltype(LocalTools::ask) ask) {
+  Result<Journal> journal =
+      RunLocally(run_, options, {.run = tools_, .probes = probes, .ask = std::move(ask)});
+  if (!journal.ok()) return Named(journal.error());
   ContinueBackups(run_, tools_);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<Journal> journals,
-                          FindJournals(tools_.files, run_.plan.PlaceOf(run_.member)->data_dir));
-  return journals.empty() ? std::nullopt : std::optional(journals.front());
+  return journal;
 }
 
 Status MemberRestore::Named(const Status& failure) const {

@@ -1,5 +1,5 @@
 // The whole restore of the member of this machine: chooses its directories, checks that the old
-// cluster is down, runs the steps of run.h or kubeadm.h, and lets the backups continue.
+// cluster is down, runs the stages, and lets the backups continue.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 #include "exporter/base/progress.h"
 #include "exporter/offsite/unpacked.h"
-#include "exporter/restore/kubeadm/kubeadm.h"
+#include "exporter/restore/local_run.h"
 #include "exporter/restore/run/plan_maker.h"
 #include "exporter/restore/run/run.h"
 
@@ -40,6 +40,7 @@ struct PlacementOptions {
   // Save the plan next to the data directory and note its risks, because no user has read it.
   bool saves_plan = false;
   bool is_preview = false;  // nothing is created or saved
+  bool notes_choice = true;  // a note says which data directory was chosen, and why
 };
 
 // Completes `run` for this machine: the directories of `run.member`, who must be in the plan, their
@@ -48,8 +49,12 @@ struct PlacementOptions {
 Status PlaceMember(RunOptions& run, const PlacementOptions& options, const RestoreTools& tools);
 
 // Reports the checks of the directories of a placed member, and changes nothing. etcd can still
-// run.
+// run, and the snapshot can be missing.
 Status PreviewMember(const RunOptions& run, const RestoreTools& tools);
+
+// Checks once that this member and the other old members are down, and that the data does not
+// belong to a source cluster that still runs.
+Status CheckAllIsDown(const RunOptions& options, const RunTools& tools);
 
 // Holds the unpacked snapshot and the lock of the data directory while it exists.
 class MemberRestore {
@@ -63,11 +68,9 @@ class MemberRestore {
   // member or another old member still runs. Also fails as the steps of run.h.
   Result<Journal> Execute();
 
-  // Restores a member that is a static pod. `ask` is called before each step that changes the node.
-  // Returns the newest journal, if there is one. Fails as RunKubeadm.
-  Result<std::optional<Journal>> ExecuteKubeadm(const KubeadmOptions& options,
-                                                machine::NodeProbes& node,
-                                                decltype(KubeadmTools::ask) ask);
+  // Restores a member that is a static pod, as RunLocally does.
+  Result<Journal> ExecuteKubeadm(const LocalOptions& options, machine::NodeProbes& probes,
+                                 decltype(LocalTools::ask) ask);
 
  private:
   MemberRestore(RunOptions run, RunTools tools) : run_(std::move(run)), tools_(std::move(tools)) {}

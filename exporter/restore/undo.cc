@@ -47,47 +47,37 @@ Result<Journal> ChooseJournal(const std::vector<Journal>& journals, const Files:
       "restore " + options.id + " is not the last restore; first undo restore " + found->id);
 }
 
-Status UndoStaticPods(Journal& journal, const UndoOptions& options, machine::NodeProbes& node,
-                      const RunTools& tools) {
-  if (!options.kubeadm.ok()) return options.kubeadm.error();
-  const auto ask = [](const std::string& /*step*/) -> Result<KubeadmAnswer> {
-    return KubeadmAnswer::kGoOn;
-  };
-  return UndoKubeadm(journal, *options.kubeadm, {.run = tools, .node = node, .ask = ask});
-}
-
-// A kill may have come when the data was back and the manifests were not: the journal says undone
-// then, and its procedure is not. Does nothing where nothing is left.
-Status EndProcedures(std::vector<Journal>& journals, const UndoOptions& options,
-                     machine::NodeProbes& node, const RunTools& tools) {
-  for (Journal& journal : journals) {
-    if (journal.state != RunState::kUndone || journal.procedure.is_null()) continue;
-    if (journal.writer_user) continue;
-    WARDEN_RETURN_IF_ERROR(UndoStaticPods(journal, options, node, tools));
-  }
-  return {};
+Status UndoOne(Journal& journal, const UndoOptions& options, const LocalTools& tools) {
+  if (journal.procedure.is_null()) return UndoLocally(journal, {}, tools);
+  WARDEN_RETURN_IF_ERROR(options.kubeadm.status());
+  return UndoLocally(journal, *options.kubeadm, tools);
 }
 
 }  // namespace
 
 Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes& node,
                                 const RestoreTools& tools) {
-  const RunTools steps = tools.ForSteps();
+  const LocalTools steps{.run = tools.ForSteps(), .probes = node};
   WARDEN_ASSIGN_OR_RETURN(const Files::Path data_dir, FindDataDir(tools.files, options));
   if (options.is_preview) {
     WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(tools.files, data_dir));
     WARDEN_ASSIGN_OR_RETURN(Journal journal, ChooseJournal(journals, data_dir, options));
     WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
     WARDEN_RETURN_IF_ERROR(CheckOldIsKept(tools.files, journal));
-    return journal;
+    const Status writable = CheckCanTakeBack(tools.files, journal);
+    if (writable.ok()) return journal;
+    return Status(Code::kPermissionDenied,
+                  "the old data cannot be put back: " + writable.message());
   }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(tools.files, data_dir));
   WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(tools.files, data_dir));
-  WARDEN_RETURN_IF_ERROR(EndProcedures(journals, options, node, steps));
+  // A kill can have come when the old data was back and the node was still stopped.
+  for (Journal& journal : journals) {
+    if (journal.state != RunState::kUndone || journal.writer_user) continue;
+    WARDEN_RETURN_IF_ERROR(UndoOne(journal, options, steps));
+  }
   WARDEN_ASSIGN_OR_RETURN(Journal journal, ChooseJournal(journals, data_dir, options));
-  WARDEN_RETURN_IF_ERROR(journal.procedure.is_null()
-                             ? Undo(journal, steps)
-                             : UndoStaticPods(journal, options, node, steps));
+  WARDEN_RETURN_IF_ERROR(UndoOne(journal, options, steps));
   return journal;
 }
 

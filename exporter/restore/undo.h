@@ -5,7 +5,6 @@
 #include <string>
 
 #include "exporter/machine/probes.h"
-#include "exporter/restore/kubeadm/kubeadm.h"
 #include "exporter/restore/member_restore.h"
 
 namespace warden::restore {
@@ -15,13 +14,14 @@ struct UndoOptions {
   std::optional<Files::Path> data_dir = {};
   std::string id = {};  // the restore that must be the last; empty: any
   // A failure here matters only if a restore of static pods must be undone.
-  Result<KubeadmOptions> kubeadm = KubeadmOptions();
-  bool is_preview = false;  // the restore is only found, and its old data looked for
+  Result<LocalOptions> kubeadm = LocalOptions();
+  bool is_preview = false;  // only finds the restore, and checks its old data and directories
 };
 
 // Returns the journal of the restore that was undone. Also completes an interrupted undo of static
 // pods. kNotFound: no restore can be undone. kFailedPrecondition: the options name another
-// directory or an earlier restore. Also fails as Undo and UndoKubeadm.
+// directory or an earlier restore. kPermissionDenied: the preview cannot write into a directory.
+// Also fails as UndoLocally.
 Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes& node,
                                 const RestoreTools& tools);
 

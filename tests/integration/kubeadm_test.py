@@ -267,6 +267,8 @@ class Kubeadm(RestoreTest):
         self.assertEqual((0, ""), (described.returncode, described.stderr))
         for node in nodes.all:
             self.assertIn(f"node of {node.name} ({node.member.peer_url}):\n", described.stdout)
+        self.assertIn("  4. swap: rename the old data, and move the new data", described.stdout)
+        self.assertIn("which needs 2 of 3 members", described.stdout)
         wrong = first.command(f"--plan={plan}", "--yes")
         wrong[wrong.index("--member=etcd-1")] = "--member=etcd-2"
         words = 'etcd.yaml belongs to member "etcd-1", not to "etcd-2"'

@@ -197,6 +197,7 @@ warden_test(restore_test
           restore/run/plan_test.cc restore/run/plan_text_test.cc restore/run/preflight_test.cc
           restore/run/resume_test.cc restore/run/run_test.cc restore/run/succession_test.cc
           restore/run/tool_test.cc restore/member_restore_test.cc restore/planner_test.cc
+          restore/stages_test.cc
   DEPENDS warden_restore warden_test_databases)
 
 warden_test(drill_test

@@ -66,14 +66,19 @@ struct Journal {
   std::optional<WallTime> ended;
   Json verification;  // as ToJson(DirectoryVerification); null before
   std::string error;  // of the last try, if it failed
-  // Steps around the swap that were made, for the static-pod procedure (kubeadm.h): their names, in
-  // order, and what each needs to be undone.
+  // The record of the node, if it needs one, with the notes of the stages (stages.h).
   Json procedure;
 
   // Another user who owns the file of the journal, and so may have written it; not in the file.
   std::optional<std::uint32_t> writer_user = {};
 
   bool ended_well() const { return state == RunState::kDone; }
+  bool is_swapped() const { return state == RunState::kSwapped || state == RunState::kDone; }
+  // Whether the data directory may not have the old data. An undo before the swap has no moves.
+  bool has_moved_data() const {
+    return state == RunState::kSwapping || is_swapped() ||
+           (state == RunState::kUndoing && !moves.empty());
+  }
   // Whether neither a run nor an undo has anything left to do.
   bool is_over() const { return state == RunState::kDone || state == RunState::kUndone; }
   void ListFields(RecordFields& fields);

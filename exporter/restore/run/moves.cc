@@ -227,6 +227,15 @@ std::set<Path> KeptIn(const Journal& journal) {
   return kept;
 }
 
+std::vector<Path> DatabasesOf(const Journal& journal) {
+  std::vector<Path> databases = {datadir::DatabaseIn(journal.data_dir)};
+  for (const Move& move : journal.moves) {
+    if (move.from == journal.data_dir) databases.push_back(datadir::DatabaseIn(move.to));
+    if (move.from == journal.data_dir / "member") databases.push_back(move.to / "snap" / "db");
+  }
+  return databases;
+}
+
 Status MakeMoves(Files& files, Journal& journal) {
   while (journal.moved < journal.moves.size()) {
     const Move& next = journal.moves[journal.moved];
@@ -297,6 +306,38 @@ Status TakeBackMoves(Files& files, Journal& journal) {
     }
     --journal.moved;
     WARDEN_RETURN_IF_ERROR(SaveJournal(files, journal));
+  }
+  return {};
+}
+
+Status CheckCanTakeBack(Files& files, const Journal& journal) {
+  std::set<Path> directories = {JournalPath(journal).parent_path()};
+  for (const Move& move : std::span(journal.moves).first(journal.moved)) {
+    directories.insert(UsualPathOf(journal, move).parent_path());
+    // A file that is immutable cannot even be given to its owner.
+    const Result<FileOwner> owner = files.Owner(move.to);
+    if (owner.ok()) WARDEN_RETURN_IF_ERROR(files.ChangeOwner(move.to, *owner));
+  }
+  for (const Path& directory : directories) {
+    const Path probe = directory / ProbeName(journal.data_dir);
+    const Status created = files.Create(probe).status();
+    if (created.code() == Code::kNotFound) continue;  // the undo makes the directory
+    if (created.code() != Code::kAlreadyExists) WARDEN_RETURN_IF_ERROR(created);
+    WARDEN_RETURN_IF_ERROR(files.Remove(probe));
+  }
+  return {};
+}
+
+Status ForgetMovesTakenBack(Files& files, Journal& journal) {
+  if (journal.state == RunState::kUndoing && journal.moved > 0) {
+    const Move& last = journal.moves[journal.moved - 1];
+    WARDEN_ASSIGN_OR_RETURN(const bool is_made, Exists(files, last.to));
+    if (!is_made) --journal.moved;
+  }
+  // MakeMoves lists the old files again, which an etcd can have changed meanwhile.
+  for (const Move& move : std::span(journal.moves).subspan(journal.moved)) {
+    std::erase_if(journal.old_files,
+                  [&](const std::string& file) { return datadir::IsWithin(file, move.to); });
   }
   return {};
 }

@@ -32,6 +32,10 @@ const Files::Path& OwnPathOf(const Journal& journal, const Move& move);
 // Returns the directories that have the old data after all renames.
 std::set<Files::Path> KeptIn(const Journal& journal);
 
+// Returns every database that an etcd of the member can lock: the database in place, and the old
+// database, on which an etcd that was started at the wrong moment continues to run.
+std::vector<Files::Path> DatabasesOf(const Journal& journal);
+
 // Makes those that are left; each is durable, and in the journal, before the next begins. After a
 // failure or a crash, the same call goes on.
 Status MakeMoves(Files& files, Journal& journal);
@@ -52,5 +56,12 @@ Status AdoptLog(Files& files, Journal& journal);
 // Takes back those that were made, the last first. Likewise. New data that is not there any more is
 // no reason to stay with it.
 Status TakeBackMoves(Files& files, Journal& journal);
+
+// Checks that the directories allow the renames of an undo, and changes nothing.
+Status CheckCanTakeBack(Files& files, const Journal& journal);
+
+// Call it before MakeMoves repeats renames that were taken back. Changes the journal and does not
+// save it.
+Status ForgetMovesTakenBack(Files& files, Journal& journal);
 
 }  // namespace warden::restore

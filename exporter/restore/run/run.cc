@@ -372,4 +372,20 @@ Status Undo(Journal& journal, const RunTools& tools) {
   return SaveState(files, journal, RunState::kUndone);
 }
 
+Status Redo(Journal& journal, const RunTools& tools) {
+  Files& files = tools.files;
+  WARDEN_RETURN_IF_ERROR(
+      CheckIsDown(journal.peer_urls, journal.data_dir, PeerToolsOf(tools)).status());
+  WARDEN_RETURN_IF_ERROR(ForgetMovesTakenBack(files, journal));
+  WARDEN_RETURN_IF_ERROR(SaveState(files, journal, RunState::kSwapping));
+  tools.say("putting the restored data back into " + journal.data_dir.string());
+  WARDEN_RETURN_IF_ERROR(MakeMoves(files, journal));
+  if (journal.owner_before) {
+    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, files.Owner(journal.data_dir / "member"));
+    WARDEN_RETURN_IF_ERROR(files.ChangeOwner(journal.data_dir, owner));
+  }
+  WARDEN_RETURN_IF_ERROR(CheckNobodyRunsAside(files, journal));
+  return SaveState(files, journal, RunState::kSwapped);
+}
+
 }  // namespace warden::restore

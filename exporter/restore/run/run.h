@@ -74,4 +74,8 @@ Status Finish(Journal& journal, const RunTools& tools);
 // be down, as for Swap.
 Status Undo(Journal& journal, const RunTools& tools);
 
+// Takes back an undo that followed the swap, from any state of this undo. The restored data returns
+// with all that etcd has written into it, and the journal says kSwapped. etcd must be down.
+Status Redo(Journal& journal, const RunTools& tools);
+
 }  // namespace warden::restore

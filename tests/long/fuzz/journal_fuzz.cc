@@ -7,8 +7,9 @@
 #include <string_view>
 
 #include "exporter/base/record_store.h"
-#include "exporter/restore/kubeadm/procedure.h"
+#include "exporter/machine/control_plane.h"
 #include "exporter/restore/run/journal.h"
+#include "exporter/restore/stages.h"
 #include "exporter/upkeep/replace_journal.h"
 
 namespace {
@@ -28,6 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   CheckCanBeWritten<warden::restore::Journal>(text);
   CheckCanBeWritten<warden::upkeep::ReplaceJournal>(text);
-  CheckCanBeWritten<warden::restore::KubeadmProcedure>(text);
+  CheckCanBeWritten<warden::machine::ControlPlane>(text);
+  CheckCanBeWritten<warden::restore::RunNotes>(text);
   return 0;
 }

@@ -105,6 +105,18 @@ TEST_F(MemberRestoreTest, ThePreviewOfAnUndoLooksForTheOldData) {
   EXPECT_EQ(refused.message(), UndoLast({.data_dir = kDataDir}).status().message());
 }
 
+TEST_F(MemberRestoreTest, ThePreviewOfAnUndoTriesTheDirectories) {
+  AddOldData();
+  ASSERT_TRUE(Restore(Options()).ok());
+  testing::FaultyFiles read_only(disk_, Code::kUnknown);
+  read_only.FailWhere([](testing::FileOperation operation, const Files::Path& /*path*/) {
+    return operation == testing::FileOperation::kCreate;
+  });
+  const auto refused = UndoLastRestore({.data_dir = kDataDir, .is_preview = true}, node_,
+                                       {read_only, real_clock_, resolver_, progress_});
+  EXPECT_EQ(refused.status().code(), Code::kPermissionDenied);
+}
+
 TEST_F(MemberRestoreTest, AnUndoIsRefusedIfTheOldDirectoryHasLostAFile) {
   for (const char* part : {"member/snap/db", "member/snap/1.snap", "member/wal", "member"}) {
     ASSERT_TRUE(disk_.RemoveTree(kDataDir.parent_path()).ok());
@@ -142,7 +154,7 @@ class StaticPodRestoreTest : public KubeadmNodeTest {
 };
 
 TEST_F(StaticPodRestoreTest, IsContinuedAndUndoneOnlyWithItsManifests) {
-  options.until = KubeadmStep::kStopped;
+  options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
   const Status refused = MemberRestore::Prepare(run_, {}, tools_)->Execute().status();
   EXPECT_NE(refused.message().find("was begun with --kubeadm"), std::string::npos)

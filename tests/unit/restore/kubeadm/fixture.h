@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "exporter/backup/manifest.h"
-#include "exporter/restore/kubeadm/kubeadm.h"
+#include "exporter/machine/control_plane.h"
+#include "exporter/restore/local_run.h"
 #include "exporter/restore/run/moves.h"
 #include "tests/unit/restore/kubeadm/manifests.h"
 #include "tests/unit/restore/kubeadm/node.h"
@@ -26,17 +27,16 @@ class KubeadmNodeTest : public ::testing::Test {
   // One process after the other, so each call is one.
   Status Run() {
     said.clear();
-    return RunKubeadm(RunOptions{.plan = plan,
-                                 .member = "cp-1",
-                                 .snapshot = "/snapshot.db",
-                                 .tool = {},
-                                 .owner = {},
-                                 .ignored = {}},
-                      options, Tools());
+    return RunLocally(OptionsOfRun(), options, Tools()).status();
   }
+  RunOptions OptionsOfRun() const {
+    return {.plan = plan, .member = "cp-1", .snapshot = "/snapshot.db"};
+  }
+  RunNotes Notes() { return RunNotes::Of(NewestJournal()); }
+  Files::Path Holding() { return machine::ParseControlPlane(NewestJournal().procedure)->holding; }
   Status UndoNewest() {
     Journal journal = NewestJournal();
-    return UndoKubeadm(journal, options, Tools());
+    return UndoLocally(journal, options, Tools());
   }
   Journal NewestJournal() {
     const auto journals = FindJournals(disk, "/var/lib/etcd");
@@ -61,19 +61,19 @@ class KubeadmNodeTest : public ::testing::Test {
         said, [&](const std::string& line) { return line.find(part) != std::string::npos; });
   }
 
-  KubeadmTools Tools() {
+  LocalTools Tools() {
     return {.run = {.files = files,
                     .clock = clock,
                     .resolver = resolver,
                     .say = [this](const std::string& line) { said.push_back(line); },
                     .stop = stop.get_token(),
                     .progress = nullptr},
-            .node = node,
-            .ask = [this](const std::string& question) -> Result<KubeadmAnswer> {
+            .probes = node,
+            .ask = [this](const std::string& question) -> Result<OperatorAnswer> {
               asked.push_back(question);
               if (on_ask) on_ask();
               if (stop.stop_requested()) return Status(Code::kCancelled, "stopped");
-              return question.starts_with(answered) ? answer : KubeadmAnswer::kGoOn;
+              return question.starts_with(answered) ? answer : OperatorAnswer::kContinue;
             },
             .steps = {.prepare = prepare, .swap = swap}};
   }
@@ -119,12 +119,12 @@ class KubeadmNodeTest : public ::testing::Test {
   testing::NoResolver resolver;
   FakeNode node{disk, clock};
   Plan plan = ThreeNodePlan();
-  KubeadmOptions options;
+  LocalOptions options;
   std::stop_source stop;
   std::vector<std::string> said;
   std::vector<std::string> asked;
   std::string answered = "(nothing)";  // how the step begins that is answered otherwise
-  KubeadmAnswer answer = KubeadmAnswer::kGoOn;
+  OperatorAnswer answer = OperatorAnswer::kContinue;
   std::function<void()> on_ask;
   std::function<Result<Journal>(const RunOptions&, const RunTools&)> prepare =
       [this](const RunOptions& run, const RunTools& tools) { return PrepareOneWord(run, tools); };

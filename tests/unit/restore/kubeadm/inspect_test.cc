@@ -1,5 +1,5 @@
 // What of a node's manifests keeps the procedure from being begun, and what is only remarked.
-#include "exporter/restore/kubeadm/inspect.h"
+#include "exporter/machine/control_plane.h"
 
 #include <gtest/gtest.h>
 
@@ -14,8 +14,12 @@ namespace {
 
 class KubeadmInspect : public KubeadmNodeTest {
  protected:
-  Result<KubeadmNode> Inspect(const std::string& holding = "") {
-    return InspectNode(files, plan, "cp-1", options.node, holding);
+  Result<machine::InspectedPods> Inspect(const std::string& holding = "") {
+    const MemberPlace& place = plan.places.front();
+    return machine::InspectPods(files,
+                                {place.name, place.data_dir, place.wal_dir, plan.target,
+                                 plan.cluster.members, plan.InitialCluster()},
+                                options.manifests, holding);
   }
   std::string Problem() { return Inspect().status().message(); }
   void Etcd(const std::string& manifest) { node.Write(kManifests / "etcd.yaml", manifest); }
@@ -25,7 +29,7 @@ TEST_F(KubeadmInspect, KnowsThePodsAndWhereTheyListen) {
   const auto found = Inspect();
   ASSERT_TRUE(found.ok()) << found.status().message();
   EXPECT_EQ(found->remarks, std::vector<std::string>());
-  const KubeadmProcedure& procedure = found->procedure;
+  const machine::ControlPlane& procedure = found->control_plane;
   ASSERT_EQ(procedure.pods.size(), 4U);
   EXPECT_EQ(procedure.etcd().name, "etcd");
   EXPECT_EQ(procedure.client_url, "https://127.0.0.1:2379");
@@ -120,19 +124,15 @@ TEST_F(KubeadmInspect, NamesCopiesThatWouldBeStarted) {
 }
 
 TEST_F(KubeadmInspect, TheHoldingDirectoryIsNoPlaceForTheKubelet) {
-  for (const char* parent : {"/etc/kubernetes/manifests", "/etc/kubernetes/manifests/held"}) {
-    options.node.holding_parent = parent;
-    EXPECT_EQ(Problem(),
-              "the directory for the moved manifests must not be in /etc/kubernetes/manifests, "
-              "where the kubelet would start them");
-  }
+  options.manifests = "/";
+  EXPECT_TRUE(Problem().starts_with("the directory for the moved manifests must not be in /,"));
 }
 
 TEST_F(KubeadmInspect, FindsManifestsThatAnEarlierRunMovedAside) {
   ASSERT_TRUE(disk.MakeDirectories("/held").ok());
   ASSERT_TRUE(disk.Rename(kManifests / "etcd.yaml", "/held/etcd.yaml").ok());
   EXPECT_EQ(Problem(), "the manifest is missing: /etc/kubernetes/manifests/etcd.yaml");
-  EXPECT_EQ(Inspect("/held")->procedure.pods.size(), 4U);
+  EXPECT_EQ(Inspect("/held")->control_plane.pods.size(), 4U);
 }
 
 TEST_F(KubeadmInspect, SaysWhatCannotBeRead) {
@@ -141,8 +141,6 @@ TEST_F(KubeadmInspect, SaysWhatCannotBeRead) {
   Etcd(EtcdManifest());
   node.Write(kManifests / "kube-scheduler.yaml", "kind: [\n");
   EXPECT_TRUE(Problem().starts_with("/etc/kubernetes/manifests/kube-scheduler.yaml:"));
-  plan.places.clear();
-  EXPECT_EQ(Problem(), "the plan has no member \"cp-1\"");
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // The static-pod procedure on a node in memory: what the kubelet sees of it, in which order, and
 // what it waits for.
-#include "exporter/restore/kubeadm/kubeadm.h"
+#include "exporter/restore/local_run.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "exporter/restore/kubeadm/procedure.h"
 #include "tests/unit/restore/kubeadm/fixture.h"
 
 namespace warden::restore {
@@ -36,35 +35,34 @@ TEST_F(Kubeadm, StopsEverythingThatWritesFirstAndStartsItLast) {
 
 TEST_F(Kubeadm, TheJournalTellsTheStepsThatWereMade) {
   ASSERT_TRUE(Run().ok());
-  const auto procedure = ParseProcedure(NewestJournal().procedure);
-  ASSERT_TRUE(procedure.ok());
+  const RunNotes notes = Notes();
   Events steps;
-  for (const KubeadmProcedure::Made& made : procedure->steps) steps.push_back(made.step);
+  for (const RunNotes::Step& made : notes.steps) steps.push_back(made.step);
   EXPECT_EQ(steps, (Events{"stopped", "peers down", "swapped", "etcd started", "etcd healthy",
                            "control plane started"}));
-  EXPECT_EQ(procedure->seen_down.size(), 3U);
+  EXPECT_EQ(notes.seen_down.size(), 3U);
 }
 
 TEST_F(Kubeadm, EndsAfterTheStepThatWasAskedForAndGoesOnWithTheNextCall) {
   node.events.clear();
-  const std::pair<KubeadmStep, std::size_t> steps[] = {
-      {KubeadmStep::kStopped, 4}, {KubeadmStep::kSwapped, 4}, {KubeadmStep::kEtcd, 5}};
+  const std::pair<Stage, std::size_t> steps[] = {
+      {Stage::kStopping, 4}, {Stage::kSwapping, 4}, {Stage::kStarting, 5}};
   for (const auto& [until, events] : steps) {
     for (int repeated = 0; repeated < 2; ++repeated) {
       options.until = until;
       EXPECT_TRUE(Run().ok());
-      EXPECT_TRUE(Said("stops here, after step \"" + std::string(KubeadmStepName(until)) + "\""))
+      EXPECT_TRUE(Said("stops here, after step \"" + std::string(UntilName(until)) + "\""))
           << events;
       EXPECT_EQ(node.events, Events(kForward.begin(), kForward.begin() + events));
-      EXPECT_EQ(node.Read(kDatabase), until == KubeadmStep::kStopped ? "old" : "new");
+      EXPECT_EQ(node.Read(kDatabase), until == Stage::kStopping ? "old" : "new");
     }
   }
   options.until.reset();
   EXPECT_TRUE(Run().ok());
   EXPECT_EQ(node.events, kForward);
   ExpectAllRunOn("new");
-  EXPECT_EQ(ParseKubeadmStep("done"), std::nullopt);
-  EXPECT_EQ(ParseKubeadmStep("etcd"), KubeadmStep::kEtcd);
+  EXPECT_EQ(ParseUntil("done"), std::nullopt);
+  EXPECT_EQ(ParseUntil("etcd"), Stage::kStarting);
 }
 
 TEST_F(Kubeadm, SaysHowFarItIsWhereItIsAskedToEndBefore) {
@@ -81,11 +79,11 @@ TEST_F(Kubeadm, SaysHowFarItIsWhereItIsAskedToEndBefore) {
       "needs a quorum of started members, and then starts the control plane" +
       goes_back;
   const struct {
-    KubeadmStep first, then;
+    Stage first, then;
     std::string where;
-  } cases[] = {{KubeadmStep::kSwapped, KubeadmStep::kStopped, swapped},
-               {KubeadmStep::kEtcd, KubeadmStep::kStopped, started},
-               {KubeadmStep::kEtcd, KubeadmStep::kSwapped, started}};
+  } cases[] = {{Stage::kSwapping, Stage::kStopping, swapped},
+               {Stage::kStarting, Stage::kStopping, started},
+               {Stage::kStarting, Stage::kSwapping, started}};
   for (const auto& [first, then, where] : cases) {
     options.until = first;
     ASSERT_TRUE(Run().ok());
@@ -93,9 +91,9 @@ TEST_F(Kubeadm, SaysHowFarItIsWhereItIsAskedToEndBefore) {
     node.events.clear();
     options.until = then;
     EXPECT_TRUE(Run().ok());
-    EXPECT_EQ(said, Events{"nothing was changed: restore " + NewestJournal().id +
-                           " is already past step \"" + std::string(KubeadmStepName(then)) + "\"" +
-                           where});
+    EXPECT_EQ(said,
+              Events{"nothing was changed: restore " + NewestJournal().id +
+                     " is already past step \"" + std::string(UntilName(then)) + "\"" + where});
     EXPECT_EQ(node.events, Events{});
     ASSERT_TRUE(UndoNewest().ok());
     ExpectAllRunOn("old");
@@ -119,36 +117,24 @@ TEST_F(Kubeadm, ANodeWithoutAControlPlaneHasOnlyItsEtcd) {
   EXPECT_EQ(node.events, (Events{"stop etcd", "start etcd on new"}));
 }
 
-TEST(KubeadmDescription, NamesEveryNodeAndEveryStep) {
-  const std::vector<std::string> lines = DescribeKubeadm(ThreeNodePlan(), {});
-  EXPECT_EQ(lines.size(), 3U + 3 * 9);
-  EXPECT_EQ(lines.at(4), "node of cp-1 (https://127.0.0.1:1):");
-  EXPECT_EQ(lines.at(8), "  4. swap: rename the old data, and move the new data to /var/lib/etcd");
-  EXPECT_NE(lines.at(7).find("cp-2, cp-3"), std::string::npos);
-  EXPECT_NE(lines.at(9).find("2 of 3 members"), std::string::npos);
+TEST_F(Kubeadm, TheReceiptKeepsTheFieldsOfItsProcedure) {
+  ASSERT_TRUE(Run().ok());
+  const Json procedure = NewestJournal().procedure;
+  for (const char* key : {"kind", "manifests", "holding", "pods", "client_url", "peer_url"}) {
+    Json broken = procedure;
+    EXPECT_EQ(broken.erase(key), 1U) << key;
+    EXPECT_FALSE(machine::ParseControlPlane(broken).ok()) << key;
+  }
+  for (const char* key : {"seen_down", "peers_stopped", "steps"}) {
+    EXPECT_TRUE(procedure.contains(key)) << key;
+  }
+  EXPECT_FALSE(machine::ParseControlPlane(Json()).ok());
+  EXPECT_FALSE(machine::ParseControlPlane(Json::array()).ok());
 }
 
-TEST(KubeadmProcedure, IsTheSameAfterTheJournal) {
-  KubeadmProcedure procedure;
-  procedure.manifests = "/m";
-  procedure.holding = "/h";
-  procedure.pods = {{.name = "etcd", .file = "etcd.yaml", .addresses = {"a:1"}},
-                    {.name = "b", .file = "b.yaml", .addresses = {}}};
-  procedure.client_url = "http://c:1";
-  procedure.peer_url = "http://p:1";
-  procedure.seen_down = {"http://x:1"};
-  procedure.peers_stopped = true;
-  procedure.steps = {{.step = "stopped", .at = WallTime(Seconds(1'795'428'900))}};
-  const auto parsed = ParseProcedure(ToJson(procedure));
-  ASSERT_TRUE(parsed.ok()) << parsed.status().message();
-  EXPECT_EQ(*parsed, procedure);
-  for (const char* key : {"kind", "manifests", "holding", "pods", "client_url", "steps"}) {
-    Json broken = ToJson(procedure);
-    broken.erase(key);
-    EXPECT_FALSE(ParseProcedure(broken).ok()) << key;
-  }
-  EXPECT_FALSE(ParseProcedure(Json()).ok());
-  EXPECT_FALSE(ParseProcedure(Json::array()).ok());
+TEST_F(Kubeadm, NeedsAMemberOfThePlan) {
+  plan.places.clear();
+  EXPECT_EQ(Run().message(), "the plan has no member \"cp-1\"");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What counts as a peer of the old cluster that is down, and what is waited for.
-#include "exporter/restore/kubeadm/peers.h"
+#include "exporter/restore/peers.h"
 
 #include <gtest/gtest.h>
 
@@ -86,21 +86,19 @@ TEST_F(KubeadmPeersDown, APeerThatStaysUpEndsTheRunAndAllIsAsBefore) {
 }
 
 TEST_F(KubeadmPeersDown, OneThatIsSilentCountsAsDownOnlyAfterAWhileAndIsToldAsThat) {
-  EXPECT_LT(RunUpToTheSwap(), KubeadmPeers::kSilence);
+  EXPECT_LT(RunUpToTheSwap(), Peers::kSilence);
   EXPECT_TRUE(Said("  cp-2 (https://127.0.0.1:2) is down"));
   ASSERT_TRUE(UndoNewest().ok());
   node.silent = {kSecond};
-  EXPECT_GE(RunUpToTheSwap(), KubeadmPeers::kSilence);
+  EXPECT_GE(RunUpToTheSwap(), Peers::kSilence);
   EXPECT_FALSE(Said("cp-2 (https://127.0.0.1:2) is down"));
   EXPECT_TRUE(
       Said("these members may still run: cp-2 (https://127.0.0.1:2), which does not answer; stop"));
   EXPECT_TRUE(
       Said("  cp-2 (https://127.0.0.1:2) has not answered for 15s, and counts as down: make sure "
            "that it is stopped and does not start again"));
-  const auto procedure = ParseProcedure(NewestJournal().procedure);
-  ASSERT_TRUE(procedure.ok());
-  EXPECT_EQ(std::ranges::count(procedure->steps, "cp-2 (https://127.0.0.1:2) does not answer",
-                               &KubeadmProcedure::Made::step),
+  EXPECT_EQ(std::ranges::count(Notes().steps, "cp-2 (https://127.0.0.1:2) does not answer",
+                               &RunNotes::Step::step),
             1);
 }
 
@@ -128,7 +126,7 @@ TEST_F(KubeadmPeersDown, SilenceIsCountedAnewAfterAnythingElse) {
         node.failures[kSecond] = lookup;
       }
     };
-    EXPECT_GE(RunUpToTheSwap(), Seconds(12) + KubeadmPeers::kSilence) << answers;
+    EXPECT_GE(RunUpToTheSwap(), Seconds(12) + Peers::kSilence) << answers;
     EXPECT_TRUE(silent_again);
     node.on_wait = nullptr;
     ASSERT_TRUE(UndoNewest().ok());
@@ -143,7 +141,7 @@ TEST_F(KubeadmPeersDown, OfThoseThatAreSilentOneIsAskedInEachLook) {
         node.asked, [&](const std::string& address) { return node.silent.contains(address); })));
     node.asked.clear();
   };
-  options.until = KubeadmStep::kSwapped;
+  options.until = Stage::kSwapping;
   RunUpToTheSwap();
   ASSERT_GT(in_each_look.size(), 60U);
   EXPECT_EQ(in_each_look.front(), 3);
@@ -182,9 +180,9 @@ TEST_F(KubeadmPeersDown, OneThatCannotBeAskedAtAllIsNotWaitedFor) {
 }
 
 TEST_F(KubeadmPeersDown, WhatOneRunHasSeenIsNothingForTheNext) {
-  options.until = KubeadmStep::kStopped;
+  options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
-  ASSERT_EQ(ParseProcedure(NewestJournal().procedure)->seen_down.size(), 3U);
+  ASSERT_EQ(Notes().seen_down.size(), 3U);
   LetThemComeUp();
   options.until.reset();
   EXPECT_EQ(Run().code(), Code::kDeadlineExceeded);
@@ -194,9 +192,9 @@ TEST_F(KubeadmPeersDown, WhatOneRunHasSeenIsNothingForTheNext) {
 TEST_F(KubeadmPeersDown, WhatSomebodyHasSaidForOneRunIsNothingForTheNext) {
   options.peers_stopped = true;
   answered = "swap";
-  answer = KubeadmAnswer::kLeave;
+  answer = OperatorAnswer::kLeave;
   ASSERT_EQ(Run().code(), Code::kAborted);
-  ASSERT_TRUE(ParseProcedure(NewestJournal().procedure)->peers_stopped);
+  ASSERT_TRUE(Notes().peers_stopped);
   LetThemComeUp();
   options.peers_stopped = false;
   answered = "(nothing)";
@@ -206,12 +204,12 @@ TEST_F(KubeadmPeersDown, WhatSomebodyHasSaidForOneRunIsNothingForTheNext) {
 
 // The new members that were started since then are up, and that is as it should be.
 TEST_F(KubeadmPeersDown, BehindTheSwapNobodyLooksAgain) {
-  options.until = KubeadmStep::kSwapped;
+  options.until = Stage::kSwapping;
   ASSERT_TRUE(Run().ok());
   LetThemComeUp();
   options.until.reset();
   EXPECT_TRUE(Run().ok());
-  EXPECT_EQ(ParseProcedure(NewestJournal().procedure)->seen_down.size(), 3U);
+  EXPECT_EQ(Notes().seen_down.size(), 3U);
   ExpectAllRunOn("new");
 }
 

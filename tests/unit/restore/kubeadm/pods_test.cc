@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/restore/kubeadm/node_run.h"
+#include "exporter/restore/run/moves.h"
 #include "tests/unit/restore/kubeadm/fixture.h"
 
 namespace warden::restore {
@@ -189,7 +189,7 @@ TEST(KubeadmDatabases, AreTheOneInPlaceAndTheOneThatWasMovedAside) {
 TEST_F(KubeadmPodsStop, AManifestThatSomebodyPutsBackMeanwhileEndsTheRunBeforeTheSwap) {
   on_ask = [&] {
     if (!asked.back().starts_with("swap")) return;
-    const auto holding = ParseProcedure(NewestJournal().procedure)->holding;
+    const auto holding = Holding();
     ASSERT_TRUE(disk.Rename(holding / "etcd.yaml", kManifests / "etcd.yaml").ok());
   };
   WatchLocks({});

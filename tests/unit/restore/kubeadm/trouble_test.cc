@@ -96,7 +96,7 @@ TEST(KubeadmTrouble, UndoGoesBackFromWhereverTheRunWasKilled) {
 
 // From wherever the run had come to. Returns how many calls an undo makes, and how many times all
 // was undone but for the manifests.
-std::pair<int, int> KillTheUndoEverywhere(std::optional<KubeadmStep> until, bool runs_again) {
+std::pair<int, int> KillTheUndoEverywhere(std::optional<Stage> until, bool runs_again) {
   int held = 0;
   for (int n = 1;; ++n) {
     SCOPED_TRACE(n);
@@ -110,7 +110,7 @@ std::pair<int, int> KillTheUndoEverywhere(std::optional<KubeadmStep> until, bool
     attempt.files.FailNever();
     EXPECT_NE(status.ok(), killed);
     const Journal journal = attempt.NewestJournal();
-    if (journal.state == RunState::kUndone && HoldsManifests(attempt.disk, journal)) ++held;
+    if (journal.state == RunState::kUndone && attempt.disk.List(kManifests)->size() < 4) ++held;
     if (runs_again && killed && journal.state != RunState::kDone) {
       EXPECT_TRUE(attempt.Run().ok());
       attempt.ExpectAllRunOn("new");
@@ -128,10 +128,10 @@ TEST(KubeadmTrouble, AnUndoThatWasKilledGoesOn) {
     const auto [calls, held] = KillTheUndoEverywhere(std::nullopt, runs_again);
     EXPECT_GT(calls, 50);
     EXPECT_GT(held, 8);
-    EXPECT_GT(KillTheUndoEverywhere(KubeadmStep::kSwapped, runs_again).first, 50);
-    EXPECT_GT(KillTheUndoEverywhere(KubeadmStep::kEtcd, runs_again).first, 50);
+    EXPECT_GT(KillTheUndoEverywhere(Stage::kSwapping, runs_again).first, 50);
+    EXPECT_GT(KillTheUndoEverywhere(Stage::kStarting, runs_again).first, 50);
     // Before the swap, the manifests come first.
-    const auto [early, never] = KillTheUndoEverywhere(KubeadmStep::kStopped, runs_again);
+    const auto [early, never] = KillTheUndoEverywhere(Stage::kStopping, runs_again);
     EXPECT_GT(early, 20);
     EXPECT_EQ(never, 0);
   }
@@ -153,16 +153,14 @@ TEST(KubeadmTrouble, AnyCallThatFailsIsUndoneOrWasBeforeOrAfterEverything) {
       attempt.ExpectAllRunOn("new");
       continue;
     }
-    const bool is_done = status.message().starts_with("everything runs on the new data");
     if (status.message().starts_with("etcd has served the new data")) {
       ++served;
-      EXPECT_TRUE(attempt.Run().ok());
-      attempt.ExpectAllRunOn("new");
+      attempt.ExpectRunToTheEnd();
       continue;
     }
     const bool is_undone = status.message().ends_with("; all changes were undone");
     undone += is_undone ? 1 : 0;
-    if (!is_done) attempt.ExpectAllRunOn("old");
+    attempt.ExpectAllRunOn("old");
     attempt.ExpectRunToTheEnd();
   }
   EXPECT_GT(undone, 50);

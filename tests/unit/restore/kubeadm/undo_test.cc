@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "exporter/restore/kubeadm/procedure.h"
 #include "tests/unit/restore/kubeadm/fixture.h"
 
 namespace warden::restore {
@@ -18,7 +17,7 @@ class KubeadmUndo : public KubeadmNodeTest {
   // How a failure ends before a run that stands after "stopped" has gone on.
   std::string StoppedSince() {
     const std::string id = NewestJournal().id;
-    const std::string holding = " is in " + options.node.HoldingOf(id).string();
+    const std::string holding = " is in " + Holding().string();
     return "; the state of restore " + id + " is: etcd.yaml" + holding + ", kube-apiserver.yaml" +
            holding + ", kube-controller-manager.yaml" + holding + ", kube-scheduler.yaml" +
            holding +
@@ -91,10 +90,10 @@ TEST_F(KubeadmUndo, AStopAtAnyWaitIsUndoneUntilEtcdHasServed) {
 TEST_F(KubeadmUndo, SomebodyMayLeaveItOrHaveItUndoneBeforeEveryStep) {
   for (const char* step : {"prepare", "stop", "swap", "start etcd", "start kube-apiserver"}) {
     answered = step;
-    answer = KubeadmAnswer::kUndo;
+    answer = OperatorAnswer::kUndo;
     EXPECT_EQ(Run().code(), Code::kAborted) << step;
     ExpectAllRunOn("old");
-    answer = KubeadmAnswer::kLeave;
+    answer = OperatorAnswer::kLeave;
     const Status left = Run();
     EXPECT_EQ(left.code(), Code::kAborted);
     EXPECT_TRUE(left.message().starts_with("stopped before this step: " + std::string(step)));
@@ -153,7 +152,7 @@ TEST_F(KubeadmUndo, ACtrlCAtAnyQuestionIsUndoneUntilEtcdHasServed) {
 
 // The new data may have changed since it was proven, and the old is not given up for it unseen.
 TEST_F(KubeadmUndo, ARunThatGoesOnProvesTheNewDataAgainOrGivesItUp) {
-  options.until = KubeadmStep::kStopped;
+  options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
   options.until.reset();
   node.events.clear();
@@ -185,7 +184,7 @@ TEST_F(KubeadmUndo, ARunThatGoesOnProvesTheNewDataAgainOrGivesItUp) {
 }
 
 TEST_F(KubeadmUndo, ARunThatCannotGoOnSaysThatTheNodeStandsStill) {
-  options.until = KubeadmStep::kStopped;
+  options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
   options.until.reset();
   node.can_check = Status(Code::kInvalidArgument, "no certificate");
@@ -216,8 +215,7 @@ TEST_F(KubeadmUndo, WhereTheNewDataCannotBeRemovedTheOldIsServedAllTheSame) {
   });
   const Status status = Run();
   EXPECT_EQ(status.code(), Code::kDeadlineExceeded);
-  EXPECT_NE(status.message().find("; undoing the changes failed, too: all pods are started again, "
-                                  "but the new data could not be removed: "),
+  EXPECT_NE(status.message().find("; undoing the changes failed, too: remove the new data: "),
             std::string::npos)
       << status.message();
   EXPECT_NE(status.message().find("; the data of /var/lib/etcd is the old data; "),
@@ -239,7 +237,7 @@ TEST_F(KubeadmUndo, WhereTheNewDataCannotBeRemovedTheOldIsServedAllTheSame) {
 
 // Behind the swap, an etcd on half of it would be worse than none.
 TEST_F(KubeadmUndo, WhereTheOldDataCannotBePutBackNothingIsStarted) {
-  options.until = KubeadmStep::kSwapped;
+  options.until = Stage::kSwapping;
   ASSERT_TRUE(Run().ok());
   node.events.clear();
   files.FailWhere([](testing::FileOperation operation, const Files::Path& path) {
@@ -258,12 +256,12 @@ TEST_F(KubeadmUndo, WhereTheOldDataCannotBePutBackNothingIsStarted) {
 }
 
 TEST_F(KubeadmUndo, ManifestsThatSomebodyPutBackAreLeftToPeopleAndKeepNoOtherOneBack) {
-  options.until = KubeadmStep::kStopped;
+  options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
   const Events both = {"kube-apiserver.yaml", "kube-scheduler.yaml"};
   for (const std::string& file : both) node.Write(kManifests / file, "kind: Pod\n");
   const Status status = UndoNewest();
-  const std::string holding = ParseProcedure(NewestJournal().procedure)->holding.string();
+  const std::string holding = Holding().string();
   const auto trouble = [&](const std::string& file) {
     return file + " is in both /etc/kubernetes/manifests and " + holding +
            "; compare the two files, and remove one";

@@ -1,6 +1,7 @@
-#include "exporter/restore/kubeadm/inspect.h"
+#include "exporter/machine/control_plane.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
 #include <utility>
@@ -11,45 +12,45 @@
 #include "exporter/machine/addresses.h"
 #include "exporter/machine/static_pod.h"
 
-namespace warden::restore {
+namespace warden::machine {
 namespace {
 
-using machine::StaticPod;
 using Path = Files::Path;
 
-constexpr std::size_t kManifestBytesMax = 1 << 20;
+constexpr std::size_t kPodBytesMax = 1 << 20;
 
-// Where a program of the control plane listens unless its manifest says otherwise.
-struct DefaultPort {
+// A program of the control plane, and its port unless its manifest names another.
+struct ControlProgram {
   std::string_view name;
   std::string_view port;
 };
-constexpr DefaultPort kDefaultPorts[] = {
-    {"kube-apiserver", "6443"}, {"kube-controller-manager", "10257"}, {"kube-scheduler", "10259"}};
+constexpr std::array<ControlProgram, 3> kControlPrograms = {{{"kube-apiserver", "6443"},
+                                                             {"kube-controller-manager", "10257"},
+                                                             {"kube-scheduler", "10259"}}};
 
-bool IsSet(const StaticPod& pod, std::string_view flag) {
+bool HasSetting(const StaticPod& pod, std::string_view flag) {
   const std::string* text = pod.EtcdSetting(flag);
   return text != nullptr && ToLower(*text) != "false";
 }
 
 class Inspection {
  public:
-  Inspection(Files& files, const Plan& plan, const MemberPlace& place,
-             const KubeadmNodeOptions& options, const Path& holding)
-      : files_(files), plan_(plan), place_(place), options_(options), holding_(holding) {
-    node_.procedure.manifests = options.manifests;
+  Inspection(Files& files, const RestoredMember& member, const Path& manifests, const Path& holding)
+      : files_(files), member_(member), manifests_(manifests), holding_(holding) {
+    node_.control_plane.manifests = manifests;
+    for (const ControlProgram& program : kControlPrograms) names_.emplace_back(program.name);
+    names_.emplace_back(kEtcdPod);
   }
 
-  Result<KubeadmNode> Inspect() {
+  Result<InspectedPods> Inspect() {
     CheckDirectories();
-    if (const auto etcd = Read(machine::kEtcdPod)) {
+    if (const auto etcd = Read(kEtcdPod)) {
       InspectEtcd(*etcd);
     } else if (problems_.empty()) {
-      problems_.push_back("the manifest is missing: " +
-                          (options_.manifests / FileOf(machine::kEtcdPod)).string());
+      problems_.push_back("the manifest is missing: " + (manifests_ / FileOf(kEtcdPod)).string());
     }
-    for (const std::string& name : options_.control_plane) {
-      if (const auto pod = Read(name)) InspectControlPlane(name, *pod);
+    for (const ControlProgram& program : kControlPrograms) {
+      if (const auto pod = Read(program.name)) InspectProgram(program, *pod);
     }
     LookForCopies();
     if (problems_.empty()) return std::move(node_);
@@ -64,19 +65,18 @@ class Inspection {
   }
 
   void CheckDirectories() {
-    const Path parent = options_.HoldingParent();
-    const Path below = parent.lexically_relative(options_.manifests);
-    if (!below.empty() && *below.begin() != "..") {
+    const Path parent = manifests_.parent_path();
+    if (parent == manifests_) {
       problems_.push_back("the directory for the moved manifests must not be in " +
-                          options_.manifests.string() + ", where the kubelet would start them");
+                          manifests_.string() + ", where the kubelet would start them");
       return;
     }
-    for (const Path& directory : {options_.manifests, parent}) CheckRights(directory);
-    const auto from = files_.Device(options_.manifests);
+    for (const Path& directory : {manifests_, parent}) CheckRights(directory);
+    const auto from = files_.Device(manifests_);
     const auto to = files_.Device(parent);
     if (from.ok() && to.ok() && *from != *to) {
       problems_.push_back(
-          options_.manifests.string() + " and " + parent.string() +
+          manifests_.string() + " and " + parent.string() +
           " are on different file systems, so manifests cannot be renamed between them");
     }
   }
@@ -90,54 +90,49 @@ class Inspection {
   // The kubelet reads every file whose name does not start with a dot. It would start etcd again
   // from a copy such as etcd.yaml.bak when etcd.yaml is moved away.
   void LookForCopies() {
-    const auto entries = files_.List(options_.manifests);
+    const auto entries = files_.List(manifests_);
     if (!entries.ok()) return;  // CheckRights reports it
     for (const DirectoryEntry& entry : *entries) {
-      const bool is_known =
-          entry.name == FileOf(machine::kEtcdPod) ||
-          std::ranges::count(options_.control_plane, entry.name, &Inspection::FileOf) > 0;
+      const bool is_known = std::ranges::count(names_, entry.name, &Inspection::FileOf) > 0;
       if (is_known || entry.is_directory || entry.name.starts_with('.')) continue;
-      const Path file = options_.manifests / entry.name;
-      const Result<std::string> text = files_.ReadAll(file, kManifestBytesMax);
+      const Path file = manifests_ / entry.name;
+      const Result<std::string> text = files_.ReadAll(file, kPodBytesMax);
       if (!text.ok()) continue;
       const std::optional<std::string> copied = PodThatIsCopied(*text, file);
       if (!copied) continue;
       problems_.push_back(file.string() + ": the kubelet would start the pod " + *copied +
                           " from this copy when " + FileOf(*copied) +
-                          " is moved away; move the copy out of " + options_.manifests.string());
+                          " is moved away; move the copy out of " + manifests_.string());
     }
   }
 
   // Returns the pod of which the file is a copy, by the name of the pod or by its data directory.
   std::optional<std::string> PodThatIsCopied(const std::string& text, const Path& file) const {
-    std::vector<std::string> names = options_.control_plane;
-    names.emplace_back(machine::kEtcdPod);
-    for (const std::string& name : names) {
-      const Result<StaticPod> pod = machine::ParseStaticPod(text, name, file);
+    for (const std::string& name : names_) {
+      const Result<StaticPod> pod = ParseStaticPod(text, name, file);
       if (!pod.ok()) continue;
-      if (std::ranges::count(names, pod->name) > 0) return pod->name;
+      if (std::ranges::count(names_, pod->name) > 0) return pod->name;
       const std::string* data = pod->EtcdSetting("data-dir");
-      if (data != nullptr && pod->HostPath(*data) == place_.data_dir)
-        return std::string(machine::kEtcdPod);
+      if (data != nullptr && pod->HostPath(*data) == member_.data_dir) return std::string(kEtcdPod);
     }
     return std::nullopt;
   }
 
   // nullopt: it is not there, or is a problem.
   std::optional<StaticPod> Read(std::string_view name) {
-    const Path here = options_.manifests / FileOf(name);
+    const Path here = manifests_ / FileOf(name);
     Path file = here;
-    Result<std::string> text = ReadTextFile(files_, here, kManifestBytesMax);
+    Result<std::string> text = ReadTextFile(files_, here, kPodBytesMax);
     if (text.status().code() == Code::kNotFound && !holding_.empty()) {
       file = holding_ / FileOf(name);
-      text = ReadTextFile(files_, file, kManifestBytesMax);
+      text = ReadTextFile(files_, file, kPodBytesMax);
     }
     if (text.status().code() == Code::kNotFound) return std::nullopt;
     if (!text.ok()) {
       Check(text.error());
       return std::nullopt;
     }
-    Result<StaticPod> pod = machine::ParseStaticPod(*text, name, file);
+    Result<StaticPod> pod = ParseStaticPod(*text, name, file);
     Check(pod.status());
     return pod.ok() ? std::optional(*std::move(pod)) : std::nullopt;
   }
@@ -151,19 +146,19 @@ class Inspection {
                             ": this machine cannot check whether the pod listens at " + address);
       }
     }
-    node_.procedure.pods.push_back(
+    node_.control_plane.pods.push_back(
         {.name = std::string(name), .file = FileOf(name), .addresses = addresses});
   }
 
   void InspectEtcd(const StaticPod& pod) {
     const std::string* name = pod.EtcdSetting("name");
-    if (name == nullptr || *name != place_.name) {
+    if (name == nullptr || *name != member_.name) {
       problems_.push_back("etcd.yaml belongs to member \"" +
                           (name == nullptr ? "default" : ToSingleLine(*name, 64)) +
-                          "\", not to \"" + place_.name + "\"");
+                          "\", not to \"" + member_.name + "\"");
     }
     for (const char* flag : {"config-file", "force-new-cluster"}) {
-      if (!IsSet(pod, flag)) continue;
+      if (!HasSetting(pod, flag)) continue;
       problems_.push_back(std::string("etcd.yaml has --") + flag +
                           ", which `restore run --kubeadm` does not support; restore this member "
                           "without --kubeadm");
@@ -175,19 +170,19 @@ class Inspection {
     CheckVersion(pod);
     CheckCluster(pod);
     std::vector<std::string> addresses =
-        machine::ReachableUrls(pod, "listen-client-urls", "http://localhost:2379");
+        ReachableUrls(pod, "listen-client-urls", "http://localhost:2379");
     const std::vector<std::string> peer_urls =
-        machine::ReachableUrls(pod, "listen-peer-urls", "http://localhost:2380");
+        ReachableUrls(pod, "listen-peer-urls", "http://localhost:2380");
     if (addresses.empty() || peer_urls.empty()) {
       problems_.push_back("etcd.yaml has no address on which etcd listens");
       return;
     }
-    node_.procedure.client_url = addresses.front();
-    node_.procedure.peer_url = peer_urls.front();
+    node_.control_plane.client_url = addresses.front();
+    node_.control_plane.peer_url = peer_urls.front();
     addresses.insert(addresses.end(), peer_urls.begin(), peer_urls.end());
-    for (const std::string& url : machine::ReachableUrls(pod, "listen-metrics-urls", ""))
+    for (const std::string& url : ReachableUrls(pod, "listen-metrics-urls", ""))
       addresses.push_back(url);
-    Add(machine::kEtcdPod, addresses);
+    Add(kEtcdPod, addresses);
   }
 
   void CheckPlaces(const StaticPod& pod) {
@@ -209,22 +204,22 @@ class Inspection {
         problems_.push_back(shown + ", which is " + host->string() + " of this machine" + wanted);
       }
     };
-    check("data-dir", place_.data_dir);
-    check("wal-dir", place_.wal_dir);
+    check("data-dir", member_.data_dir);
+    check("wal-dir", member_.wal_dir);
   }
 
   void CheckVersion(const StaticPod& pod) {
-    const auto version = machine::ImageVersion(pod.image);
+    const auto version = ImageVersion(pod.image);
     if (!version) {
       Remark("the image \"" + ToSingleLine(pod.image, 128) +
              "\" has no version in its name; the plan is for etcd " +
-             std::string(datadir::TargetName(plan_.target)));
+             std::string(datadir::TargetName(member_.target)));
       return;
     }
     const Result<datadir::Target> target = datadir::ParseTarget(*version);
-    if (target.ok() && *target == plan_.target) return;
+    if (target.ok() && *target == member_.target) return;
     problems_.push_back("etcd.yaml runs etcd " + *version + ", but the plan is for " +
-                        std::string(datadir::TargetName(plan_.target)));
+                        std::string(datadir::TargetName(member_.target)));
   }
 
   // What etcd does not read once it has data, but people do.
@@ -234,53 +229,66 @@ class Inspection {
       const std::vector<std::string_view> split = Split(text, ',');
       return std::multiset<std::string_view>(split.begin(), split.end());
     };
-    if (initial != nullptr && parts(*initial) != parts(plan_.InitialCluster())) {
+    if (initial != nullptr && parts(*initial) != parts(member_.initial_cluster)) {
       Remark("etcd.yaml has --initial-cluster " + *initial + ", but the plan has " +
-             plan_.InitialCluster() + "; etcd uses the members in its data");
+             member_.initial_cluster + "; etcd uses the members in its data");
     }
-    const datadir::NewMember* member = plan_.cluster.Find(place_.name);
+    const auto member = std::ranges::find(member_.members, member_.name, &datadir::NewMember::name);
     const std::string* own = pod.EtcdSetting("initial-advertise-peer-urls");
-    if (own != nullptr && member != nullptr && parts(*own) != parts(Join(member->peer_urls, ","))) {
+    if (own != nullptr && member != member_.members.end() &&
+        parts(*own) != parts(Join(member->peer_urls, ","))) {
       Remark("etcd.yaml has --initial-advertise-peer-urls " + *own + ", but the plan has " +
              Join(member->peer_urls, ",") +
              ", the address at which the other members will look for this member");
     }
   }
 
-  void InspectControlPlane(const std::string& name, const StaticPod& pod) {
-    const auto* known = std::ranges::find(kDefaultPorts, name, &DefaultPort::name);
+  void InspectProgram(const ControlProgram& program, const StaticPod& pod) {
     const std::string* port = pod.Flag("secure-port");
     const std::string* bind = pod.Flag("bind-address");
     std::vector<std::string> addresses;
-    const std::string number = port != nullptr                    ? *port
-                               : known != std::end(kDefaultPorts) ? std::string(known->port)
-                                                                  : "0";
+    const std::string number = port != nullptr ? *port : std::string(program.port);
     // 0: it does not listen.
-    if (number != "0")
-      addresses.push_back(machine::Reachable(bind == nullptr ? "" : *bind) + ":" + number);
-    Add(name, addresses);
+    if (number != "0") addresses.push_back(Reachable(bind == nullptr ? "" : *bind) + ":" + number);
+    Add(program.name, addresses);
   }
 
   void Remark(std::string text) { node_.remarks.push_back(std::move(text)); }
 
   Files& files_;
-  const Plan& plan_;
-  const MemberPlace& place_;
-  const KubeadmNodeOptions& options_;
+  const RestoredMember& member_;
+  const Path& manifests_;
   const Path& holding_;
-  KubeadmNode node_;
+  std::vector<std::string> names_;  // of the pods that a restore stops
+  InspectedPods node_;
   std::vector<std::string> problems_;
 };
 
 }  // namespace
 
-Result<KubeadmNode> InspectNode(Files& files, const Plan& plan, const std::string& member,
-                                const KubeadmNodeOptions& options, const Path& holding) {
-  const MemberPlace* place = plan.PlaceOf(member);
-  if (place == nullptr) {
-    return Status(Code::kInvalidArgument, "the plan has no member \"" + member + "\"");
-  }
-  return Inspection(files, plan, *place, options, holding).Inspect();
+void ControlPlane::ListFields(RecordFields& fields) {
+  std::string kind = "kubeadm";
+  fields("kind", kind);
+  if (kind != "kubeadm") fields.Complain("kind");
+  fields("manifests", manifests);
+  fields("holding", holding);
+  fields("pods", pods);
+  if (pods.empty()) fields.Complain("pods");
+  fields("client_url", client_url);
+  fields("peer_url", peer_url);
 }
 
-}  // namespace warden::restore
+Result<ControlPlane> ParseControlPlane(const Json& record) {
+  Result<ControlPlane> parsed = ReadRecord<ControlPlane>(ParsedJson(record));
+  if (parsed.ok()) return parsed;
+  return Status(
+      Code::kInvalidArgument,
+      "the journal does not belong to a restore with --kubeadm: " + parsed.error().message());
+}
+
+Result<InspectedPods> InspectPods(Files& files, const RestoredMember& member, const Path& manifests,
+                                  const Path& holding) {
+  return Inspection(files, member, manifests, holding).Inspect();
+}
+
+}  // namespace warden::machine

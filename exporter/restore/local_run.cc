@@ -1,0 +1,260 @@
+#include "exporter/restore/local_run.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "exporter/base/text.h"
+#include "exporter/restore/peers.h"
+
+namespace warden::restore {
+namespace {
+
+// A stage after which a run can end.
+struct Ending {
+  Stage stage;
+  const char* name;
+  const char* later;  // the later values of --until
+  const char* next;   // what the next run does
+};
+constexpr std::array<Ending, 3> kEndings = {{
+    {Stage::kStopping, "stopped", ", or with --until swapped or etcd",
+     "waits until the other members are down, and then replaces the old data with the new data"},
+    {Stage::kSwapping, "swapped", ", or with --until etcd", "starts etcd on the new data"},
+    {Stage::kStarting, "etcd", "",
+     "waits until etcd is healthy, which needs a quorum of started members, and then starts the "
+     "control plane"},
+}};
+constexpr const char* kWaysOn =
+    "; run the same command again to continue, or undo the restore with `restore undo`";
+
+std::string QuoteEnding(Stage stage) {
+  return "\"" + std::string(UntilName(stage)) + "\"";
+}
+
+std::string DescribeNextRun(Stage stage) {
+  const Ending& ending = *std::ranges::find(kEndings, stage, &Ending::stage);
+  return std::string("to continue, run the same command without --until") + ending.later + ": it " +
+         ending.next + "; `restore undo` undoes the restore";
+}
+
+machine::NodeTools NodeToolsOf(const LocalOptions& options, const LocalTools& tools) {
+  const RunTools& run = tools.run;
+  return {run.files, run.clock, tools.probes, run.resolver, run.say, run.stop, options.timeout};
+}
+
+std::string DescribeState(const MemberRun& member) {
+  const Journal& journal = member.journal;
+  const std::string text =
+      member.node.DescribeParts() + "; the data of " + journal.data_dir.string() + " is ";
+  if (!journal.has_moved_data()) return text + "the old data";
+  if (journal.is_swapped()) return text + "the new data";
+  return text + "partly replaced, as recorded in " + JournalPath(journal).string();
+}
+
+void ReportDoubts(const MemberRun& member) {
+  const std::string doubts = member.node.DescribeDoubts();
+  if (!doubts.empty()) member.tools.say("note: " + doubts);
+}
+
+class LocalRun {
+ public:
+  LocalRun(const RunOptions& run, const LocalOptions& options, const LocalTools& tools,
+           MemberRun& member)
+      : run_(run),
+        options_(options),
+        tools_(tools),
+        member_(member),
+        journal_(member.journal),
+        peers_(run.plan, run.member, member, NodeToolsOf(options, tools)) {
+    // A neighbour that does not wait for this node can be down only for a moment.
+    if (!options.peers_stopped) member.while_stopping = [this] { return peers_.Look(); };
+  }
+
+  Status Run() {
+    WARDEN_RETURN_IF_ERROR(journal_.id.empty() ? Begin() : Continue());
+    if (IsPastUntil()) return {};
+    Status done = RunAfterPreparation();
+    ReportDoubts(member_);
+    if (done.ok() || answer_ == OperatorAnswer::kLeave) return done;
+    if (answer_ == OperatorAnswer::kUndo || !HasServed(journal_)) return UndoAfter(done);
+    return {done.code(), "etcd has served the new data, so nothing was undone: " + done.message() +
+                             "; " + DescribeState(member_) + kWaysOn};
+  }
+
+ private:
+  Status Begin() {
+    WARDEN_RETURN_IF_ERROR(CheckNode(run_, member_));
+    WARDEN_RETURN_IF_ERROR(Ask("prepare: write the new data of " + run_.member + " next to " +
+                               run_.plan.PlaceOf(run_.member)->data_dir.string() +
+                               " and verify it; nothing is stopped for this step"));
+    return RunStage(Stage::kPrepared, run_, member_);
+  }
+
+  // The node can have been stopped since the last run, so a failure says how it is.
+  Status Continue() {
+    Status failure = CheckNode(run_, member_);
+    if (failure.ok()) {
+      failure = RunStage(Stage::kPrepared, run_, member_);
+      if (failure.ok()) return {};
+      const auto journals = FindJournals(tools_.run.files, journal_.data_dir);
+      if (journals.ok() && !journals->empty() && journals->front().state == RunState::kUndone) {
+        journal_ = journals->front();  // the preparation has given the new data up
+        return UndoAfter(failure);
+      }
+      failure = failure.WithContext("the new data could not be verified again");
+    }
+    return {failure.code(), failure.message() + "; the state of restore " + journal_.id +
+                                " is: " + DescribeState(member_) + kWaysOn};
+  }
+
+  // Says how far an earlier run has come, if that is beyond `until`.
+  bool IsPastUntil() const {
+    if (!options_.until || !journal_.is_swapped()) return false;
+    const auto parts = member_.node.ListParts();
+    const bool is_started = parts.ok() && parts->back().is_started;
+    const Stage reached = is_started ? Stage::kStarting : Stage::kSwapping;
+    if (*options_.until >= reached) return false;
+    tools_.run.say("nothing was changed: restore " + journal_.id + " is already past step " +
+                   QuoteEnding(*options_.until) + ", and its last step was " +
+                   QuoteEnding(reached) + ": the new data is in " + journal_.data_dir.string() +
+                   ", and etcd " + (is_started ? "was" : "is not") + " started on it; " +
+                   DescribeNextRun(reached));
+    return true;
+  }
+
+  Status RunAfterPreparation() {
+    for (const auto& [stage, title] : kStages) {
+      if (stage == Stage::kPrepared) continue;
+      if (stage > Stage::kSwapping || !journal_.is_swapped()) {
+        if (stage == Stage::kSwapping) WARDEN_RETURN_IF_ERROR(peers_.Await(options_.peers_stopped));
+        WARDEN_ASSIGN_OR_RETURN(const std::string question, QuestionBefore(stage));
+        if (!question.empty()) WARDEN_RETURN_IF_ERROR(Ask(question));
+        WARDEN_RETURN_IF_ERROR(RunStage(stage, run_, member_));
+      }
+      if (options_.until != stage) continue;
+      tools_.run.say("stops here, after step " + QuoteEnding(stage) + ": " +
+                     DescribeNextRun(stage));
+      return {};
+    }
+    tools_.run.say("done: " + run_.member +
+                   " runs on the data of the snapshot; the old data was kept");
+    return {};
+  }
+
+  // The question is empty if the stage would change nothing.
+  Result<std::string> QuestionBefore(Stage stage) const {
+    if (stage == Stage::kSwapping) {
+      return "swap: move the old data of " + journal_.data_dir.string() +
+             " aside, and the new data into its place";
+    }
+    WARDEN_ASSIGN_OR_RETURN(const auto parts, member_.node.ListParts());
+    std::vector<std::string> started;
+    std::vector<std::string> stopped;
+    for (const machine::NodePart& part : parts) {
+      (part.is_started ? started : stopped).push_back(part.name);
+    }
+    if (stage == Stage::kStopping && !started.empty()) {
+      return "stop " + Join(started, ", ") + " of this node";
+    }
+    if (stage == Stage::kStarting && !parts.back().is_started) {
+      return std::string("start etcd on the new data");
+    }
+    if (stage == Stage::kResuming && !stopped.empty()) return "start " + Join(stopped, ", ");
+    return std::string();
+  }
+
+  Status Ask(const std::string& what) {
+    const std::string stopped = "stopped before this step: " + what;
+    if (tools_.run.stop.stop_requested()) return {Code::kCancelled, stopped};
+    tools_.run.say(what);
+    WARDEN_ASSIGN_OR_RETURN(answer_, tools_.ask(what));
+    if (answer_ == OperatorAnswer::kContinue) return {};
+    const bool undoes = answer_ == OperatorAnswer::kUndo && !journal_.id.empty();
+    return {Code::kAborted, undoes ? "the operator chose to undo the restore" : stopped};
+  }
+
+  Status UndoAfter(const Status& failure) {
+    tools_.run.say("failed: " + failure.message());
+    const Status undone = UndoLocally(journal_, options_, tools_);
+    if (undone.ok()) return {failure.code(), failure.message() + "; all changes were undone"};
+    return {failure.code(),
+            failure.message() + "; undoing the changes failed, too: " + undone.message()};
+  }
+
+  const RunOptions& run_;
+  const LocalOptions& options_;
+  const LocalTools& tools_;
+  MemberRun& member_;
+  Journal& journal_;
+  Peers peers_;
+  OperatorAnswer answer_ = OperatorAnswer::kContinue;  // to the last question
+};
+
+// An undo that was killed comes to its end before a restore begins.
+Status EndEarlierUndo(const RunOptions& run, const LocalOptions& options, const LocalTools& tools) {
+  const MemberPlace* place = run.plan.PlaceOf(run.member);
+  if (place == nullptr) return {};
+  WARDEN_ASSIGN_OR_RETURN(auto journals, FindJournals(tools.run.files, place->data_dir));
+  if (journals.empty()) return {};
+  Journal& last = journals.front();
+  const bool is_undo =
+      last.state == RunState::kUndoing || (last.state == RunState::kUndone && !last.writer_user);
+  return is_undo && !last.procedure.is_null() ? UndoLocally(last, options, tools) : Status();
+}
+
+}  // namespace
+
+std::string_view UntilName(Stage stage) {
+  const auto* ending = std::ranges::find(kEndings, stage, &Ending::stage);
+  return ending == kEndings.end() ? "" : ending->name;
+}
+
+std::optional<Stage> ParseUntil(std::string_view name) {
+  const auto* ending = std::ranges::find(kEndings, name, &Ending::name);
+  return ending == kEndings.end() ? std::nullopt : std::optional(ending->stage);
+}
+
+Result<Journal> RunLocally(const RunOptions& run, const LocalOptions& options,
+                           const LocalTools& tools) {
+  WARDEN_RETURN_IF_ERROR(EndEarlierUndo(run, options, tools));
+  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(tools.run.files, run));
+  const machine::NodeTools node_tools = NodeToolsOf(options, tools);
+  std::unique_ptr<machine::MemberNode> node =
+      machine::OpenControlPlane(options.manifests, node_tools);
+  Journal journal;
+  if (begun && !begun->procedure.is_null()) {
+    journal = *begun;
+    WARDEN_ASSIGN_OR_RETURN(node, machine::ReopenNode(journal.procedure, node_tools));
+  }
+  MemberRun member{.node = *node, .tools = tools.run, .journal = journal, .steps = tools.steps};
+  WARDEN_RETURN_IF_ERROR(LocalRun(run, options, tools, member).Run());
+  return member.journal;
+}
+
+Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalTools& tools) {
+  WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
+  LocalTools unstoppable = tools;
+  const bool has_node = !journal.procedure.is_null();
+  if (has_node) unstoppable.run.stop = {};
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto node, machine::ReopenNode(journal.procedure, NodeToolsOf(options, unstoppable)));
+  if (journal.state == RunState::kUndone && !node->IsHeld()) return node->ClearUp();
+  if (has_node) {
+    tools.run.say("undo of " + journal.id + ", on the node of " + journal.member +
+                  "; if it is interrupted, run `restore undo` again to continue");
+  }
+  MemberRun member{.node = *node, .tools = unstoppable.run, .journal = journal};
+  Status back;
+  for (const UndoStage stage : {UndoStage::kStop, UndoStage::kPutBack, UndoStage::kStart}) {
+    if (back.ok()) back = RunUndoStage(stage, member);
+  }
+  journal = member.journal;
+  ReportDoubts(member);
+  if (back.ok() || !has_node) return back;
+  return {back.code(), back.message() + "; " + DescribeState(member) +
+                           "; correct this, then run `restore undo` again to continue"};
+}
+
+}  // namespace warden::restore
