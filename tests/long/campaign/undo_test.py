@@ -1,0 +1,83 @@
+"""An undo that fails on one machine must leave the restored cluster working."""
+
+import unittest
+from dataclasses import dataclass, replace
+
+from lab import known, runner, ssh
+from lab.cluster import Member
+from lab.gateway import encode
+from lab.installation import Installation
+from lab.machine import START_LIMIT, Result
+from lab.report import Report
+from lab.runner import Scenario
+from lab.waiting import wait_until
+from lab.world import World
+
+BEFORE, LOST, SINCE = b"/before", b"/lost", b"/since"
+
+
+def put(member: Member, key: bytes) -> None:
+    wait_until(lambda: member.connect().call("kv/put", key=encode(key)), START_LIMIT, "a write")
+
+
+def read_keys(member: Member) -> set[bytes]:
+    def has(key: bytes) -> bool:
+        answer = wait_until(
+            lambda: member.connect().call("kv/range", key=encode(key)), START_LIMIT, "a read"
+        )
+        return "kvs" in answer
+
+    return set(filter(has, (BEFORE, LOST, SINCE)))
+
+
+@dataclass(frozen=True)
+class FailingUndo(Scenario):
+    installation: Installation
+
+    @property
+    def title(self) -> str:
+        return f"failing undo with {self.installation.installer}"
+
+    def play(self, report: Report) -> None:
+        world = World(self.installation, report)
+        members, [warden] = world.cluster.members, world.wardens
+
+        def expect(result: Result, code: int, words: str, keys: set[bytes]) -> None:
+            is_right = result.code == code and words in result.out + result.err
+            report.judge("undo", None if is_right else f"expected {words!r}: {result}")
+            found = [read_keys(each) for each in members]
+            report.judge("no-harm", None if found == [keys] * len(members) else f"{found}")
+
+        def recover(*flags: str) -> Result:
+            access = f"--ssh-config={ssh.CONFIG}"
+            return warden.run("recover", "--yes", "--timeout=60s", access, *flags)
+
+        warden.set_up()
+        put(members[0], BEFORE)
+        warden.run("backup", "take")
+        put(members[0], LOST)
+        [backup] = warden.directory.glob("*.db")
+        expect(recover(f"--from={backup.stem}"), 0, "The cluster works", {BEFORE})
+        put(members[0], SINCE)
+
+        machine = members[1].machine
+        kept = machine.shell("find /var/lib -name '*.pre-restore-*' -prune").strip()
+        machine.must("mount", "--bind", "-o", "ro", kept, kept)
+        expect(recover("--undo", "--dry-run"), 1, "cannot be put back", {BEFORE, SINCE})
+        # A mount point cannot be renamed, so this undo fails after its first rename.
+        machine.must("mount", "-o", "remount,bind,rw", kept)
+        expect(recover("--undo"), 1, "the restored cluster runs", {BEFORE, SINCE})
+        expect(recover("--dry-run"), 0, "", {BEFORE, SINCE})
+
+        machine.must("umount", kept)
+        expect(recover("--undo"), 0, "The restore is undone", {BEFORE, LOST})
+        expect(recover("--undo"), 1, "that can be undone", {BEFORE, LOST})
+
+
+class UndoTest(unittest.TestCase):
+    def test_a_failed_undo_is_taken_back(self) -> None:
+        service = Installation(runs_as="apart", destination="none")
+        pods = replace(service, installer="kubeadm", tls=True)
+        scenarios = [FailingUndo(service), FailingUndo(pods)]
+        for outcome in runner.check_all(self, scenarios, 2, known.load()):
+            self.assertIn("undo", outcome.report.passed)
