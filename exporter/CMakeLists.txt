@@ -66,8 +66,8 @@ warden_module(bbolt
 warden_module(mvcc
   LAYER formats
   USES base bbolt
-  SOURCES census.cc contents.cc diff.cc hashes.cc inspect.cc key_space.cc key_table.cc leases.cc
-          moment.cc record.cc visible.cc wire.cc
+  SOURCES census.cc claims.cc contents.cc diff.cc hashes.cc inspect.cc key_space.cc key_table.cc
+          leases.cc moment.cc record.cc visible.cc wire.cc
   LIBRARIES PkgConfig::XXHASH)
 
 warden_module(kubernetes
@@ -186,8 +186,8 @@ warden_module(archive
 
 warden_module(recovery_point
   LAYER stores
-  USES archive backup base config metrics mvcc offsite snapshot
-  SOURCES archive_report.cc archived.cc locate_archived.cc lookup.cc recovery_point.cc
+  USES archive backup base config etcd metrics mvcc offsite snapshot
+  SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc recovery_point.cc
           snapshot_directory.cc snapshot_file.cc target.cc verify.cc)
 
 warden_module(restore

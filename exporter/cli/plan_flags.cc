@@ -196,6 +196,7 @@ Result<restore::PlanOptions> PlanFlags::Options(BackupTools& tools,
   if (!config_.is_used() && !recovery_point::NamesBackup(snapshot_)) return options;
   WARDEN_ASSIGN_OR_RETURN(config, config_.Load(tools.console()));
   WARDEN_ASSIGN_OR_RETURN(options.source.cluster, BackupCluster(**config, config_.cluster()));
+  options.current = etcd::OptionsOf(*options.source.cluster);
   if (app_->count("--quota-backend-bytes") > 0) {
     options.source.quota_bytes = options.cluster.quota_bytes;
   } else if (const auto configured = options.source.cluster->quota_backend_bytes) {

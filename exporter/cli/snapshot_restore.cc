@@ -53,6 +53,7 @@ restore::PlanOptions PlanOptionsOf(const SnapshotRestoreFlags& flags,
   using Bump = restore::PlanWishes::Bump;
   restore::PlanOptions options{
       .source = {.source = flags.file, .fetch = flags.identity.ForFetch(), .is_plain_file = true}};
+  options.leaders = recovery_point::LeaderPolicy::kKeepAll;
   restore::PlanWishes& wishes = options.cluster;
   wishes.initial_cluster =
       flags.initial_cluster.empty() ? flags.name + "=http://localhost:2380" : flags.initial_cluster;

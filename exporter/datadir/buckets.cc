@@ -65,6 +65,18 @@ Status Bump(const RevisionBump& bump, BucketEdits& edits) {
   return {};
 }
 
+// A tombstone has a mark after its revision, and a record with only the key.
+Status AddTombstones(const BucketOptions& options, BucketEdits& edits) {
+  std::int64_t sub = 0;
+  for (const std::string& key : options.deletion.keys) {
+    Put(mvcc::kKeyBucket, RevisionKey(options.deletion.revision, sub++) + "t",
+        MessageWriter().Bytes(1, key).bytes(), edits);
+  }
+  if (sub == 0 || !options.bump || options.bump->by > 1) return {};
+  return {Code::kInvalidArgument,
+          "the revision must be raised by 2 or more, because keys are left out"};
+}
+
 }  // namespace
 
 const BucketEntry* BucketEdits::FindPut(std::string_view bucket, std::string_view key) const {
@@ -82,10 +94,11 @@ void BucketEdits::Add(std::vector<BucketEntry> more_puts) {
 }
 
 Fate BucketEdits::FateOf(std::string_view bucket, std::string_view key) const {
-  if (FindPut(bucket, key) != nullptr) return Fate::kReplace;
+  // A dropped record can have the revision of a new tombstone, and does not count as kept.
   if (!first_dropped_record.empty() && bucket == mvcc::kKeyBucket && key >= first_dropped_record) {
     return Fate::kDrop;
   }
+  if (FindPut(bucket, key) != nullptr) return Fate::kReplace;
   if (std::ranges::find(emptied, bucket) != emptied.end()) return Fate::kDrop;
   const bool is_dropped = bucket == mvcc::kMetaBucket &&
                           std::ranges::find(dropped_of_meta, key) != dropped_of_meta.end();
@@ -103,6 +116,7 @@ Result<BucketEdits> EditBuckets(const NewCluster& cluster, const BucketOptions& 
   }
   if (options.disable_auth) Put(kAuthBucket, "authEnabled", std::string(1, '\0'), edits);
   if (options.bump) WARDEN_RETURN_IF_ERROR(Bump(*options.bump, edits));
+  WARDEN_RETURN_IF_ERROR(AddTombstones(options, edits));
   if (options.at_revision) edits.first_dropped_record = RevisionKey(*options.at_revision + 1);
   edits.Add({});
   return edits;

@@ -40,6 +40,13 @@ struct RevisionBump {
   }
 };
 
+// The new cluster begins with the deletion of these keys, in one revision after the kept records.
+// The history and its hashes stay as they are in the backup.
+struct Deletion {
+  std::int64_t revision = 0;
+  std::vector<std::string> keys = {};  // They are alive and sorted. Without keys, nothing changes.
+};
+
 struct BucketOptions {
   Target target = Target::k37;
   bool keep_alarms = false;  // as the backup has them: of members that are no more
@@ -53,6 +60,7 @@ struct BucketOptions {
   // The minor of the tool that has written instead of us: then the edits are its own, whatever the
   // target is, for the proof of what it wrote. It keeps all alarms.
   std::optional<Target> tool = {};
+  Deletion deletion = {};
 };
 
 // An entry of a bucket at the root.

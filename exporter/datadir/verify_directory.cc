@@ -241,7 +241,7 @@ class Verifier {
   void CheckRevision(const mvcc::Inspection& inspection) {
     const std::optional<RevisionBump>& bump = options_.database.bump;
     mvcc::Compaction compaction = expected_.contents.compaction();
-    std::int64_t revision = expected_.revision;
+    std::int64_t revision = expected_.revision + (options_.database.deletion.keys.empty() ? 0 : 1);
     if (bump) {
       revision = bump->from + bump->by;
       // etcd finishes it when it starts.

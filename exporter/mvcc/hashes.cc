@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "exporter/base/crc32c.h"
+#include "exporter/mvcc/claims.h"
 #include "exporter/mvcc/visible.h"
 
 namespace warden::mvcc {
@@ -76,16 +77,7 @@ Result<std::uint32_t> HashKv(const KeySpace& key_space, std::int64_t revision,
 
 Result<std::uint32_t> HashAlive(const KeySpace& key_space, std::int64_t revision,
                                 const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const VisibleRecords visible, FindVisible(key_space, revision, stop));
-  Crc32c crc;
-  crc.Add(kKeyBucket);
-  WARDEN_RETURN_IF_ERROR(key_space.ForEach(
-      [&](const Entry& entry) {
-        if (visible.Contains(entry.number)) crc.Add(entry.raw);
-        return entry.record.revision.main <= revision;
-      },
-      stop));
-  return crc.value();
+  return HashAliveWithout(key_space, revision, {}, stop);
 }
 
 }  // namespace warden::mvcc

@@ -243,6 +243,19 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
   return facts;
 }
 
+// Adds what the restored keys mean for their clients. `path` is the unpacked snapshot.
+Status AddClients(const Files::Path& path, const PlanOptions& options,
+                  const recovery_point::Tools& tools,
+                  ReadFacts& read) {
+  WARDEN_ASSIGN_OR_RETURN(const auto file, tools.files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, read.facts.database_bytes));
+  const std::int64_t revision = read.moment ? read.moment->planned.revision : read.facts.revision;
+  if (!read.may_have_claims) return {};
+  WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, tools.stop));
+  read.leaders = recovery_point::DecideOnLeaders(claims, options.leaders, options.current, tools);
+  return {};
+}
+
 }  // namespace
 
 Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools) {
@@ -274,6 +287,8 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   const Status chosen = AddMoment(tools.files, point.file.path(), point.target, std::move(timeline),
                                   tools.stop, facts);
   if (!chosen.ok()) return point.file.Named(chosen);
+  const Status added = AddClients(point.file.path(), options, tools, facts);
+  if (!added.ok()) return point.file.Named(added);
   WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, wishes, tools.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;
   AssumePlaces(plan, installed);

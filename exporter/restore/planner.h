@@ -4,6 +4,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/recovery_point/leaders.h"
 #include "exporter/recovery_point/recovery_point.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/restore/run/plan.h"
@@ -17,6 +18,9 @@ struct PlanOptions {
   PlanWishes cluster = {};
   // Nothing is fetched or assembled into the catalogue, so the plan can be read but not run.
   bool is_preview = false;
+  // This cluster is asked for the locks and the keys of leaders, if the snapshot has any.
+  std::optional<etcd::ClusterOptions> current = {};
+  recovery_point::LeaderPolicy leaders = recovery_point::LeaderPolicy::kLeaveOut;
 };
 
 // Opens and verifies the snapshot, and makes the plan. It changes no cluster, but may fetch or

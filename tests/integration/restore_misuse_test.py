@@ -108,7 +108,7 @@ class Plans(MisuseTest):
             ("make a new plan", lambda plan: plan["cluster"]["members"][0].update(other)),
             ("make a new plan", lambda plan: plan.update(bump_revision={"from": 1, "by": 5})),
             ("make a new plan", lambda plan: plan.update(digest="0" * 64)),
-            ("use that version", lambda plan: plan.update(schema=3)),
+            ("use that version", lambda plan: plan.update(schema=4)),
             ("digest", lambda plan: plan.pop("digest")),
         ):
             with self.subTest(words):

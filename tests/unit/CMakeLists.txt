@@ -192,7 +192,8 @@ warden_test(restore_test
           restore/kubeadm/kubeadm_test.cc restore/kubeadm/peers_test.cc restore/kubeadm/pods_test.cc
           restore/kubeadm/trouble_test.cc restore/kubeadm/undo_test.cc restore/run/apart_test.cc
           restore/run/bump_test.cc restore/run/crashed_test.cc restore/run/down_test.cc
-          restore/run/journal_test.cc restore/run/moment_test.cc restore/run/moves_test.cc
+          restore/run/journal_test.cc restore/run/leaders_test.cc
+          restore/run/moment_test.cc restore/run/moves_test.cc
           restore/run/others_test.cc restore/run/place_test.cc restore/run/plan_members_test.cc
           restore/run/plan_test.cc restore/run/plan_text_test.cc restore/run/preflight_test.cc
           restore/run/resume_test.cc restore/run/run_test.cc restore/run/succession_test.cc

@@ -293,12 +293,16 @@ Finding Judgement::Auth() const {
 }  // namespace
 
 ExpectedCluster ExpectedOf(const Plan& plan) {
-  return {.cluster = plan.cluster,
-          .snapshot = plan.RestoredFacts(),
-          .revision = plan.new_revision(),
-          .is_bumped = plan.bump.has_value(),
-          .keeps_alarms = plan.keep_alarms,
-          .ended_leases = plan.moment ? plan.moment->ended_leases : 0};
+  // Without a bump, the cluster still has the revision before the deletion of the left-out keys.
+  ExpectedCluster expected{.cluster = plan.cluster,
+                           .snapshot = plan.RestoredFacts(),
+                           .revision = plan.bump ? plan.new_revision() : plan.restored_revision(),
+                           .is_bumped = plan.bump.has_value(),
+                           .keeps_alarms = plan.keep_alarms,
+                           .ended_leases = plan.moment ? plan.moment->ended_leases : 0};
+  if (plan.bump) expected.left_out = plan.left_out;
+  expected.snapshot.keys -= expected.left_out.size();
+  return expected;
 }
 
 ExpectedCluster ExpectedOf(const SnapshotFacts& snapshot) {

@@ -28,6 +28,7 @@ struct ExpectedCluster {
   bool is_bumped = false;     // and that it has forgotten all history before
   bool keeps_alarms = false;
   std::uint64_t ended_leases = 0;  // PlannedMoment::ended_leases
+  std::vector<std::string> left_out = {};  // The snapshot has these keys, and `revision` has not.
 };
 ExpectedCluster ExpectedOf(const Plan& plan);
 // Restored by another tool, without a bump as far as anybody knows.

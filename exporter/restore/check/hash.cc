@@ -5,6 +5,7 @@
 
 #include "exporter/base/crc32c.h"
 #include "exporter/datadir/encode.h"
+#include "exporter/mvcc/claims.h"
 #include "exporter/mvcc/hashes.h"
 
 namespace warden::restore {
@@ -31,7 +32,8 @@ Result<std::uint32_t> HashOfSnapshot(const mvcc::KeySpace& keys, const ExpectedC
                       ", not up to revision " + std::to_string(expected.revision) +
                       ", the end of the raised revisions");
   }
-  WARDEN_ASSIGN_OR_RETURN(const std::uint32_t alive, mvcc::HashAlive(keys, revision, stop));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint32_t alive,
+                          mvcc::HashAliveWithout(keys, revision, expected.left_out, stop));
   const std::string bump = datadir::BigEndian64(static_cast<std::uint64_t>(expected.revision)) +
                            "_" + datadir::BigEndian64(0);
   return Crc32c(alive).Add(bump).value();

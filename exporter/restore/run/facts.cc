@@ -15,6 +15,8 @@ namespace warden::restore {
 namespace {
 
 constexpr std::string_view kKubernetesPrefix = "/registry/";
+// While all its nodes are stopped, Patroni has keys but no leases.
+constexpr std::string_view kUsualPatroniPrefix = "/service/";
 
 std::vector<OldMember> OldMembers(const etcd::MemberList& list) {
   std::vector<OldMember> members;
@@ -29,10 +31,10 @@ std::vector<OldMember> OldMembers(const etcd::MemberList& list) {
 }
 
 // Deleted keys count as well: an earlier state can have them.
-bool HoldsKubernetes(const mvcc::Census& census) {
+bool HoldsPrefix(const mvcc::Census& census, std::string_view wanted) {
   const auto prefixes = census.Prefixes(mvcc::Census::kPrefixesMax);
-  return std::ranges::any_of(prefixes, [](const mvcc::NamedPrefix& prefix) {
-    return prefix.prefix.starts_with(kKubernetesPrefix) && prefix.count.records > 0;
+  return std::ranges::any_of(prefixes, [&](const mvcc::NamedPrefix& prefix) {
+    return prefix.prefix.starts_with(wanted) && prefix.count.records > 0;
   });
 }
 
@@ -59,7 +61,7 @@ SnapshotFacts FactsOf(const snapshot::Verification& verification) {
   }
   facts.members = OldMembers(contents.members);
   facts.removed_members = contents.removed_members;
-  facts.holds_kubernetes = HoldsKubernetes(inspection.census);
+  facts.holds_kubernetes = HoldsPrefix(inspection.census, kKubernetesPrefix);
   return facts;
 }
 
@@ -114,6 +116,8 @@ Result<ReadFacts> GatherFacts(Files& files, const Files::Path& path,
       OriginOf(files, kept, verification.sha256, manifest, read.remarks);
   read.members = snapshot::SettleMembers(origin, verification.inspection->contents);
   read.facts = FactsOf(verification);
+  const mvcc::Census& census = verification.inspection->census;
+  read.may_have_claims = census.leased_records() > 0 || HoldsPrefix(census, kUsualPatroniPrefix);
   SnapshotFacts& facts = read.facts;
   facts.file = kept.string();
   facts.cluster_id = origin.cluster_id;

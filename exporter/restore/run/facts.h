@@ -8,6 +8,7 @@
 #include "exporter/backup/manifest.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/recovery_point/leaders.h"
 #include "exporter/restore/run/moment.h"
 #include "exporter/restore/run/plan.h"
 #include "exporter/snapshot/members.h"
@@ -21,6 +22,8 @@ struct ReadFacts {
   snapshot::MembersEvidence members;  // how far facts.members can be believed
   // The earlier revision that is to be restored, by GatherMoment; nullopt: that of the snapshot.
   std::optional<MomentFacts> moment = {};
+  bool may_have_claims = false;  // If it is false, mvcc::FindClaims is not worth its reading.
+  recovery_point::LeaderDecision leaders = {};
 };
 
 // Verifies the file to level 2, and with a manifest that it is the backup of that manifest. Without

@@ -64,6 +64,10 @@ Status CheckTool(const ForeignTool& tool, const Plan& plan) {
                   " can restore only the newest revision of a snapshot, but the plan restores " +
                   "revision " + std::to_string(plan.moment->revision) + "; omit --with-tool");
   }
+  if (!plan.left_out.empty()) {
+    return Cannot(who + " restores every key, but the plan leaves out " +
+                  ToSingleLine(Join(plan.left_out, ", ")) + "; omit --with-tool");
+  }
   if (tool.is_etcdctl && VersionAtLeast(tool.version, 3, 6)) {
     return Cannot(
         who +

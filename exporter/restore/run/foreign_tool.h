@@ -23,8 +23,8 @@ Result<ForeignTool> FindTool(const Files::Path& program, const Deadline& deadlin
 
 // Whether it can carry out the plan: a tool's directory starts with its own minor version or a
 // neighbour of it, one of 3.4 not with 3.6; etcdctl restores up to 3.5; revisions are raised from
-// 3.4.27 and 3.5.10 on; an earlier revision than the snapshot's none of them restores.
-// kFailedPrecondition says what is needed.
+// 3.4.27 and 3.5.10 on; an earlier revision than the snapshot's none of them restores, and none
+// leaves keys out. kFailedPrecondition says what is needed.
 Status CheckTool(const ForeignTool& tool, const Plan& plan);
 
 // Whether the tool of that version can raise the revision. A version without a patch number, as

@@ -10,10 +10,14 @@
 namespace warden::restore {
 namespace {
 
-constexpr std::uint64_t kSchema = 2;
-// Of plans without a moment, which older versions can read. They would ignore a moment, and restore
-// the whole snapshot.
-constexpr std::uint64_t kSchemaWithoutMoment = 1;
+constexpr std::uint64_t kSchema = 3;
+
+// A plan has the lowest schema that can express it. Older versions must refuse a plan with a moment
+// or with keys that are left out, because they would restore the whole snapshot.
+std::uint64_t SchemaOf(const Plan& plan) {
+  if (!plan.left_out.empty()) return kSchema;
+  return plan.moment ? 2 : 1;
+}
 
 Status BadPlan(const std::string& what) {
   return {Code::kInvalidArgument, "the plan cannot be used: " + what};
@@ -48,7 +52,7 @@ struct RemarkFields {
 // The file of a plan, but for the digest.
 struct PlanFields {
   Plan plan;
-  std::uint64_t schema = kSchemaWithoutMoment;
+  std::uint64_t schema = 0;
   std::uint64_t cluster_id = 0;
   std::string initial_cluster;
   std::vector<MemberFields> members;
@@ -57,7 +61,7 @@ struct PlanFields {
   PlanFields() = default;
   explicit PlanFields(const Plan& of)
       : plan(of),
-        schema(of.moment ? kSchema : kSchemaWithoutMoment),
+        schema(SchemaOf(of)),
         cluster_id(of.cluster.id),
         initial_cluster(of.InitialCluster()) {
     for (const MemberPlace& place : of.places) {
@@ -86,6 +90,7 @@ struct PlanFields {
     fields("keep_alarms", plan.keep_alarms);
     fields("remarks", remarks);
     fields("moment", plan.moment, Presence::kOptional);
+    fields("left_out", plan.left_out, Presence::kOptional);
   }
 };
 
@@ -242,7 +247,8 @@ datadir::DirectoryOptions OptionsOf(const Plan& plan, std::string_view member,
           .database = {.target = plan.target,
                        .keep_alarms = plan.keep_alarms,
                        .bump = plan.bump,
-                       .at_revision = at_revision}};
+                       .at_revision = at_revision,
+                       .deletion = {plan.restored_revision() + 1, plan.left_out}}};
 }
 
 Status SavePlan(Files& files, const Files::Path& path, const Plan& plan) {

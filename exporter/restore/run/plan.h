@@ -20,6 +20,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/datadir/membership.h"
 #include "exporter/datadir/target.h"
+#include "exporter/mvcc/claims.h"
 
 namespace warden::restore {
 
@@ -97,16 +98,21 @@ struct Plan {
   // As the file says that it was read from, which may have fields that are not known here. Empty:
   // it was made, not read.
   std::string digest = {};
+  // The new cluster begins with the deletion of these keys (recovery_point/leaders.h).
+  std::vector<std::string> left_out = {};
+  // These keys come back only because the cluster still had them. The file does not have them.
+  std::vector<mvcc::Claim> kept_leaders = {};
 
   // nullptr if no member has that name.
   const MemberPlace* PlaceOf(std::string_view name) const;
   // "a=http://...,b=http://...", by name; what every member's etcd is given.
   std::string InitialCluster() const;
-  // Those of the snapshot, with the keys as they are restored.
+  // Those of the snapshot, with the keys as they are at restored_revision().
   SnapshotFacts RestoredFacts() const;
+  std::int64_t restored_revision() const { return moment ? moment->revision : snapshot.revision; }
   // Where the new cluster goes on.
   std::int64_t new_revision() const {
-    return (moment ? moment->revision : snapshot.revision) + (bump ? bump->by : 0);
+    return restored_revision() + (bump ? bump->by : std::int64_t{left_out.empty() ? 0 : 1});
   }
 };
 

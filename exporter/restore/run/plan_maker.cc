@@ -47,6 +47,9 @@ class Maker {
                         std::back_inserter(plan_.remarks));
     }
     plan_.keep_alarms = wishes.keep_alarms;
+    plan_.left_out = snapshot.leaders.left_out;
+    plan_.kept_leaders = snapshot.leaders.kept;
+    std::ranges::copy(snapshot.leaders.remarks, std::back_inserter(plan_.remarks));
   }
 
   Result<Plan> Make() && {
@@ -238,7 +241,7 @@ class Maker {
       return {};
     }
     BumpProposal proposal = Propose();
-    const std::int64_t restored = plan_.new_revision();
+    const std::int64_t restored = plan_.restored_revision();
     // Proposals count from the end of the snapshot.
     if (wishes_.bump != Bump::kGiven) proposal.by += facts_.revision - restored;
     plan_.bump = datadir::RevisionBump{.from = restored, .by = proposal.by};
@@ -268,7 +271,8 @@ class Maker {
                         std::to_string(reached) + "; give a larger number, or auto");
     }
     // Says what is wrong with a number that was given.
-    return datadir::EditBuckets(plan_.cluster, {.target = plan_.target, .bump = plan_.bump})
+    const MemberPlace& place = plan_.places.front();
+    return datadir::EditBuckets(plan_.cluster, OptionsOf(plan_, place.name, place).database)
         .status();
   }
 

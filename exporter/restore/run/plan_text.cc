@@ -80,6 +80,7 @@ std::string DescribeRun(const Plan& plan, const MemberPlace& place, const std::s
                    "--snapshot=" + plan.snapshot.file}) +
       "\n     This command keeps the old data directory.";
   if (plan.moment) return run + " etcd's own tools cannot restore an earlier\n     revision.\n";
+  if (!plan.left_out.empty()) return run + " etcd's own tools cannot leave keys out.\n";
   const bool has_trailer = plan.snapshot.size_bytes != plan.snapshot.database_bytes;
   const std::string tool = plan.target >= datadir::Target::k35 ? "etcdutl" : "etcdctl";
   const bool drops_alarms = !plan.keep_alarms && !plan.snapshot.alarms.empty();
