@@ -126,6 +126,8 @@ foreach(subject restore_misuse restore_places restore_trouble)
   warden_integration_test(${subject} ${subject}_test.py --verbose)
   warden_skips(integration.${subject} "etcd 3.4 is not here")
 endforeach()
+warden_integration_test(patroni patroni_test.py --verbose)
+warden_skips(integration.patroni "etcd 3.4 is not here" "no Patroni is here")
 warden_integration_test(kubeadm kubeadm_test.py --verbose)
 warden_skips(integration.kubeadm "etcd 3.4 is not here")
 warden_integration_test(kubeadm_learners kubeadm_learners_test.py --verbose)
@@ -168,7 +170,7 @@ warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys
                         member_changes member_service restore_kills space)
 warden_set_for_subjects(COST 100 age repairs)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
-foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page quickstart
+foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page patroni quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()
