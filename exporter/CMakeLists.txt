@@ -129,8 +129,8 @@ warden_module(diagnosis
 
 warden_module(machine
   LAYER observation
-  USES base config datadir etcd
-  SOURCES addresses.cc client_access.cc
+  USES base config datadir etcd kubernetes mvcc
+  SOURCES addresses.cc api_server.cc client_access.cc
           container.cc control_plane.cc describe.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc

@@ -16,6 +16,7 @@
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/endpoint_flags.h"
 #include "exporter/etcd/survey.h"
+#include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/installation.h"
 
@@ -102,7 +103,8 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
   return options;
 }
 
-std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Installation& plan) {
+std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Installation& plan,
+                                       const Findings& checks) {
   const Files::Path directory = plan.config_file.parent_path();
   const std::string config =
       flags.directory.empty() ? "" : " --config.file " + ShellWord(plan.config_file.string());
@@ -120,6 +122,10 @@ std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Inst
           " and the rule files next to it to Prometheus.",
       "Add " + (directory / "alertmanager.yml").string() +
           " and the token next to it to Alertmanager."};
+  for (const Finding& check : checks) {
+    if (check.subject != machine::kKubernetesSubject) continue;
+    steps.push_back("Note that " + check.found + ". Keep a copy of them on another machine.");
+  }
   if (flags.listen_address.starts_with("127.")) {
     steps.emplace_back(
         "The daemon answers only this machine. For a Prometheus elsewhere, read: etcd-warden help "
@@ -166,7 +172,7 @@ int RunInit(Console& console, const InitFlags& flags) {
       CheckNewInstallation(console, flags.format.format(), plan->config_file.string(),
                            flags.listen_address, interruption.token());
   if (!checks.ok()) return Fail(console, kFailed, checks.error());
-  const std::vector<std::string> steps = ListNextSteps(flags, *plan);
+  const std::vector<std::string> steps = ListNextSteps(flags, *plan, *checks);
   std::string text = "\nLeft to do:";
   for (std::size_t i = 0; i < steps.size(); ++i)
     text += "\n" + std::to_string(i + 1) + ". " + steps[i];

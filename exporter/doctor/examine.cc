@@ -16,7 +16,9 @@
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/observe_all.h"
+#include "exporter/etcd/reads.h"
 #include "exporter/health/assess.h"
+#include "exporter/machine/api_server.h"
 #include "exporter/machine/installed.h"
 #include "exporter/snapshot/source.h"
 #include "exporter/upkeep/readiness.h"
@@ -53,6 +55,21 @@ std::optional<Status> TrySnapshot(etcd::Cluster& cluster, const etcd::ClusterVie
   // Some versions refuse with a code that says nothing.
   if (etcd::IsRefusal(*error)) return Status(Code::kPermissionDenied, error->message);
   return etcd::ToStatus(*error);
+}
+
+// The API server can run on other machines, so the keys count as well as the manifest.
+Findings CheckKubernetes(const config::ClusterConfig& cluster, const etcd::ClusterView& view,
+                         const Deadline& deadline, const Tools& tools) {
+  const machine::ApiServerFiles server = machine::ReadApiServer(tools.files);
+  const std::vector<snapshot::Source> sources = snapshot::RankSources(view);
+  const auto has_namespace = [&] {
+    return etcd::MakeReads(etcd::OptionsOf(cluster), tools.clock)
+        ->HasKey(sources.front().endpoint, "/registry/namespaces/kube-system",
+                 {.consistency = etcd::Consistency::kSerializable}, deadline)
+        .value.value_or(false);
+  };
+  if (!server.is_here && (sources.empty() || !has_namespace())) return {};
+  return {machine::NoteOnApiServer(server)};
 }
 
 struct Database {
@@ -114,6 +131,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
          upkeep::CheckReadiness(look, installed, {tools.files, tools.clock, resolver, tools.stop}));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
+  if (cluster.backup) Append(checks, CheckKubernetes(cluster, view, in_time(), tools));
   const Database database = FindDatabase(view);
   // Root could do what the daemon cannot.
   const Result<ActAsOwner> acting =

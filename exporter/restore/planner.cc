@@ -13,6 +13,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/backup/timeline.h"
 #include "exporter/base/text.h"
+#include "exporter/machine/api_server.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/facts.h"
 #include "exporter/restore/run/place.h"
@@ -245,11 +246,16 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
 
 // Adds what the restored keys mean for their clients. `path` is the unpacked snapshot.
 Status AddClients(const Files::Path& path, const PlanOptions& options,
-                  const recovery_point::Tools& tools,
+                  const machine::ApiServerFiles& api_server, const recovery_point::Tools& tools,
                   ReadFacts& read) {
   WARDEN_ASSIGN_OR_RETURN(const auto file, tools.files.Open(path));
   WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, read.facts.database_bytes));
   const std::int64_t revision = read.moment ? read.moment->planned.revision : read.facts.revision;
+  if (read.facts.holds_kubernetes) {
+    WARDEN_ASSIGN_OR_RETURN(const Findings needs,
+                            machine::CheckApiServer(api_server, keys, revision, tools.stop));
+    std::ranges::copy(needs, std::back_inserter(read.remarks));
+  }
   if (!read.may_have_claims) return {};
   WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, tools.stop));
   read.leaders = recovery_point::DecideOnLeaders(claims, options.leaders, options.current, tools);
@@ -264,6 +270,7 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
   const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
+  const machine::ApiServerFiles api_server = machine::ReadApiServer(tools.files);
   options.source.is_for_restore = true;
   options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
@@ -287,7 +294,7 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   const Status chosen = AddMoment(tools.files, point.file.path(), point.target, std::move(timeline),
                                   tools.stop, facts);
   if (!chosen.ok()) return point.file.Named(chosen);
-  const Status added = AddClients(point.file.path(), options, tools, facts);
+  const Status added = AddClients(point.file.path(), options, api_server, tools, facts);
   if (!added.ok()) return point.file.Named(added);
   WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, wishes, tools.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;

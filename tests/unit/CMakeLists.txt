@@ -176,7 +176,7 @@ warden_test(datadir_test
   DEPENDS warden_datadir warden_test_databases)
 
 warden_test(machine_test
-  SOURCES machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
+  SOURCES machine/api_server_test.cc machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
           machine/preflight_test.cc machine/probes_test.cc machine/service_unit_test.cc
           machine/static_pod_test.cc machine/unknown_test.cc
   DEPENDS warden_machine warden_test_databases)

@@ -1,0 +1,139 @@
+#include "exporter/machine/api_server.h"
+
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "exporter/base/text.h"
+#include "exporter/machine/static_pod.h"
+#include "exporter/mvcc/visible.h"
+
+namespace warden::machine {
+namespace {
+
+constexpr std::size_t kApiServerFileBytesMax = std::size_t{1} << 20;
+// Kubernetes publishes the certificate of its authority in this ConfigMap.
+constexpr std::string_view kPublishedCaKey = "/registry/configmaps/kube-system/kube-root-ca.crt";
+
+Finding WarnOfApiServer(std::string text) {
+  return {.severity = Severity::kWarning, .subject = kKubernetesSubject, .found = std::move(text)};
+}
+
+// `published` is the value of the ConfigMap, or empty if the snapshot has no readable value.
+void CheckClusterCa(const ApiServerFiles& server, std::string_view published, Findings& findings) {
+  if (server.ca_file.empty()) return;
+  // The second line of a certificate in PEM has its serial number.
+  const std::vector<std::string_view> lines = Split(server.ca, '\n');
+  const bool is_readable = lines.size() > 1;
+  if (is_readable && (published.empty() || !lines[0].starts_with("-----BEGIN") ||
+                      published.find(Trim(lines[1])) != std::string_view::npos)) {
+    return;
+  }
+  findings.push_back(WarnOfApiServer(
+      server.ca_file.string() +
+      (is_readable ? " is not the certificate authority of the snapshot" : " cannot be read") +
+      "; without the old certificates, the kubelets and the tokens of service accounts are "
+      "refused: put the old files into " +
+      server.ca_file.parent_path().string()));
+}
+
+Finding JudgeEncryption(const ApiServerFiles& server, const std::set<std::string>& used,
+                        const std::set<std::string>& missing) {
+  std::vector<std::string> names;
+  for (const std::string& mark : missing.empty() ? used : missing) {
+    names.push_back(kubernetes::DescribeMark(mark));
+  }
+  const std::string needs = "the snapshot has values that are encrypted with " + Join(names, ", ");
+  const std::string file = server.encryption_file.string();
+  if (missing.empty()) {
+    return {.severity = Severity::kNote,
+            .subject = kKubernetesSubject,
+            .found = needs + ", and " + file + " has these keys"};
+  }
+  std::string reason = file + " cannot decrypt them";
+  if (!server.keys.ok()) reason = file + " cannot be read as an EncryptionConfiguration";
+  if (file.empty()) reason = "no API server of this machine has an EncryptionConfiguration";
+  return WarnOfApiServer(needs + ", but " + reason +
+                         "; an API server becomes ready only if the file of its flag "
+                         "--encryption-provider-config has these keys");
+}
+
+Result<Finding> CheckEncryptedValues(const ApiServerFiles& server, const mvcc::KeySpace& keys,
+                                     std::int64_t revision, const std::stop_token& stop) {
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
+                          mvcc::FindVisible(keys, revision, stop));
+  std::set<std::string> used;
+  std::set<std::string> missing;
+  const auto visit = [&](const mvcc::Entry& entry) {
+    const mvcc::Record& record = entry.record;
+    const std::string_view mark = kubernetes::EncryptionMark(record.value);
+    if (mark.empty() || !visible.Contains(entry.number)) return true;
+    used.emplace(mark);
+    if (!server.keys.ok() || !server.keys->CanRead(record.key, record.value)) missing.emplace(mark);
+    return true;
+  };
+  WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
+  return used.empty() ? Finding() : JudgeEncryption(server, used, missing);
+}
+
+}  // namespace
+
+ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest) {
+  const Result<std::string> text = files.ReadAll(manifest, kApiServerFileBytesMax);
+  if (!text.ok()) return {};
+  const Result<StaticPod> pod = ParseStaticPod(*text, "kube-apiserver", manifest);
+  if (!pod.ok()) return {};
+  const auto path_of = [&](std::string_view flag) {
+    const std::string* path = pod->Flag(flag);
+    return path == nullptr ? Files::Path() : pod->HostPath(*path).value_or(*path);
+  };
+  ApiServerFiles server{.is_here = true,
+                        .ca_file = path_of("client-ca-file"),
+                        .encryption_file = path_of("encryption-provider-config")};
+  if (!server.ca_file.empty()) {
+    const Result<std::string> ca = files.ReadAll(server.ca_file, kApiServerFileBytesMax);
+    if (ca.ok()) server.ca = *ca;
+  }
+  server.keys = kubernetes::EncryptionKeys::Read(files, server.encryption_file);
+  return server;
+}
+
+Finding NoteOnApiServer(const ApiServerFiles& server) {
+  std::string needed = server.ca_file.empty()
+                           ? "the certificates of the control plane (kubeadm: /etc/kubernetes/pki)"
+                           : "the certificates in " + server.ca_file.parent_path().string();
+  if (!server.encryption_file.empty()) {
+    needed += " and the EncryptionConfiguration " + server.encryption_file.string();
+  } else if (!server.is_here) {
+    needed += " and the EncryptionConfiguration, if the API server has one";
+  }
+  return {.severity = Severity::kNote,
+          .subject = kKubernetesSubject,
+          .found = "a restore of Kubernetes also needs files that no backup of etcd has: " + needed,
+          .advice = "keep a copy of these files on another machine, apart from the backups"};
+}
+
+Result<Findings> CheckApiServer(const ApiServerFiles& server, const mvcc::KeySpace& keys,
+                                std::int64_t revision, const std::stop_token& stop) {
+  bool has_encrypted = false;
+  std::string published;
+  const auto visit = [&](const mvcc::Entry& entry) {
+    const mvcc::Record& record = entry.record;
+    if (record.revision.main > revision) return false;
+    const bool is_encrypted = !kubernetes::EncryptionMark(record.value).empty();
+    has_encrypted = has_encrypted || is_encrypted;
+    if (record.key == kPublishedCaKey) published = is_encrypted ? "" : record.value;
+    return true;
+  };
+  WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
+  Findings findings = {NoteOnApiServer(server)};
+  findings.front().advice.clear();
+  CheckClusterCa(server, published, findings);
+  if (!has_encrypted) return findings;
+  WARDEN_ASSIGN_OR_RETURN(Finding encryption, CheckEncryptedValues(server, keys, revision, stop));
+  if (encryption.severity != Severity::kOk) findings.push_back(std::move(encryption));
+  return findings;
+}
+
+}  // namespace warden::machine
