@@ -121,7 +121,8 @@ std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Inst
       "Add " + (directory / "prometheus.yml").string() +
           " and the rule files next to it to Prometheus.",
       "Add " + (directory / "alertmanager.yml").string() +
-          " and the token next to it to Alertmanager."};
+          " and the token next to it to Alertmanager.",
+      "Rehearse a recovery, which changes nothing: sudo etcd-warden recover --dry-run" + config};
   for (const Finding& check : checks) {
     if (check.subject != machine::kKubernetesSubject) continue;
     steps.push_back("Note that " + check.found + ". Keep a copy of them on another machine.");
