@@ -66,8 +66,8 @@ warden_module(bbolt
 warden_module(mvcc
   LAYER formats
   USES base bbolt
-  SOURCES census.cc claims.cc contents.cc diff.cc hashes.cc inspect.cc key_space.cc key_table.cc
-          leases.cc moment.cc record.cc visible.cc wire.cc
+  SOURCES census.cc claims.cc compare.cc contents.cc diff.cc hashes.cc history_summary.cc inspect.cc
+          key_space.cc key_table.cc leases.cc moment.cc record.cc visible.cc wire.cc
   LIBRARIES PkgConfig::XXHASH)
 
 warden_module(kubernetes

@@ -1,6 +1,7 @@
 #include "exporter/datadir/wal.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "exporter/base/crc32c.h"
@@ -126,12 +127,41 @@ std::uint64_t ReadNumber(std::string_view message, std::uint32_t number) {
   return 0;
 }
 
+// Whether an InternalRaftRequest is a put, a deletion, a transaction or the end of a lease.
+bool CanChangeKeys(std::string_view request) {
+  constexpr std::array<std::uint32_t, 4> kWrites = {4, 5, 6, 9};
+  constexpr std::uint32_t kVersion2 = 2;  // such a request has other fields with these numbers
+  mvcc::WireReader fields(request);
+  while (fields.Next() && fields.number() != kVersion2) {
+    if (std::ranges::count(kWrites, fields.number()) > 0) return true;
+  }
+  return false;
+}
+
+void AddEntry(std::string_view bytes, LogState& log) {
+  LogEntry entry;
+  bool is_request = true;
+  std::string_view data;
+  mvcc::WireReader fields(bytes);
+  while (fields.Next()) {
+    if (fields.number() == 1) is_request = fields.varint() == 0;
+    if (fields.number() == 2) entry.term = fields.varint();
+    if (fields.number() == 3) entry.index = fields.varint();
+    if (fields.number() == 4) data = fields.bytes();
+  }
+  entry.crc = Crc32c().Add(data).value();
+  entry.is_write = is_request && CanChangeKeys(data);
+  while (!log.entries.empty() && log.entries.back().index >= entry.index) log.entries.pop_back();
+  log.entries.push_back(entry);
+  log.last_entry = entry.index;
+}
+
 // Returns false if the checksum is wrong.
 bool AddToLog(const Record& record, LogState& log) {
   const bool is_first = record.type == RecordType::kCrc && log.crc == 0;
   if (!is_first && Crc32c(log.crc).Add(record.data).value() != record.crc) return false;
   log.crc = static_cast<std::uint32_t>(record.crc);
-  if (record.type == RecordType::kEntry) log.last_entry = ReadNumber(record.data, 3);
+  if (record.type == RecordType::kEntry) AddEntry(record.data, log);
   if (record.type == RecordType::kState) log.term = ReadNumber(record.data, 1);
   if (record.type == RecordType::kState) log.commit = ReadNumber(record.data, 3);
   if (record.type == RecordType::kEntry ||

@@ -54,6 +54,13 @@ struct WalIds {
 Result<WalIds> ReadWalIds(std::string_view bytes);
 inline constexpr std::size_t kWalHeadBytes = 4096;
 
+struct LogEntry {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  std::uint32_t crc = 0;  // of its request, which has a unique id
+  bool is_write = false;  // the request can change keys, and then makes one revision
+};
+
 // What the files of a log say, from the first to the last.
 struct LogState {
   std::uint32_t crc = 0;  // of all records so far
@@ -64,6 +71,7 @@ struct LogState {
   std::uint64_t commit = 0;
   std::size_t end = 0;                   // of the whole records in the last file
   std::vector<std::uint64_t> snapshots;  // their raft indexes
+  std::vector<LogEntry> entries;         // without those that a later leader has replaced
 
   std::uint64_t last_index() const { return std::max(last_entry, commit); }
 };

@@ -1,0 +1,179 @@
+#include "exporter/mvcc/compare.h"
+
+#include <algorithm>
+
+namespace warden::mvcc {
+namespace {
+
+// What the records say that both copies have.
+struct Overlap {
+  std::optional<std::int64_t> first_difference;
+  std::optional<std::int64_t> last_agreement;  // before the first difference
+};
+
+Overlap FindOverlap(const HistorySummary& one, const HistorySummary& other) {
+  const std::vector<RecordDigest>& others = other.samples.records;
+  Overlap overlap;
+  for (const RecordDigest& record : one.samples.records) {
+    const auto same =
+        std::ranges::lower_bound(others, record.revision, {}, &RecordDigest::revision);
+    if (same == others.end() || same->revision != record.revision) continue;
+    if (same->digest != record.digest) {
+      overlap.first_difference = record.revision.main;
+      break;
+    }
+    overlap.last_agreement = record.revision.main;
+  }
+  return overlap;
+}
+
+// 0: the copy has no sample of a record up to this revision.
+std::int64_t NewestRecord(const HistorySummary& copy, std::int64_t until) {
+  std::int64_t newest = 0;
+  for (const RecordDigest& record : copy.samples.records) {
+    if (record.revision.main <= until) newest = record.revision.main;
+  }
+  return newest;
+}
+
+// Whether `whole` has the entry that `part` has at this index.
+Answer HasEntry(const HistorySummary& whole, const HistorySummary& part, std::uint64_t index) {
+  if (!whole.log || IsSameCluster(whole, part) != Answer::kYes) return Answer::kUnknown;
+  if (index > whole.log->last_index) return Answer::kNo;
+  const auto own = std::ranges::find(whole.samples.entries, index, &EntryDigest::index);
+  const auto other = std::ranges::find(part.samples.entries, index, &EntryDigest::index);
+  if (own == whole.samples.entries.end() || other == part.samples.entries.end()) {
+    return Answer::kUnknown;
+  }
+  const bool differs = own->digest && other->digest && own->digest != other->digest;
+  return own->term == other->term && !differs ? Answer::kYes : Answer::kNo;
+}
+
+// A revision is committed only once. So if `whole` has committed other writes where `part` has
+// only unconfirmed ones, no client has seen these acknowledged.
+bool IsRefuted(const HistorySummary& whole, const HistorySummary& part, const Overlap& overlap) {
+  const std::int64_t difference = overlap.first_difference.value_or(0);
+  if (!part.confirmed_revision || difference <= *part.confirmed_revision) return false;
+  const bool has_same_start =
+      overlap.last_agreement >= part.confirmed_revision || *part.confirmed_revision == 1;
+  return has_same_start && difference <= whole.confirmed_revision.value_or(difference);
+}
+
+// Whether `part` ends among the revisions that a restore has skipped in `whole`.
+bool IsSkipped(const HistorySummary& whole, const HistorySummary& part) {
+  return whole.jump && whole.jump->from && part.revision > whole.jump->from &&
+         part.revision < whole.jump->to;
+}
+
+// Whether the newest record in the database of `part` is one of `whole`, too.
+bool HasNewestRecord(const HistorySummary& whole, const HistorySummary& part,
+                     const Overlap& overlap) {
+  if (!part.revision || part.revision > whole.revision) return false;
+  // A compaction removes the record of a deletion, also if it is the last one.
+  const bool is_compacted = part.compacted >= *part.revision;
+  return overlap.last_agreement ==
+         (is_compacted ? NewestRecord(part, *part.revision) : part.revision);
+}
+
+template <typename Point>
+void AddPoint(Point point, std::vector<Point>& next, std::vector<Point>& done) {
+  if (point == 0 || std::ranges::count(done, point) > 0) return;
+  next.push_back(point);
+  done.push_back(point);
+}
+
+}  // namespace
+
+Answer IsSameCluster(const HistorySummary& one, const HistorySummary& other) {
+  if (one.cluster_id && other.cluster_id) {
+    return one.cluster_id == other.cluster_id ? Answer::kYes : Answer::kNo;
+  }
+  // A restore by etcd's tools can leave the old members in the database, so all ids must agree.
+  const bool has_same_members =
+      !one.member_ids.empty() && std::ranges::is_permutation(one.member_ids, other.member_ids);
+  return has_same_members ? Answer::kYes : Answer::kUnknown;
+}
+
+Answer ContainsLog(const HistorySummary& whole, const HistorySummary& part) {
+  if (!whole.log || !part.log) return Answer::kUnknown;
+  const Answer has_last = HasEntry(whole, part, part.log->all.last_index);
+  if (has_last != Answer::kNo || whole.log->last_term <= part.log->last_term) return has_last;
+  // The leader of a later term has every committed entry, so the entries that it lacks were never
+  // acknowledged.
+  return HasEntry(whole, part, part.log->confirmed.last_index);
+}
+
+Answer Contains(const HistorySummary& whole, const HistorySummary& part) {
+  if (!part.has_writes()) return Answer::kYes;
+  if (!whole.revision) return Answer::kNo;
+  const Overlap overlap = FindOverlap(whole, part);
+  if (overlap.first_difference && IsRefuted(whole, part, overlap)) return Answer::kYes;
+  if (overlap.first_difference || IsSkipped(whole, part)) return Answer::kNo;
+  if (part.revision > whole.reach()) return Answer::kNo;
+  if (part.pending() == 0 && HasNewestRecord(whole, part, overlap)) return Answer::kYes;
+  if (const Answer by_log = ContainsLog(whole, part); by_log != Answer::kUnknown) return by_log;
+  if (part.revision && part.reach() > whole.reach()) return Answer::kNo;
+  if (part.log || !part.applied_index) return Answer::kUnknown;
+  // `whole` has compacted the last revision of a backup. An earlier record agrees, and the same
+  // leader has led both at that time.
+  const bool is_same_term = HasEntry(whole, part, *part.applied_index) == Answer::kYes;
+  const bool is_compacted = whole.compacted >= part.revision;
+  return overlap.last_agreement && is_compacted && is_same_term ? Answer::kYes : Answer::kUnknown;
+}
+
+bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part) {
+  if (FindOverlap(whole, part).first_difference) return Contains(whole, part) == Answer::kYes;
+  const bool lacks_last =
+      part.pending() > 0 && HasEntry(whole, part, part.log.value().all.last_index) == Answer::kNo;
+  return lacks_last && Contains(whole, part) == Answer::kYes;
+}
+
+Relation Compare(const HistorySummary& one, const HistorySummary& other) {
+  const Answer has_other = Contains(one, other);
+  const Answer is_in_other = Contains(other, one);
+  if (has_other == Answer::kYes) {
+    return is_in_other == Answer::kYes ? Relation::kSame : Relation::kAhead;
+  }
+  if (is_in_other == Answer::kYes) return Relation::kBehind;
+  const bool is_known = has_other == Answer::kNo && is_in_other == Answer::kNo;
+  return is_known ? Relation::kDiverged : Relation::kUnknown;
+}
+
+std::int64_t CountMissing(const HistorySummary& whole, const HistorySummary& part) {
+  if (!part.revision) return 0;
+  std::int64_t common = whole.revision.value_or(1);
+  if (whole.jump && IsSkipped(whole, part)) common = whole.jump->from.value_or(common);
+  if (const auto difference = FindOverlap(whole, part).first_difference) common = *difference - 1;
+  if (part.jump && part.jump->to > common) {
+    const std::int64_t before = part.jump->from.value_or(common) - common;
+    return part.reach() - part.jump->to + std::max<std::int64_t>(before, 0);
+  }
+  return std::max<std::int64_t>(part.reach() - common, 0);
+}
+
+SamplePoints FindSamplePoints(const std::vector<HistorySummary>& copies, SamplePoints& done) {
+  SamplePoints next;
+  const auto add_revision = [&](std::int64_t each) {
+    AddPoint(each, next.revisions, done.revisions);
+  };
+  const auto add_index = [&](std::uint64_t each) { AddPoint(each, next.indexes, done.indexes); };
+  for (const HistorySummary& copy : copies) {
+    add_revision(copy.revision.value_or(0));
+    add_revision(copy.confirmed_revision.value_or(0));
+    add_index(copy.applied_index.value_or(0));
+    if (copy.log) add_index(copy.log->all.last_index);
+    if (copy.log) add_index(copy.log->confirmed.last_index);
+    for (const HistorySummary& other : copies) {
+      // After a compaction, the newest record that both have can be much older.
+      if (other.compacted >= copy.revision)
+        add_revision(NewestRecord(other, copy.revision.value_or(0)));
+      const Overlap overlap = FindOverlap(copy, other);
+      if (!overlap.first_difference) continue;
+      const std::int64_t agreed = overlap.last_agreement.value_or(1);
+      add_revision(agreed + (*overlap.first_difference - agreed) / 2);
+    }
+  }
+  return next;
+}
+
+}  // namespace warden::mvcc

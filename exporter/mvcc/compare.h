@@ -1,0 +1,42 @@
+// The one comparison of two copies of a cluster's data. Pure.
+//
+// A revision or a cluster id does not say whose data a copy has: machines are set back and cloned,
+// and an empty cluster gets the old id again. So numbers can only refute that one copy contains
+// another. The proof is content: the records of a revision that both have, or the same log entry.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "exporter/mvcc/history_summary.h"
+
+namespace warden::mvcc {
+
+enum class Answer : std::uint8_t { kUnknown, kNo, kYes };
+enum class Relation : std::uint8_t { kUnknown, kSame, kAhead, kBehind, kDiverged };
+
+// By the ids of the clusters, or else by the ids of their members.
+Answer IsSameCluster(const HistorySummary& one, const HistorySummary& other);
+
+// Whether `whole` has every write of `part` that a client can have seen acknowledged.
+Answer Contains(const HistorySummary& whole, const HistorySummary& part);
+// The same question, for the logs alone. With kYes, different records are damage of a database.
+Answer ContainsLog(const HistorySummary& whole, const HistorySummary& part);
+
+// Whether Contains answers kYes only because the last writes of `part` were never confirmed:
+// `whole` has committed others in their place. That proof fails if `whole` was set back.
+bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part);
+
+// Says how `one` stands to `other`.
+Relation Compare(const HistorySummary& one, const HistorySummary& other);
+
+// The number of revisions and pending writes of `part` that `whole` certainly lacks. The revisions
+// that a restore has skipped were never written, and do not count.
+std::int64_t CountMissing(const HistorySummary& whole, const HistorySummary& part);
+
+// Returns the points at which all copies must be sampled next, and adds them to `done`. Repeat the
+// call until the result is empty. Later rounds narrow down where two copies have diverged.
+SamplePoints FindSamplePoints(const std::vector<HistorySummary>& copies, SamplePoints& done);
+
+}  // namespace warden::mvcc
