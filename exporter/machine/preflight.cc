@@ -75,11 +75,14 @@ Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Prefligh
   if (etcd.program.empty()) return NotUnderstood("the settings do not show the version of etcd");
   const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
   const Result<FileOwner> self = tools.files.Owner("/proc/self");
-  // Another user must not choose what runs with the rights of the caller.
+  // Another user must not choose what runs with the rights of the caller, unless the machine itself
+  // starts this program as root.
+  const bool runs_as_root = !etcd.is_process && etcd.owner && etcd.owner->user == 0;
   for (const Files::Path& path : {program, program.parent_path()}) {
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, tools.files.Owner(path));
-    if (owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
-    return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked");
+    if (runs_as_root || owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
+    return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked; run " +
+                         "`chown root " + path.string() + "`");
   }
   WARDEN_ASSIGN_OR_RETURN(const std::string output,
                           ReadOutput({program.string(), "--version"}, kVersionTimeout, tools.stop));
