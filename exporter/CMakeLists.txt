@@ -139,7 +139,7 @@ warden_module(machine
 warden_module(remote
   LAYER observation
   USES base
-  SOURCES connection.cc link.cc)
+  SOURCES connection.cc link.cc operator_account.cc)
 
 warden_module(metrics
   LAYER observation

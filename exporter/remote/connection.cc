@@ -1,10 +1,13 @@
 #include "exporter/remote/connection.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "exporter/base/sha256.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
+#include "exporter/remote/operator_account.h"
 
 namespace warden::remote {
 namespace {
@@ -37,6 +40,11 @@ constexpr const char* kRunOrCopy =
     R"sh([ -z "$own" ] || "$program" version >/dev/null 2>&1 || program=$own; )sh"
     R"sh(fi; "$program" "$3"; exit $?)sh";
 
+// Another account would wait for the same machine in vain.
+bool IsUnreachable(const Status& failure) {
+  return failure.message().starts_with("ssh: connect to host ");
+}
+
 }  // namespace
 
 Result<OwnProgram> OwnProgram::Read(Files& files) {
@@ -55,7 +63,10 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
                                    "-oBatchMode=yes",
                                    "-oConnectTimeout=10",
                                    "-oServerAliveInterval=10",
-                                   "-oServerAliveCountMax=3"};
+                                   "-oServerAliveCountMax=3",
+                                   "-oRemoteCommand=none",
+                                   "-oClearAllForwardings=yes",
+                                   "-oPermitLocalCommand=no"};
   if (!ssh.config_file.empty()) argv.insert(argv.end(), {"-F", ssh.config_file});
   argv.insert(argv.end(), {"--", ssh.target, "sh", "-c", ShellWord(kAsRoot), ShellWord(kRunOrCopy),
                            program.sha256, std::to_string(program.bytes.size()), kAgentCommand});
@@ -65,10 +76,23 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
 Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
                                                      const OwnProgram& program,
                                                      Milliseconds patience) {
-  WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(AgentCommand(ssh, program)));
-  auto connection = std::make_unique<Connection>(std::move(process), patience);
-  WARDEN_RETURN_IF_ERROR(connection->Greet(program));
-  return connection;
+  const auto open = [&](std::vector<std::string> prefix) -> Result<std::unique_ptr<Connection>> {
+    std::ranges::move(AgentCommand(ssh, program), std::back_inserter(prefix));
+    WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(prefix)));
+    auto connection = std::make_unique<Connection>(std::move(process), patience);
+    WARDEN_RETURN_IF_ERROR(connection->Greet(program));
+    return connection;
+  };
+  const std::optional<OperatorAccount> account =
+      ssh.target.empty() ? std::nullopt : FindOperatorAccount();
+  if (!account) return open({});
+  Result<std::unique_ptr<Connection>> as_operator = open(account->command);
+  if (as_operator.ok() || IsUnreachable(as_operator.error())) return as_operator;
+  Result<std::unique_ptr<Connection>> as_root = open({});
+  if (as_root.ok()) return as_root;
+  return Status(Code::kUnavailable, "ssh as " + account->name + ": " +
+                                        as_operator.error().message() +
+                                        "; as root: " + as_root.error().message());
 }
 
 Status Connection::Greet(const OwnProgram& program) {

@@ -38,6 +38,7 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
 class Connection {
  public:
   // Copies the program if the machine has another one. The error has the words of ssh or sudo.
+  // Under sudo, ssh runs with the account of the operator, and else with that of root.
   static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnProgram& program,
                                                   Milliseconds patience);
   Connection(std::unique_ptr<Coprocess> process, Milliseconds patience)
