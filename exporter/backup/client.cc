@@ -69,11 +69,11 @@ class JobClient {
   }
 
   Result<Job> AwaitLocalJob(const Worker& worker) {
-    while (tools_.clock.Steady() < end_) {
+    while (MayWait()) {
       const std::optional<Job> job = worker.Find(id_);
       if (job && job->ended()) return *job;
       if (job) ReportFailedAttempt(*job);
-      Pause(options_.poll, {});
+      Pause(options_.poll, options_.stop);
     }
     return TimeoutError();
   }
@@ -83,7 +83,7 @@ class JobClient {
     const Files::Path answer = directory_ / kJobsName / (id_ + ".json");
     const Files::Path request = directory_ / kRequestsName / (id_ + ".json");
     const SteadyTime submitted = tools_.clock.Steady();
-    for (int poll = 1; tools_.clock.Steady() < end_; ++poll) {
+    for (int poll = 1; MayWait(); ++poll) {
       Result<Job> job = LoadRecord<Job>(tools_.files, answer);
       if (job.status().code() == Code::kDataLoss || (job.ok() && job->ended())) return job;
       if (job.ok()) ReportFailedAttempt(*job);
@@ -97,7 +97,7 @@ class JobClient {
                             "queue may be full, or the process may be stopped");
         }
       }
-      Pause(options_.poll, {});
+      Pause(options_.poll, options_.stop);
     }
     // A request that no process has accepted yet must not run later.
     tools_.files.Remove(request).ok();
@@ -110,7 +110,10 @@ class JobClient {
     progress_.Note(job.error + "; next attempt at " + FormatTime(*job.next_try));
   }
 
+  bool MayWait() const { return tools_.clock.Steady() < end_ && !options_.stop.stop_requested(); }
+
   Status TimeoutError() const {
+    if (options_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
     return {Code::kDeadlineExceeded,
             "job " + id_ + " did not end within --command-timeout; an etcd-warden that uses " +
                 directory_.string() + " continues the job"};

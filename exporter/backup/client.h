@@ -2,6 +2,7 @@
 // process gets a request and runs the job. Otherwise the job runs in this process.
 #pragma once
 
+#include <stop_token>
 #include <string>
 
 #include "exporter/backup/engine.h"
@@ -19,6 +20,7 @@ struct ClientOptions {
   // A daemon looks for requests every second. It is stuck if it has not accepted one in this time.
   Milliseconds accept_timeout{15'000};
   Milliseconds poll{100};  // between two looks at the job
+  std::stop_token stop = {};  // ends the wait with kCancelled
 };
 
 // Returns the job when it has ended, also if it has failed. Each failed attempt before the end is
