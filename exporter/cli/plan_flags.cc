@@ -46,6 +46,8 @@ Result<std::string> ReadMembersFile(Files& files, const std::string& path) {
   return Join(entries, ",");
 }
 
+}  // namespace
+
 Status SetBump(const std::string& text, restore::PlanWishes& wishes) {
   using Bump = restore::PlanWishes::Bump;
   if (text == "as-needed") return {};
@@ -59,8 +61,6 @@ Status SetBump(const std::string& text, restore::PlanWishes& wishes) {
   return BadFlags("--bump-revision " + text +
                   ": give a number of revisions (1 or more), auto or none");
 }
-
-}  // namespace
 
 Status BadFlags(std::string what) {
   return {Code::kInvalidArgument, std::move(what)};

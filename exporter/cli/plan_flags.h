@@ -18,6 +18,8 @@ namespace warden::cli {
 
 // kInvalidArgument: what is wrong with the flags.
 Status BadFlags(std::string what);
+// Reads the value of --bump-revision.
+Status SetBump(const std::string& text, restore::PlanWishes& wishes);
 
 class PlanFlags {
  public:

@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/confirm.h"
+#include "exporter/cli/plan_flags.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recover/agent.h"
 #include "exporter/recover/recovery.h"
@@ -27,6 +28,7 @@ struct RecoverFlags {
   std::string from;
   std::string from_member;
   std::string destination;
+  std::string bump = "auto";
   std::string timeout = "10m";
   std::string report;
   std::vector<std::string> gone;
@@ -38,7 +40,7 @@ struct RecoverFlags {
 };
 
 Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags& config,
-                                            Milliseconds timeout) {
+                                            Milliseconds timeout, const std::stop_token& stop) {
   BackupTools tools(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(config, console));
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
@@ -50,7 +52,8 @@ Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags&
           {.cluster_name = target.cluster->name,
            .settings = {.cluster = etcd::MakeCluster(target.connection, tools.clock()),
                         .config = target.backup()},
-           .timeout = timeout},
+           .timeout = timeout,
+           .stop = stop},
           {tools.files(), tools.clock(), tools.log(), tools.instruments(), Milliseconds(1000)},
           progress));
   if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
@@ -85,17 +88,21 @@ Result<Files::Path> WriteReport(const std::string& named, const std::string& tex
 Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std::string& plan,
                        const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
   Status done = recovery.Execute();
-  const std::string outcome = !done.ok()         ? "FAILED: " + done.message()
-                              : dialogue.is_undo ? "The restore is undone."
-                                                 : "The cluster works.";
+  std::vector<std::string> outcome = {dialogue.is_undo ? "The restore is undone."
+                                                       : "The cluster works."};
+  for (const std::string& step : recovery.proposal().next_steps)
+    outcome.push_back("NEXT   " + step);
+  if (!done.ok()) outcome = {"FAILED: " + done.message()};
   const Result<Files::Path> report = WriteReport(
-      dialogue.report, plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + outcome + "\n",
+      dialogue.report,
+      plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + Join(outcome, "\n") + "\n",
       SystemClock().Now());
   json = recovery.ProposalJson();
   json["report"] = report.ok() ? Json(report->string()) : Json();
-  if (done.ok()) progress.Step(outcome);
   if (report.ok()) Note(console, "the report is in " + report->string());
-  return done.ok() ? report.status() : done;
+  WARDEN_RETURN_IF_ERROR(done);
+  for (const std::string& line : outcome) progress.Step(line);
+  return report.status();
 }
 
 int RunRecover(Console& console, const RecoverFlags& flags, const Clock& /*clock*/,
@@ -103,9 +110,12 @@ int RunRecover(Console& console, const RecoverFlags& flags, const Clock& /*clock
   Result<recover::Options> options = flags.ssh.Read(target);
   if (!options.ok()) return FailOnFlags(console, options.error());
   const Result<Milliseconds> timeout = ParseDuration(flags.timeout).WithContext("--timeout");
-  for (const Status& each : {timeout.status(), flags.moment.Check()}) {
+  restore::PlanWishes wishes;
+  for (const Status& each : {timeout.status(), flags.moment.Check(), SetBump(flags.bump, wishes)}) {
     if (!each.ok()) return Fail(console, kUsage, each);
   }
+  options->bump = wishes.bump;
+  options->bump_by = wishes.bump_by;
   options->gone = flags.gone;
   options->source = {.source = flags.from,
                      .target = flags.moment.target(),
@@ -125,10 +135,16 @@ void DeclareRecoverSource(CLI::App& app, RecoverFlags& flags) {
       app.add_option("--from", flags.from,
                      "Restore this snapshot file, the backup with this id, or \"latest\"")
           ->type_name("SNAPSHOT|BACKUP-ID");
-  CLI::Option* member = app.add_option("--from-member", flags.from_member,
-                                       "Rebuild the cluster from the data of this member")
-                            ->type_name("NAME")
-                            ->excludes(from, "--at-time", "--at-revision");
+  CLI::Option* member =
+      app.add_option("--from-member", flags.from_member,
+                     "Go on with the data of this member; unless it works, rebuild from it")
+          ->type_name("NAME")
+          ->excludes(from, "--at-time", "--at-revision");
+  app.add_option("--bump-revision", flags.bump,
+                 "Raise the revision of a rebuild or a restore by N; auto: above all that clients "
+                 "can have seen; none: keep it, so that watches and caches can miss changes")
+      ->type_name("N|auto|none")
+      ->capture_default_str();
   DeclareDestination(app, flags.destination, flags.unproven);
   flags.identity.Declare(app);
   app.add_flag("--undo", flags.undo, "Put the old data back on all machines")
@@ -183,7 +199,7 @@ int RunRecovery(Console& console, recover::Options options, const ConnectionFlag
   if (options.cluster.backup) {
     options.take_backup = [&] {
       return TakeBackupAfterRecovery(console, {target.config_file, target.cluster.name},
-                                     options.timeout);
+                                     options.timeout, interruption.token());
     };
   }
   const auto opened = recover::Recovery::Open(options, ProgramIdentity(), tools);
@@ -229,8 +245,9 @@ int AllMembersFlags::Run(Console& console, const RecoverDialogue& dialogue,
 
 Run DeclareRecover(CLI::App& app) {
   auto flags = std::make_shared<RecoverFlags>();
-  app.add_flag("--dry-run", flags->dry_run,
-               "Look at all machines and print the plan; change nothing");
+  app.add_flag(
+      "--dry-run", flags->dry_run,
+      "Print the plan and change nothing; on a healthy cluster, say which ways would work");
   app.add_flag("--yes", flags->yes, "Do not ask before the work begins");
   DeclareRecoverSource(app, *flags);
   app.add_option("--gone", flags->gone, "Member whose machine is lost and stays off")

@@ -10,8 +10,10 @@
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/client_access.h"
-#include "exporter/recover/look.h"
+#include "exporter/machine/listens.h"
+#include "exporter/recover/inspector.h"
 #include "exporter/recover/member_steps.h"
+#include "exporter/recover/readiness.h"
 #include "exporter/recover/salvage.h"
 #include "exporter/remote/link.h"
 #include "exporter/upkeep/claim.h"
@@ -42,6 +44,17 @@ class LinkProgress final : public ProgressSink {
   remote::Link& link_;
 };
 
+// A member that advertises 0.0.0.0 is asked at the host of its peer URL.
+std::string ClientUrlOf(const Member& member) {
+  constexpr std::string_view kAnyAddress = "0.0.0.0";
+  std::string url = member.client_urls.front();
+  const std::size_t any = url.find("//" + std::string(kAnyAddress));
+  const auto peer =
+      machine::ParseHostAndPort(member.peer_urls.empty() ? "" : member.peer_urls.front());
+  if (any != std::string::npos && peer.ok()) url.replace(any + 2, kAnyAddress.size(), peer->host);
+  return url;
+}
+
 class Agent {
  public:
   Agent(remote::Link& link, std::stop_token stop)
@@ -51,18 +64,35 @@ class Agent {
   Agent& operator=(const Agent&) = delete;
 
   Result<Json> Run(const Request& request) {
+    if (request.step == Step::kIdentify) return Identify(request.member);
     if (request.step == Step::kOpen) return Open(request);
-    if (lock_ == nullptr) return Status(Code::kFailedPrecondition, "no member is open");
+    if (inspector_ == nullptr) return Status(Code::kFailedPrecondition, "no member is open");
     const etcd::ClusterOptions access = AccessTo(request.members);
-    if (request.step == Step::kCompare) return WriteRecord(CompareHashes(access, clock_, stop_));
-    if (request.step == Step::kSave) return SaveCluster(access);
-    if (request.step == Step::kAsk) {
-      LiveView view = AskCluster(own_, clock_, stop_);
-      if (!request.members.empty()) AddPreflight(etcd_, request.members, Preflight(), view);
-      return WriteRecord(view);
+    switch (request.step) {
+      case Step::kAsk: {
+        LiveView view = AskCluster(own_, clock_, stop_);
+        if (!request.members.empty()) AddPreflight(etcd_, request.members, Preflight(), view);
+        return WriteRecord(view);
+      }
+      case Step::kSample:
+        return WriteRecord(inspector_->Sample(request.sample.value_or(SampleOrder())));
+      case Step::kCompare:
+        return WriteRecord(CompareHashes(access, clock_, stop_));
+      case Step::kCompareStopped:
+        return WriteRecord(inspector_->CompareStopped(access));
+      case Step::kCheckRepair:
+        return WriteRecord(inspector_->CheckRepair(request.members, credentials_));
+      case Step::kCheckAllWays:
+        return WriteRecord(CheckAllWays(request.members));
+      case Step::kCheckStart:
+      case Step::kGiveUpStart:
+        return WriteRecord(inspector_->CheckStart(request.step == Step::kGiveUpStart));
+      case Step::kSave:
+        return SaveCluster(access);
+      default:
+        WARDEN_RETURN_IF_ERROR(Change(request, access));
+        return Json::object();
     }
-    WARDEN_RETURN_IF_ERROR(Change(request, access));
-    return Json::object();
   }
 
  private:
@@ -79,6 +109,7 @@ class Agent {
                             .timeout = timeout_};
     switch (request.step) {
       case Step::kStart:
+        inspector_->NoteStart();
         return steps.Start();
       case Step::kShowLog:
         steps.ShowLog();
@@ -93,12 +124,15 @@ class Agent {
       case Step::kPreviewReplace:
         return Replace(request, access);
       case Step::kSalvage:
-        return SendSalvaged(!request.is_forced);
+      case Step::kSalvageDatabase:
+        return SendSalvaged(request.step == Step::kSalvage);
       case Step::kReceive:
         ClearWork().ok();  // a failure shows when the file is created
         WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, steps.snapshot));
         return steps.Preview(request);
       case Step::kPreview:
+        WARDEN_RETURN_IF_ERROR(CheckIsManaged(etcd_));
+        WARDEN_RETURN_IF_ERROR(CheckRoomForSnapshot(request.journal.value_or(Journal())));
         return steps.Preview(request);
       case Step::kRecord:
         return Record(request.journal.value_or(Journal()));
@@ -107,29 +141,49 @@ class Agent {
       case Step::kPreviewUndo:
         return steps.PreviewUndo(request);
       case Step::kUndo:
+        inspector_->NoteStart();
         return steps.Undo(request, journal_.was_running);
       default:
         return steps.Advance(request);
     }
   }
 
+  Status FindEtcdOf(const Member& member) {
+    WARDEN_ASSIGN_OR_RETURN(
+        etcd_, FindOwnEtcd(member, machine::FindInstalled(files_, machine::ThisMachine())));
+    return {};
+  }
+
+  Result<Json> Identify(const Member& member) {
+    WARDEN_RETURN_IF_ERROR(FindEtcdOf(member));
+    WARDEN_ASSIGN_OR_RETURN(const std::string boot,
+                            files_.ReadAll("/proc/sys/kernel/random/boot_id", 100));
+    // Containers share the kernel, but not the directory of the locks.
+    WARDEN_ASSIGN_OR_RETURN(const std::uint64_t device, files_.Device("/run"));
+    WARDEN_ASSIGN_OR_RETURN(const DirectoryEntry run, files_.Stat("/run"));
+    return WriteRecord(Identity{
+        MemberOf(etcd_),
+        Join({boot, std::to_string(device), std::to_string(run.inode), etcd_.data_dir.string()},
+             " ")});
+  }
+
   Result<Json> Open(const Request& request) {
     timeout_ = std::chrono::ceil<Milliseconds>(request.timeout);
-    const auto find = [&] {
-      return FindOwnEtcd(request.member, machine::FindInstalled(files_, machine::ThisMachine()));
-    };
-    WARDEN_ASSIGN_OR_RETURN(etcd_, find());
     Sha256 digest;
     digest.Add(etcd_.data_dir.string());
     const std::string name = FormatHex(digest.Digest().substr(0, 8));
     directory_ = Files::Path(kStateDirectory) / name;
     WARDEN_RETURN_IF_ERROR(TakeLock(Files::Path(kLockDirectory) / name));
-    WARDEN_ASSIGN_OR_RETURN(etcd_, find());  // an earlier agent can have changed the settings
+    WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));  // an earlier agent can have changed it
     for (const auto& each : machine::FindClientAccess(files_, {etcd_}, HostName())) {
       if (each.source == etcd_.source) own_ = {.endpoints = {each.endpoint}, .tls = each.tls};
     }
-    WARDEN_ASSIGN_OR_RETURN(copies_, request.credentials.value_or(Credentials()).Apply(own_));
-    MachineFacts facts = LookAtMachine(etcd_, own_, Preflight());
+    credentials_ = request.credentials.value_or(Credentials());
+    WARDEN_ASSIGN_OR_RETURN(copies_, credentials_.Apply(own_));
+    credentials_.has_certificate = !own_.tls.cert_file.empty();
+    inspector_ = std::make_unique<Inspector>(
+        etcd_, Files::Path(kLockDirectory) / (name + ".failed-start"), Preflight());
+    MachineFacts facts = inspector_->Look(request.member, own_);
     is_running_ = facts.is_running;
     const Result<Journal> journal = LoadRecord<Journal>(files_, JournalFile());
     if (!journal.ok() && journal.error().code() != Code::kNotFound) return journal.error();
@@ -165,7 +219,7 @@ class Agent {
     std::vector<config::Endpoint> endpoints;
     for (const Member& member : members) {
       if (member.client_urls.empty()) continue;
-      const auto endpoint = config::ParseEndpoint(member.client_urls.front());
+      const auto endpoint = config::ParseEndpoint(ClientUrlOf(member));
       if (endpoint.ok()) endpoints.push_back(*endpoint);
     }
     if (!endpoints.empty()) access.endpoints = std::move(endpoints);
@@ -193,17 +247,32 @@ class Agent {
   Status Replace(const Request& request, const etcd::ClusterOptions& access) {
     const bool is_preview = request.step == Step::kPreviewReplace;
     const bool trusts_machine = std::ranges::count(request.ignored, upkeep::kClusterCheck) > 0;
-    return upkeep::RunReplacement({.request = {.member = request.member.name,
-                                               .is_preview = is_preview,
-                                               .trusts_machine = trusts_machine},
-                                   .options = {.is_preview = is_preview,
-                                               .replaces_good_data = request.is_forced,
-                                               .timeout = timeout_,
-                                               .ignored = request.ignored},
-                                   .cluster = access,
-                                   .has_predecessors_data = request.is_related},
-                                  clock_, progress_, stop_)
+    return upkeep::RunReplacement(
+               {.request = {.member = request.member.name,
+                            .is_preview = is_preview,
+                            .trusts_machine = trusts_machine},
+                .options = {.is_preview = is_preview,
+                            .replaces_good_data = request.replace.replaces_good_data,
+                            .timeout = timeout_,
+                            .ignored = request.ignored},
+                .cluster = access,
+                .has_predecessors_data = request.replace.replaces_other_cluster},
+               clock_, progress_, stop_)
         .status();
+  }
+
+  Readiness CheckAllWays(const Members& members) {
+    Readiness readiness = inspector_->CheckRepair(members, credentials_);
+    Status salvage = ClearWork();
+    if (salvage.ok()) salvage = CheckSalvage(etcd_, Work(), timeout_, Preflight());
+    if (!salvage.ok()) readiness.rebuild = {salvage.message()};
+    return readiness;
+  }
+
+  Status CheckRoomForSnapshot(const Journal& journal) {
+    WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
+    WARDEN_RETURN_IF_ERROR(ClearWork());
+    return machine::CheckRoom(files_, Work(), plan.snapshot.size_bytes).status();
   }
 
   Status SendSalvaged(bool uses_log) {
@@ -257,6 +326,8 @@ class Agent {
   Milliseconds timeout_{};
   machine::InstalledEtcd etcd_;
   etcd::ClusterOptions own_;
+  Credentials credentials_;
+  std::unique_ptr<Inspector> inspector_;
   std::vector<std::unique_ptr<MemoryFile>> copies_;
   Files::Path directory_;
   std::unique_ptr<FileLock> lock_;

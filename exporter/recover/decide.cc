@@ -5,12 +5,22 @@
 #include <tuple>
 #include <utility>
 
-#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
-#include "exporter/recover/assess.h"
+#include "exporter/recover/assignment.h"
 
 namespace warden::recover {
 namespace {
+
+using Copies = std::vector<const Copy*>;
+
+// Where the content cannot be compared, the revisions of one cluster give the order. The guard
+// then names the copy.
+bool MayContain(const mvcc::HistorySummary& whole, const mvcc::HistorySummary& part) {
+  const mvcc::Answer answer = mvcc::Contains(whole, part);
+  if (answer != mvcc::Answer::kUnknown) return answer == mvcc::Answer::kYes;
+  const mvcc::Answer is_same = mvcc::IsSameCluster(whole, part);
+  return is_same == mvcc::Answer::kYes || (is_same == mvcc::Answer::kUnknown && whole.cluster_id);
+}
 
 class Decider {
  public:
@@ -18,36 +28,24 @@ class Decider {
       : situation_(situation),
         wishes_(wishes),
         all_(situation.members),
-        cluster_(Assess(situation)) {
-    decision_.members = cluster_.members;
-    if (!wishes.names_state) decision_.state = cluster_.state;
+        copies_(ListCopies(situation)) {
+    decision_.members = AssessMembers(situation, copies_);
+    groups_ = FindGroups(situation, copies_, decision_.members);
+    for (const Copy& copy : copies_) {
+      if (!copy.is_outvoted && !IsReplaced(copy)) current_.push_back(&copy);
+    }
+    std::erase_if(groups_, [&](const Group& group) {
+      return std::ranges::all_of(group.voters, [&](const Copy* each) { return IsReplaced(*each); });
+    });
   }
 
   Decision Run() && {
-    FindKnownRevision();
-    const auto& hashes = situation_.hashes;
-    // The alarm CORRUPT stops all reads, but the cluster still has its quorum.
-    const bool has_quorum =
-        !With({Condition::kWorks}).empty() || (hashes && !hashes->mismatched.empty());
-    const std::size_t whole = CountVoters(With({Condition::kRuns, Condition::kStopped}));
-    if (wishes_.names_state || !wishes_.from_member.empty()) {
-      Say("The command names the data to restore.");
-      RestoreAll();
-    } else if (!cluster_.ambiguity.empty()) {
-      Refuse("the current data is unknown: " + cluster_.ambiguity +
-             "; stop the members with wrong data and start the others, or choose the data for all "
-             "members with --from-member NAME or --from latest");
-    } else if (has_quorum || (whole > 0 && whole >= cluster_.quorum)) {
-      Say(has_quorum ? "A quorum works, so no restore is needed."
-                     : "Enough members have whole data for a quorum, so no restore is needed.");
-      Repair(has_quorum);
-    } else {
-      if (whole > 0) {
-        Say("A start or a replacement cannot help: a quorum needs " +
-            Count(cluster_.quorum, "voter") + " with whole data, and the cluster has " +
-            std::to_string(whole) + ".");
-      }
-      RestoreAll();
+    if (wishes_.names_state) {
+      RestoreNamedState();
+    } else if (!wishes_.from_member.empty()) {
+      UseNamedMember();
+    } else if (!UseGroup()) {
+      UseNewestCopy();
     }
     return std::move(decision_);
   }
@@ -56,276 +54,254 @@ class Decider {
   void Say(std::string reason) { decision_.reasons.push_back(std::move(reason)); }
   void Refuse(std::string obstacle) { decision_.obstacles.push_back(std::move(obstacle)); }
 
-  std::vector<std::size_t> With(std::initializer_list<Condition> conditions) const {
-    std::vector<std::size_t> found;
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      if (std::ranges::count(conditions, cluster_.members[i].condition) > 0) found.push_back(i);
-    }
-    return found;
-  }
-  std::size_t CountVoters(const std::vector<std::size_t>& members) const {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        members, [&](std::size_t i) { return !cluster_.members[i].is_learner; }));
-  }
-  std::string Names(const std::vector<std::size_t>& members) const {
-    std::vector<std::string> names;
-    names.reserve(members.size());
-    for (const std::size_t i : members) names.push_back(all_[i].Label());
-    return Join(names, ", ");
-  }
-  // Whether the files are those of the cluster, or of no known cluster.
-  bool IsOwn(std::size_t i) const {
-    if (!all_[i].machine || cluster_.members[i].has_gone_back) return false;
-    if (cluster_.members[i].condition == Condition::kOutside) return false;
-    const std::uint64_t id = cluster_.cluster_id != 0 || !cluster_.state
-                                 ? cluster_.cluster_id
-                                 : cluster_.state->cluster_id;
-    return id == 0 || ClusterIdOf(i) == id;
-  }
-  std::uint64_t ClusterIdOf(std::size_t i) const { return FindClusterId(situation_, all_[i]); }
-
-  void FindKnownRevision() {
-    std::int64_t& known = decision_.known_revision;
-    const auto& state = cluster_.state;
-    if (state && (cluster_.cluster_id == 0 || state->cluster_id == cluster_.cluster_id)) {
-      known = state->revision;
-    }
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      const LiveMember* live = situation_.LiveOf(all_[i]);
-      if (IsOwn(i)) known = std::max(known, all_[i].machine->data.revision);
-      if (IsOwn(i) && live != nullptr) known = std::max(known, live->revision);
-    }
+  // Whether a restore has replaced the cluster of the copy, and the new cluster has gone on since.
+  bool IsReplaced(const Copy& copy) const {
+    return !copy.works && std::ranges::any_of(copies_, [&](const Copy& later) {
+      return IsSuccessor(situation_, later, copy) &&
+             (later.works || (copy.changed && later.changed >= copy.changed));
+    });
   }
 
-  // Whether ssh reaches other machines, and all of them drop the packets of this machine.
-  bool IsCutOff(std::size_t own) const {
-    const std::vector<std::string>& silent = all_[own].view.silent;
-    const auto is_other = [&](const MemberFacts& each) {
-      return each.machine && &each != &all_[own];
+  bool Keeps(const Group& group, const Copy& copy) const {
+    if (group.works && std::ranges::count(group.voters, &copy) > 0) return true;
+    if (copy.member && IsSuccessor(situation_, copy, *group.voters.front())) return false;
+    const mvcc::HistorySummary confirmed = copy.history.WithoutUnconfirmed();
+    const auto has_it = [&](const Copy* voter) { return MayContain(voter->history, confirmed); };
+    return group.works ? std::ranges::any_of(group.voters, has_it)
+                       : std::ranges::all_of(group.PossibleLeaders(), has_it);
+  }
+
+  // Returns false if no members can go on with the data that they have.
+  bool UseGroup() {
+    const auto has_writes = [](const Group& group) {
+      return group.voters.front()->history.has_writes();
     };
-    return !wishes_.ignores_network && std::ranges::any_of(all_, is_other) &&
-           std::ranges::all_of(all_, [&](const MemberFacts& each) {
-             const auto& urls = each.member.peer_urls;
-             return !is_other(each) || std::ranges::find_first_of(urls, silent) != urls.end();
-           });
-  }
-  bool RefuseIfCutOff(std::size_t i) {
-    if (!IsCutOff(i)) return false;
-    Refuse(all_[i].Label() +
-           " has no connection to the peer URLs of the other members; check the network and the "
-           "firewall, or add --ignore address");
-    return true;
-  }
-
-  // Returns whether the member has an obstacle.
-  bool AddObstaclesOf(std::size_t i) {
-    if (cluster_.members[i].condition != Condition::kWorks && RefuseIfCutOff(i)) return true;
-    for (const std::string& each : all_[i].view.obstacles) Refuse(all_[i].Label() + ": " + each);
-    return !all_[i].view.obstacles.empty();
-  }
-
-  // Says why a member with whole data runs and does not work.
-  void Explain(std::size_t own) {
-    if (AddObstaclesOf(own)) return;
-    const MemberFacts& member = all_[own];
-    std::vector<std::size_t> cut;
-    for (const std::size_t i : With({Condition::kWorks, Condition::kRuns})) {
-      const auto& urls = all_[i].member.peer_urls;
-      const bool listens = std::ranges::find_first_of(urls, member.view.listening) != urls.end();
-      if (i != own && !listens) cut.push_back(i);
+    if (std::ranges::count_if(
+            groups_, [&](const Group& each) { return each.works && has_writes(each); }) > 1) {
+      AskForChoice(groups_[0].voters.front()->name + " and " + groups_[1].voters.front()->name +
+                   " accept writes in two separate clusters");
+      return true;
     }
-    const LiveMember* live = situation_.LiveOf(member);
-    if (!cut.empty()) {
-      Refuse(member.Label() + " runs with whole data, but has no connection to the peer URL of " +
-             Names(cut) + "; check the network and the firewall");
-    } else if (live != nullptr && !live->fault.empty()) {
-      Refuse(member.Label() + " " + live->fault);
-    } else {
-      Refuse(member.Label() + " runs with whole data, but does not answer: " + member.view.failure +
-             "; read the log of its etcd, and check the certificates and the user");
+    std::string doubt;
+    for (const Group& group : groups_) {
+      const auto missing =
+          std::ranges::find_if(current_, [&](const Copy* copy) { return !Keeps(group, *copy); });
+      if (missing == current_.end()) {
+        Repair(group);
+        return true;
+      }
+      if (has_writes(group) && doubt.empty()) doubt = DescribeDoubt(group, **missing);
+    }
+    if (!doubt.empty()) AskForChoice(doubt);
+    return !doubt.empty();
+  }
+
+  std::string DescribeDoubt(const Group& group, const Copy& missing) const {
+    Indexes lacking;
+    for (const Copy* voter : group.voters) {
+      if (voter != &missing && !MayContain(voter->history, missing.history))
+        lacking.push_back(voter->member.value());
+    }
+    if (lacking.empty())
+      return "a restore has replaced the cluster of " + group.voters.front()->name;
+    return missing.name + " has writes that are missing on " + situation_.LabelsOf(lacking) +
+           ", whose data was lost, set back or restored by hand";
+  }
+
+  // The copy as far as a snapshot can be made of it; nullopt: not at all.
+  std::optional<Copy> UsablePart(Copy copy) const {
+    if (!copy.history.revision) return std::nullopt;
+    if (copy.state) {
+      const StoredState& state = situation_.states[*copy.state];
+      if (state.restorable) copy.history = copy.history.Until(*state.restorable);
+      return state.failure.empty() ? std::optional(copy) : std::nullopt;
+    }
+    const MemberFacts& member = all_[copy.member.value()];
+    if (copy.works) return copy;
+    if (!member.machine || !member.salvage.database_failure.empty()) return std::nullopt;
+    const MemberData& data = member.machine->data;
+    if (data.state == DataState::kWhole && member.salvage.log_failure.empty()) return copy;
+    copy.history = copy.history.Until(data.history.revision.value_or(0));
+    return copy;
+  }
+
+  // The usable copies that no other contains. With equal data, a whole voter comes first.
+  std::vector<Copy> FindNewestCopies() const {
+    std::vector<Copy> usable;
+    for (const Copy* copy : current_) {
+      if (auto part = UsablePart(*copy)) usable.push_back(*std::move(part));
+    }
+    std::ranges::stable_sort(usable, std::greater(), [&](const Copy& each) {
+      const bool is_voter = each.member && !all_[*each.member].member.is_learner;
+      return std::tuple(each.history.reach(), each.works, each.history.log.has_value(), is_voter,
+                        each.history.applied_index);
+    });
+    std::vector<Copy> newest;
+    for (Copy& copy : usable) {
+      if (copy.member && !copy.history.has_writes()) continue;
+      const auto has_it = [&](const Copy& other) {
+        return MayContain(other.history, copy.history);
+      };
+      if (std::ranges::any_of(newest, has_it)) continue;
+      std::erase_if(newest, [&](const Copy& other) {
+        return mvcc::Contains(copy.history, other.history) == mvcc::Answer::kYes;
+      });
+      newest.push_back(std::move(copy));
+    }
+    return newest;
+  }
+
+  void AskForChoice(const std::string& doubt) {
+    std::vector<Copy> offered = FindNewestCopies();
+    for (const Group& group : groups_) {
+      const auto is_voter = [&](const Copy& each) {
+        return std::ranges::count(group.voters, each.member, &Copy::member) > 0;
+      };
+      if (std::ranges::none_of(offered, is_voter)) offered.push_back(*group.voters.front());
+    }
+    std::vector<std::string> choices;
+    choices.reserve(offered.size());
+    for (const Copy& copy : offered) {
+      choices.push_back("`" + copy.choice + "` (" + copy.name + " has " +
+                        copy.DescribeState(situation_) + ")");
+    }
+    Refuse("the current data is unknown: " + doubt + "; choose the data for all members with " +
+           Join(choices, " or "));
+  }
+
+  // Members that the list lacks are outside, unless the operator or a journal asks for them.
+  void UseList(const Members& list) {
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      const MemberFacts& member = all_[i];
+      Assessment& assessment = decision_.members[i];
+      const Member* listed = FindIn(list, member.member);
+      assessment.is_learner = listed != nullptr && listed->is_learner;
+      if (listed != nullptr) continue;
+      if (!member.is_named && !member.is_awaited &&
+          !(member.machine && member.machine->is_being_replaced)) {
+        assessment = {Condition::kOutside};
+      } else if (assessment.has_whole_data()) {
+        assessment = {Condition::kLost, "the cluster does not have this member"};
+      }
     }
   }
 
-  void RefuseUnknown(std::size_t i, const std::string& remedy) {
-    const MemberFacts& member = all_[i];
-    const std::string name = ShellWord(member.Label());
-    const std::string& why = cluster_.members[i].why;
-    if (member.machine) {
-      Refuse("the data of " + member.Label() + " cannot be judged: " + why +
-             "; stop its etcd, and run the command again");
-      return;
+  void Repair(const Group& group) {
+    UseList(group.list);
+    for (const Copy& copy : copies_) {
+      if (!copy.member || !decision_.members[*copy.member].has_whole_data()) continue;
+      if (std::ranges::count(group.voters, &copy) > 0) continue;
+      std::string wrong = FindWrongData(situation_, copy, group);
+      if (wrong.empty() && !Keeps(group, copy))
+        wrong = "its data has another history than the cluster";
+      if (!wrong.empty()) decision_.members[*copy.member] = {Condition::kLost, wrong};
     }
-    Refuse("the state of " + member.Label() + " is unknown: " + why +
-           "; repair the access, correct it with --host " + name + "=SSH-TARGET, or " + remedy);
-  }
-
-  void Repair(bool has_quorum) {
+    Say(group.works ? "A quorum works, so no restore is needed."
+                    : "Enough members have whole data for a quorum, so no restore is needed.");
     if (situation_.hashes && situation_.hashes->is_disputed) {
-      Refuse(
+      return Refuse(
           "the members have different data, and no majority agrees; compare them with `backup "
           "take --all-members` and `snapshot diff`, then choose one with --from-member NAME");
-      return;
     }
-    for (const std::size_t i : With({Condition::kStopped})) {
-      if (!AddObstaclesOf(i)) decision_.to_start.push_back(i);
-    }
-    std::vector<std::size_t> running = With({Condition::kRuns});
-    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i); });
-    const std::size_t able = CountVoters(running) + CountVoters(decision_.to_start);
-    const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= cluster_.quorum);
-    if (!gets_quorum) decision_.to_start.clear();
-    ExplainRunning(has_quorum || (!gets_quorum && able >= cluster_.quorum));
-    for (const std::size_t i : With({Condition::kUnknown})) {
-      RefuseUnknown(i, "run `etcd-warden recover` on its machine");
-    }
-    for (const std::size_t i : With({Condition::kLost})) {
-      if (gets_quorum && all_[i].machine && !AddObstaclesOf(i)) decision_.to_replace.push_back(i);
-      if (!all_[i].machine) RefuseUnknown(i, "run `etcd-warden recover` on its machine");
-    }
-    if (!decision_.to_start.empty()) {
-      decision_.way = Way::kStart;
-      Say("The etcd of " + Names(decision_.to_start) + " is stopped, and its data is whole.");
-    }
-    if (!decision_.to_replace.empty()) {
-      decision_.way = Way::kReplace;
-      Say("A start cannot help " + Names(decision_.to_replace) + ", whose data is not usable.");
-    }
-    for (const std::size_t i : With({Condition::kGone})) {
-      Say(all_[i].Label() + " stays in the member list; `etcd-warden member remove` removes it.");
-    }
-    if (situation_.hashes && !situation_.hashes->failure.empty()) {
-      Say("The data of the members was not compared: " + situation_.hashes->failure + ".");
-    }
+    PlanRepair(situation_, wishes_, group, decision_);
+    if (!group.works && decision_.way == Way::kNone) return;
+    decision_.kept.kind = group.works ? KeptData::Kind::kWorking : KeptData::Kind::kElection;
+    for (const Copy* holder : group.works ? group.voters : group.PossibleLeaders())
+      decision_.kept.holders.push_back(*holder);
   }
 
-  // A member that only waits for a quorum needs no explanation.
-  void ExplainRunning(bool should_work) {
-    const bool has_mismatch = situation_.hashes && !situation_.hashes->mismatched.empty();
-    for (const std::size_t i : With({Condition::kRuns})) {
-      if ((should_work || IsCutOff(i)) && !has_mismatch) Explain(i);
-    }
-    for (const std::size_t i : With({Condition::kWorks})) {
-      const LiveMember* live = situation_.LiveOf(all_[i]);
-      if (!live->fault.empty() && !has_mismatch) Refuse(all_[i].Label() + " " + live->fault);
-      AddObstaclesOf(i);
-    }
-  }
-
-  void CheckAllAreKnown() {
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      const Condition condition = cluster_.members[i].condition;
-      const MemberFacts& member = all_[i];
-      if (condition == Condition::kOutside || condition == Condition::kGone) continue;
-      if (member.machine && (condition != Condition::kUnknown || wishes_.names_state)) {
-        decision_.to_restore.push_back(i);
-        RefuseIfCutOff(i);
-        continue;
+  // The new cluster has the members of the newest lists of these copies. A configured endpoint
+  // that no such list names can have joined later.
+  bool ChooseMembers(const std::vector<Copy>& sources) {
+    Members list;
+    for (const Copy& source : sources) {
+      const Copy& newest = FindNewestList(source, copies_);
+      list.insert(list.end(), newest.members.begin(), newest.members.end());
+      for (std::size_t i = 0; i < all_.size(); ++i) {
+        const auto own = std::ranges::find(copies_, std::optional(i), &Copy::member);
+        const bool has_data = own != copies_.end() && own->history.has_writes();
+        const bool can_be_new = !newest.works && !has_data && (newest.state || !all_[i].machine);
+        if (newest.members.empty() || (all_[i].is_configured && can_be_new))
+          list.push_back(all_[i].member);
       }
-      if (!member.machine) cluster_.members[i].why = member.failure;
-      RefuseUnknown(
-          i, "add --gone " + ShellWord(member.Label()) + " if the machine is lost and stays off");
     }
-    for (const std::size_t gone : With({Condition::kGone})) {
-      const auto& urls = all_[gone].member.peer_urls;
-      const bool listens = std::ranges::any_of(all_, [&](const MemberFacts& each) {
-        return std::ranges::find_first_of(urls, each.view.listening) != urls.end();
-      });
-      if (!listens) continue;
-      Refuse(all_[gone].Label() + " is declared gone, but a server listens at " + Join(urls, ",") +
-             "; stop this etcd, or switch its machine off");
-    }
+    if (!sources.empty()) UseList(list);
+    PlanRestoreOfAll(situation_, wishes_, decision_);
+    return decision_.obstacles.empty();
   }
 
-  // By raft, the log with the highest term and then the highest index has all committed entries.
-  std::optional<std::size_t> FindNewestMember() {
-    std::optional<std::size_t> best;
-    const auto order = [&](std::size_t i) {
-      const MemberData& data = all_[i].machine->data;
-      return std::tuple(data.last_term, data.last_index, !cluster_.members[i].is_learner);
+  void RestoreNamedState() {
+    Say("The command names the data to restore.");
+    std::vector<Copy> newest = FindNewestCopies();
+    // A cluster that has begun again has its members from settings, which can be stale.
+    const auto began_again = [&](const Copy& each) {
+      return each.member && all_[*each.member].machine &&
+             all_[*each.member].machine->data.began_empty;
     };
-    for (const std::size_t i : With({Condition::kRuns, Condition::kStopped})) {
-      if (!best || order(i) > order(*best)) best = i;
-    }
-    std::int64_t reached = best ? RevisionMax(situation_, all_[*best]) : 1;
-    for (const std::size_t i : With({Condition::kLost})) {
-      if (!IsOwn(i) || all_[i].machine->data.revision <= reached) continue;
-      reached = all_[i].machine->data.revision;
-      best = i;
-    }
-    return best;
+    if (!std::ranges::all_of(newest, began_again)) std::erase_if(newest, began_again);
+    if (ChooseMembers(newest)) decision_.way = Way::kRestore;
   }
 
-  // A database of an unknown cluster can be the newest data, or foreign. Returns whether one has
-  // more than this revision.
-  bool RefuseIfNewerIsUnknown(std::int64_t revision) {
-    for (const std::size_t i : With({Condition::kLost})) {
-      if (!all_[i].machine || ClusterIdOf(i) != 0 || IsOwn(i)) continue;
-      const std::int64_t own = all_[i].machine->data.revision;
-      if (own <= revision) continue;
-      Refuse(
-          "the database of " + all_[i].Label() + " has the later revision " + std::to_string(own) +
-          ", but its cluster is unknown without its log; choose this data with --from-member " +
-          ShellWord(all_[i].Label()) + ", or other data with --from-member NAME or --from latest");
+  void UseNamedMember() {
+    const std::string flag = "--from-member " + wishes_.from_member;
+    const auto named = std::ranges::find(copies_, wishes_.from_member, &Copy::name);
+    if (named == copies_.end() || !named->member || !named->history.revision) {
+      return Refuse(flag +
+                    ": no member with this name has a whole database; choose one from the table");
     }
-    return !decision_.obstacles.empty();
+    Say("The command names the data to keep.");
+    const bool is_disputed = situation_.hashes && situation_.hashes->is_disputed;
+    for (const Group& group : groups_) {
+      if (group.works && !is_disputed && std::ranges::count(group.voters, &*named) > 0)
+        return Repair(group);
+    }
+    if (named->works) return Refuse(flag + ": the member still accepts writes; stop it");
+    const std::optional<Copy> usable = UsablePart(*named);
+    if (!usable) return Refuse(flag + ": " + all_[*named->member].salvage.database_failure);
+    Use(*usable);
   }
 
-  void ChooseSource() {
-    const std::optional<StoredState>& state = decision_.state;
-    const std::optional<std::size_t> best = FindNewestMember();
-    const std::int64_t reached = best ? RevisionMax(situation_, all_[*best]) : 1;
-    const bool is_related =
-        best && state && state->cluster_id != 0 && ClusterIdOf(*best) == state->cluster_id;
-    const bool uses_state = state && (!best || (is_related && state->revision > reached));
-    if (RefuseIfNewerIsUnknown(uses_state ? state->revision : reached)) return;
-    if (best && !uses_state) {
-      Rebuild(*best);
-      Say(decision_.uses_log
-              ? "The newest data is on " + all_[*best].Label() + "."
-              : "The newest data is the database of " + all_[*best].Label() + ", without its log.");
-      if (!is_related) decision_.state.reset();
-    } else if (state) {
-      decision_.way = Way::kRestore;
-      Say(best ? "The backups are newer than the data of " + all_[*best].Label() + "."
-               : "No member has usable data, so only the backups can help.");
-    } else {
-      Refuse(
-          "no member has usable data, and no backup was found; give a snapshot with --from "
-          "FILE, or the configuration of the backups with --config.file");
+  void UseNewestCopy() {
+    const std::vector<Copy> newest = FindNewestCopies();
+    if (newest.size() > 1)
+      return AskForChoice(newest[0].name + " and " + newest[1].name + " have different histories");
+    Say("A start or a replacement cannot help, because too few members have the data for a "
+        "quorum.");
+    if (!newest.empty()) {
+      Say("The newest data is that of " + newest.front().name + ".");
+      return Use(newest.front());
     }
+    if (!ChooseMembers({})) return;
+    std::vector<std::string> failures;
+    for (const StoredState& state : situation_.states) failures.push_back(state.failure);
+    for (const MemberFacts& member : all_) failures.push_back(member.salvage.database_failure);
+    for (const EmptyPlace& place : situation_.empty_places) failures.push_back(place.failure);
+    std::erase(failures, "");
+    Refuse(!failures.empty()
+               ? failures.front()
+               : "no member has usable data, and no backup was found; give a snapshot with "
+                 "--from FILE, or the configuration of the backups with --config.file");
   }
 
-  void Rebuild(std::size_t source) {
-    decision_.way = Way::kRebuild;
-    decision_.source = source;
-    decision_.uses_log = all_[source].machine->data.state == DataState::kWhole;
-  }
-
-  void RestoreAll() {
-    CheckAllAreKnown();
-    if (!decision_.obstacles.empty()) return;
-    const auto named = std::ranges::find(all_, wishes_.from_member, &MemberFacts::Label);
-    if (decision_.to_restore.empty()) {
-      Refuse("no machine is left for the cluster; name the machines with --host NAME=SSH-TARGET");
-    } else if (wishes_.names_state) {
-      decision_.way = Way::kRestore;
-    } else if (wishes_.from_member.empty()) {
-      ChooseSource();
-    } else if (named == all_.end() || !named->machine || named->machine->data.revision == 0) {
-      Refuse("--from-member " + wishes_.from_member +
-             ": no member with this name has a whole database; choose one from the table");
-    } else if (const LiveMember* live = situation_.LiveOf(*named); live != nullptr && live->works) {
-      Refuse("--from-member " + wishes_.from_member + ": the member still accepts writes; stop it");
-    } else {
-      decision_.state.reset();
-      Rebuild(static_cast<std::size_t>(named - all_.begin()));
-    }
+  void Use(const Copy& source) {
+    if (source.works)
+      return Refuse(source.name + " still accepts writes; stop it, and run the command again");
+    if (!ChooseMembers({source})) return;
+    decision_.kept = {.holders = {source}};
+    decision_.way = source.member ? Way::kRebuild : Way::kRestore;
+    decision_.state = source.state;
+    decision_.source = source.member.value_or(0);
+    decision_.uses_log = source.history.log.has_value();
+    if (source.member && !decision_.uses_log)
+      Say("The database of " + source.name + " is used without its log.");
   }
 
   const Situation& situation_;
   const Wishes& wishes_;
   const std::vector<MemberFacts>& all_;
-  ClusterAssessment cluster_;
+  const std::vector<Copy> copies_;
+  Copies current_;  // the copies whose writes must be kept
+  std::vector<Group> groups_;
   Decision decision_;
 };
 
@@ -335,6 +311,14 @@ std::string_view WayName(Way way) {
   constexpr std::array<std::string_view, 5> kNames = {"none", "start", "replace", "rebuild",
                                                       "restore"};
   return kNames.at(static_cast<std::size_t>(way));
+}
+
+Indexes Decision::With(std::initializer_list<Condition> conditions) const {
+  Indexes found;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (std::ranges::count(conditions, members[i].condition) > 0) found.push_back(i);
+  }
+  return found;
 }
 
 Decision Decide(const Situation& situation, const Wishes& wishes) {

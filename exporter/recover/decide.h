@@ -1,9 +1,8 @@
 // Chooses the gentlest way that recovers a cluster, and says why. Pure.
 //
-// Every quorum has each committed revision. So if a quorum of some member list lacks a revision
-// that another member or a backup has, these members have lost their data and have begun again,
-// however healthy they look. Revisions of unrelated clusters prove nothing, and where two histories
-// can both be the current one, the operator must choose.
+// One rule decides: the cluster goes on with data that contains every other copy. Members that work
+// or can start come first, and then a rebuild or a restore. If members have writes and lack those
+// of another copy, they were set back by accident or on purpose, and the operator must choose.
 #pragma once
 
 #include <cstddef>
@@ -12,35 +11,23 @@
 #include <string>
 #include <vector>
 
-#include "exporter/recover/situation.h"
+#include "exporter/recover/assess.h"
+#include "exporter/recover/guard.h"
 
 namespace warden::recover {
 
 enum class Way : std::uint8_t { kNone, kStart, kReplace, kRebuild, kRestore };
 std::string_view WayName(Way way);
 
-enum class Condition : std::uint8_t {
-  kWorks,
-  kRuns,     // with whole data, but no read goes through the member
-  kStopped,  // with whole data
-  kLost,     // the data is missing, damaged, or not that of the cluster
-  kUnknown,
-  kGone,
-  kOutside,  // an old list has the member, but the cluster does not
-};
-
-struct Assessment {
-  Condition condition = Condition::kUnknown;
-  std::string why = {};        // kLost and kUnknown
-  bool has_gone_back = false;  // kLost, although the files are whole
-  bool is_related = false;     // the backups or an earlier recovery know the cluster of its data
-  bool is_learner = false;
-};
+// A smaller cluster has no quorum without a member, so it is rebuilt instead.
+inline constexpr std::size_t kMembersToReplaceOne = 3;
 
 struct Wishes {
   bool names_state = false;      // the operator has chosen what to restore
   std::string from_member = {};  // the operator has chosen the data of this member
   bool ignores_network = false;
+
+  bool has_chosen() const { return names_state || !from_member.empty(); }
 };
 
 struct Decision {
@@ -49,15 +36,15 @@ struct Decision {
   std::vector<std::string> reasons = {};
   // The faults that the way does not cure, each with its remedy. With one, the command fails.
   std::vector<std::string> obstacles = {};
-  // The indexes of members.
-  std::vector<std::size_t> to_start = {};
-  std::vector<std::size_t> to_replace = {};
-  std::vector<std::size_t> to_restore = {};
-  std::size_t source = 0;  // kRebuild
-  bool uses_log = true;    // kRebuild
-  // The best state of the backups, unless the operator has chosen one.
-  std::optional<StoredState> state = {};
-  std::int64_t known_revision = 0;  // the cluster has had at least this revision
+  Indexes to_start = {};
+  Indexes to_replace = {};
+  Indexes to_restore = {};
+  std::size_t source = 0;                 // kRebuild: the member
+  bool uses_log = true;                   // kRebuild
+  std::optional<std::size_t> state = {};  // kRestore, unless the operator has chosen one
+  KeptData kept = {};                     // without holders if only the plan knows the data
+
+  Indexes With(std::initializer_list<Condition> conditions) const;
 };
 
 Decision Decide(const Situation& situation, const Wishes& wishes);

@@ -36,6 +36,20 @@ bool IsSameMember(const Member& one, const Member& other) {
   return std::ranges::find_first_of(one.peer_urls, other.peer_urls) != one.peer_urls.end();
 }
 
+const Member* FindIn(const Members& list, const Member& member) {
+  const auto found =
+      std::ranges::find_if(list, [&](const Member& each) { return IsSameMember(each, member); });
+  return found == list.end() ? nullptr : &*found;
+}
+
+std::vector<std::uint64_t> IdsOf(const Members& list) {
+  std::vector<std::uint64_t> ids;
+  for (const Member& each : list) {
+    if (each.id != 0) ids.push_back(each.id);
+  }
+  return ids;
+}
+
 std::string_view DataStateName(DataState state) {
   constexpr std::array<std::string_view, 4> kNames = {"unknown", "whole", "lost", "damaged"};
   return kNames.at(static_cast<std::size_t>(state));
@@ -60,13 +74,28 @@ void AwaitedMembers::ListFields(RecordFields& fields) {
 void MemberData::ListFields(RecordFields& fields) {
   fields("state", Named{state, DataStateName, DataState::kDamaged});
   fields("fault", fault);
-  fields("cluster_id", HexId{cluster_id});
+  fields("member_id", member_id);
   fields("began_empty", began_empty);
-  fields("revision", revision);
-  fields("later_entries", later_entries);
-  fields("last_term", last_term);
-  fields("last_index", last_index);
+  fields("age", age);
   fields("members", members);
+  fields("history", history);
+}
+
+void Identity::ListFields(RecordFields& fields) {
+  fields("member", member);
+  fields("place", place);
+}
+
+void Readiness::ListFields(RecordFields& fields) {
+  fields("start", start);
+  fields("replace", replace);
+  fields("rebuild", rebuild);
+  fields("login", login);
+}
+
+void StartResult::ListFields(RecordFields& fields) {
+  fields("has_ended", has_ended);
+  fields("end", end);
 }
 
 void MachineFacts::ListFields(RecordFields& fields) {
@@ -76,9 +105,11 @@ void MachineFacts::ListFields(RecordFields& fields) {
   fields("initial_cluster", initial_cluster);
   fields("data_dir", data_dir);
   fields("wal_dir", wal_dir);
-  fields("is_pod", is_pod);
   fields("is_running", is_running);
   fields("is_being_replaced", is_being_replaced);
+  fields("missing_mount", missing_mount);
+  fields("end", end);
+  fields("has_failed_start", has_failed_start);
   fields("free_bytes", free_bytes);
   fields("data", data);
   fields("journal", journal);
@@ -106,7 +137,7 @@ Members LiveView::Listed() const {
 }
 
 void LiveView::ListFields(RecordFields& fields) {
-  fields("cluster_id", HexId{cluster_id});
+  fields("cluster_id", cluster_id);
   fields("members", members);
   fields("failure", failure);
   fields("listening", listening);

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "exporter/base/record.h"
+#include "exporter/machine/etcd_end.h"
 #include "exporter/mvcc/cluster_state.h"
+#include "exporter/mvcc/history_summary.h"
 #include "exporter/restore/run/plan.h"
 #include "exporter/restore/stages.h"
 
@@ -22,6 +24,9 @@ Members MembersOf(const mvcc::MemberList& list);
 Members ParseMembers(std::string_view initial_cluster);
 // By the peer URLs; by the names if one of the members has no URL.
 bool IsSameMember(const Member& one, const Member& other);
+// nullptr: the list does not have this member.
+const Member* FindIn(const Members& list, const Member& member);
+std::vector<std::uint64_t> IdsOf(const Members& list);
 
 // The stage that all machines have reached. A stage is recorded on all before it begins on any.
 using restore::Stage;
@@ -58,29 +63,55 @@ std::string_view DataStateName(DataState state);
 
 struct MemberData {
   DataState state = DataState::kUnknown;
-  std::string fault;             // why the data is not whole
-  std::uint64_t cluster_id = 0;  // 0: unknown
-  bool began_empty = false;      // the cluster was founded without data, and not restored
-  std::int64_t revision = 0;     // of the database; 0 unless the database is whole
-  // The entries of the log that the database lacks. Each makes one revision at most.
-  std::int64_t later_entries = 0;
-  std::uint64_t last_term = 0;
-  std::uint64_t last_index = 0;
-  Members members;
+  std::string fault = {};                       // why the data is not whole
+  std::optional<std::uint64_t> member_id = {};  // with which etcd would start
+  bool began_empty = false;  // the log begins with a cluster that was founded without data
+  std::optional<Nanoseconds> age = {};  // of the last change of the files
+  Members members = {};
+  mvcc::HistorySummary history = {};
+
+  void ListFields(RecordFields& fields);
+};
+
+// The etcd that a machine has for a member. A machine tells it before it gets any credentials.
+struct Identity {
+  Member member;
+  std::string place;  // the same for two connections to one etcd
+
+  void ListFields(RecordFields& fields);
+};
+
+// What would keep each way from working on a machine, with the remedies.
+struct Readiness {
+  std::vector<std::string> start;
+  std::vector<std::string> replace;
+  std::vector<std::string> rebuild;
+  std::vector<std::string> login;  // the users in the database of this member reject the operator
+
+  void ListFields(RecordFields& fields);
+};
+
+// What has become of an etcd that was started.
+struct StartResult {
+  bool has_ended = false;
+  std::optional<machine::EtcdEnd> end = {};
 
   void ListFields(RecordFields& fields);
 };
 
 struct MachineFacts {
-  Member member;  // as the settings name it
+  Member member;  // as its data lists it, or else as the settings name it
   std::string source;
   std::string version;  // of etcd; empty: unknown
   std::string initial_cluster;
   Files::Path data_dir;
   std::optional<Files::Path> wal_dir;
-  bool is_pod = false;
   bool is_running = false;
   bool is_being_replaced = false;
+  std::string missing_mount;  // a disk that should hold the data and is not mounted; may be empty
+  std::optional<machine::EtcdEnd>
+      end;                        // why etcd has ended, if it does not work and its log says so
+  bool has_failed_start = false;  // a recovery has started etcd on this data, and it has ended
   std::optional<std::uint64_t> free_bytes;
   MemberData data;
   std::optional<Journal> journal;
@@ -101,7 +132,7 @@ struct LiveMember {
 
 // The running cluster and the network, as one machine sees them.
 struct LiveView {
-  std::uint64_t cluster_id = 0;
+  std::optional<std::uint64_t> cluster_id;
   std::vector<LiveMember> members;  // empty: no endpoint has answered
   std::string failure;              // then says why
   // The peer URLs of other members that accept a connection.

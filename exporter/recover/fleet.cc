@@ -14,8 +14,10 @@ Result<std::unique_ptr<Fleet>> Fleet::Create(const Options& options, std::string
   WARDEN_ASSIGN_OR_RETURN(fleet->program_, remote::OwnProgram::Read(tools.files));
   // Each machine finds its own certificates unless the operator has named some.
   etcd::ClusterOptions access = etcd::OptionsOf(options.cluster);
+  const bool has_certificate = !access.tls.cert_file.empty();
   if (!options.is_cluster_named) access.tls = {};
   WARDEN_ASSIGN_OR_RETURN(fleet->credentials_, Credentials::Read(tools.files, access));
+  fleet->credentials_.has_certificate = has_certificate;
   return fleet;
 }
 
@@ -35,22 +37,74 @@ Status Fleet::Connect(std::size_t index) {
     return {Code::kFailedPrecondition,
             "this etcd-warden does not run there, and the installed program has another version"};
   }
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Exchange(index,
-                                                            {.step = Step::kOpen,
-                                                             .member = facts.member,
-                                                             .credentials = credentials_,
-                                                             .timeout = options_.timeout},
-                                                            Call()));
+  WARDEN_ASSIGN_OR_RETURN(
+      const ParsedJson found,
+      Exchange(index, {.step = Step::kIdentify, .member = facts.member}, Call()));
+  WARDEN_ASSIGN_OR_RETURN(const Identity identity, ReadRecord<Identity>(found));
+  {
+    const MutexLock lock(mutex_);
+    const bool is_open = std::ranges::count(places_, identity.place) > 0;
+    places_[index] = identity.place;
+    if (is_open)
+      return {Code::kFailedPrecondition,
+              "its address leads to the etcd of " + identity.member.name};
+  }
+  if (facts.member.peer_urls.empty()) facts.member.peer_urls = identity.member.peer_urls;
+  facts.member.name = identity.member.name;
+  facts.is_gone = std::ranges::count(options_.gone, facts.Label()) > 0;
+  if (facts.is_gone) return {Code::kUnavailable, "it is declared gone"};
+  // The machine has shown that it has this member, so it gets the credentials.
+  const Request open{.step = Step::kOpen,
+                     .member = facts.member,
+                     .credentials = credentials_,
+                     .timeout = options_.timeout};
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Exchange(index, open, Call()));
   WARDEN_ASSIGN_OR_RETURN(facts.machine, ReadRecord<MachineFacts>(answer));
   const Member& own = facts.machine->member;
-  facts.member.name = own.name;
-  if (facts.member.peer_urls.empty()) facts.member.peer_urls = own.peer_urls;
+  if (facts.member.id == 0) facts.member.peer_urls = own.peer_urls;
   if (!own.client_urls.empty()) facts.member.client_urls = own.client_urls;
   return {};
 }
 
+Members Fleet::MembersAt(const Indexes& members) const {
+  Members list;
+  for (const std::size_t i : members) list.push_back(member(i).member);
+  return list;
+}
+
+Indexes Fleet::Reached() const {
+  Indexes reached;
+  for (std::size_t i = 0; i < situation_.members.size(); ++i) {
+    if (member(i).machine) reached.push_back(i);
+  }
+  return reached;
+}
+
+std::optional<std::size_t> Fleet::FindTwin(std::size_t index) const {
+  const MutexLock lock(mutex_);
+  for (const std::size_t other : Reached()) {
+    if (other != index && places_[other] == places_[index]) return other;
+  }
+  return std::nullopt;
+}
+
+void Fleet::Drop(Indexes members) {
+  const MutexLock lock(mutex_);
+  std::ranges::sort(members, std::greater());
+  for (const std::size_t i : members) {
+    const auto offset = static_cast<std::ptrdiff_t>(i);
+    situation_.members.erase(situation_.members.begin() + offset);
+    connections_.erase(connections_.begin() + offset);
+    places_.erase(places_.begin() + offset);
+  }
+}
+
 Status Fleet::Open(const Indexes& members) {
   connections_.resize(situation_.members.size());
+  {
+    const MutexLock lock(mutex_);
+    places_.resize(situation_.members.size());
+  }
   return ForAll(members, [&](std::size_t index) {
     const Status connected = Connect(index);
     if (connected.ok()) return Status();
@@ -66,6 +120,25 @@ void Fleet::Say(const std::string& line) {
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(tools_.clock.Now()) + " " + line);
   tools_.progress.Step(line);
+}
+
+Status Fleet::Begin(const std::string& title) {
+  if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+  Say(title);
+  return {};
+}
+
+Status Fleet::RunOnAll(const std::string& title, const Indexes& members,
+                       const std::function<Status(std::size_t)>& action) {
+  WARDEN_RETURN_IF_ERROR(Begin(title));
+  const SteadyTime began = tools_.clock.Steady();
+  return ForAll(members, [&](std::size_t i) {
+    Status done = action(i);
+    const auto took = std::chrono::ceil<Seconds>(tools_.clock.Steady() - began);
+    Say("  " + member(i).Label() + (done.ok() ? ": done in " : ": FAILED after ") +
+        FormatDuration(took));
+    return done;
+  });
 }
 
 void Fleet::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {

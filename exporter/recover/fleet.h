@@ -3,8 +3,8 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,9 +14,6 @@
 #include "exporter/remote/connection.h"
 
 namespace warden::recover {
-
-// The index of a member in the situation.
-using Indexes = std::vector<std::size_t>;
 
 // Each machine is used by one thread at a time.
 class Fleet {
@@ -29,12 +26,20 @@ class Fleet {
 
   Situation& situation() { return situation_; }
   const MemberFacts& member(std::size_t index) const { return situation_.members[index]; }
+  Members MembersAt(const Indexes& members) const;
+  // The members whose machine is open.
+  Indexes Reached() const;
+  const Credentials& credentials() const { return credentials_; }
   // The lines of all machines, also those that were not shown.
   std::vector<std::string> Transcript() const WARDEN_EXCLUDES(mutex_);
 
   // Connects to these members, and stores their facts or their failures. Fails if another
   // recovery holds a machine.
   Status Open(const Indexes& members);
+  // The member whose connection leads to the same etcd as that of this member, which is not open.
+  std::optional<std::size_t> FindTwin(std::size_t index) const WARDEN_EXCLUDES(mutex_);
+  // Removes these members from the situation, which changes the indexes.
+  void Drop(Indexes members) WARDEN_EXCLUDES(mutex_);
 
   struct Call {
     bool shows_steps = false;  // notes are always shown
@@ -47,13 +52,23 @@ class Fleet {
   Result<ParsedJson> Ask(std::size_t index, Request request) {
     return Ask(index, std::move(request), Call());
   }
+  template <typename Answer>
+  Result<Answer> AskFor(std::size_t index, Request request) {
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Ask(index, std::move(request)));
+    return ReadRecord<Answer>(answer);
+  }
 
   // Runs the action for all members at once, and waits for all. The error has each failure.
   static Status ForAll(const Indexes& members, const std::function<Status(std::size_t)>& action);
   void Say(const std::string& line) WARDEN_EXCLUDES(mutex_);
+  // Says the title of a stage. kCancelled: the operator has interrupted the command.
+  Status Begin(const std::string& title);
+  // Begins a stage, runs it as ForAll, and says how long each machine took.
+  Status RunOnAll(const std::string& title, const Indexes& members,
+                  const std::function<Status(std::size_t)>& action);
 
  private:
-  Status Connect(std::size_t index);
+  Status Connect(std::size_t index) WARDEN_EXCLUDES(mutex_);
   Result<ParsedJson> Exchange(std::size_t index, const Request& request, const Call& call);
   void Relay(std::size_t index, const ParsedJson& head, bool shows_steps) WARDEN_EXCLUDES(mutex_);
 
@@ -65,6 +80,7 @@ class Fleet {
   Situation situation_;
   std::vector<std::unique_ptr<remote::Connection>> connections_;
   mutable Mutex mutex_;
+  std::vector<std::string> places_ WARDEN_GUARDED_BY(mutex_);  // of the members, as in Identity
   std::vector<std::string> transcript_ WARDEN_GUARDED_BY(mutex_);
 };
 

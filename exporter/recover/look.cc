@@ -1,11 +1,12 @@
 #include "exporter/recover/look.h"
 
 #include <algorithm>
-#include <span>
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
-#include "exporter/datadir/startup_check.h"
+#include "exporter/machine/listens.h"
+#include "exporter/machine/peer_checks.h"
+#include "exporter/recover/database.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/upkeep/data_fault.h"
 #include "exporter/upkeep/membership.h"
@@ -15,13 +16,21 @@ namespace warden::recover {
 namespace {
 
 constexpr Seconds kAskTimeout{3};
-constexpr std::size_t kLogHeadBytes = 64UL << 10;
 
-Member MemberOf(const machine::InstalledEtcd& etcd) {
-  return {.name = etcd.name.empty() ? "default" : etcd.name,
-          .peer_urls = etcd.peer_urls.empty() ? std::vector<std::string>{"http://localhost:2380"}
-                                              : etcd.peer_urls,
-          .client_urls = etcd.client_urls};
+// The remedy for the faults of a member; empty if none is known.
+std::string AdviseOn(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict) {
+  if (!member.remedies.empty()) return Join(member.remedies, "; ");
+  for (const diagnosis::Finding& finding : verdict.findings) {
+    if (finding.cause == diagnosis::Cause::kAlarmNoSpace) {
+      return "free space and end the alarm with `etcd-warden defragment`";
+    }
+    if (finding.cause == diagnosis::Cause::kAlarmCorrupt) {
+      return "when all members have the same data, end the alarm with `etcdctl alarm disarm`";
+    }
+    const bool is_own = finding.member_id == member.id || !finding.is_of_member;
+    if (is_own && !finding.advice.empty()) return finding.advice;
+  }
+  return "";
 }
 
 LiveView AskOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_token& stop) {
@@ -32,80 +41,48 @@ LiveView AskOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_tok
     return view;
   }
   const diagnosis::Verdict verdict = look->Diagnose();
-  view.cluster_id = verdict.cluster_id.value_or(0);
+  view.cluster_id = verdict.cluster_id;
   for (const diagnosis::MemberVerdict& each : verdict.members) {
     if (!each.listed) continue;
-    std::string remedies = each.remedies.empty() ? "" : "; " + Join(each.remedies, "; ");
-    for (const diagnosis::Finding& finding : verdict.findings) {
-      const bool is_own = finding.member_id == each.id || !finding.is_of_member;
-      if (remedies.empty() && is_own && !finding.advice.empty()) remedies = "; " + finding.advice;
+    std::string fault = Join(each.faults, ", and ");
+    if (const std::string advice = AdviseOn(each, verdict); !fault.empty() && !advice.empty()) {
+      fault += "; " + advice;
     }
-    view.members.push_back(
-        {.member = MembersOf({*each.listed}).front(),
-         .answers = each.answers,
-         .works = each.works(),
-         .revision = each.status ? each.status->revision : 0,
-         .fault = each.faults.empty() ? "" : Join(each.faults, ", and ") + remedies});
+    view.members.push_back({.member = MembersOf({*each.listed}).front(),
+                            .answers = each.answers,
+                            .works = each.works(),
+                            .revision = each.status ? each.status->revision : 0,
+                            .fault = fault});
   }
   return view;
 }
 
-// Each file of the log tells whose data this is, also if the rest is damaged.
-void ReadLogHead(Files& files, const machine::InstalledEtcd& etcd, MemberData& data) {
-  const Files::Path directory = etcd.wal_dir.value_or(etcd.data_dir / "member" / "wal");
-  auto entries = files.List(directory);
-  if (!entries.ok()) return;
-  std::ranges::sort(*entries, {}, &DirectoryEntry::name);
-  for (const DirectoryEntry& entry : *entries) {
-    const auto file = files.Open(directory / entry.name);
-    if (!datadir::IsWalFile(entry.name) || !file.ok()) continue;
-    std::string head(kLogHeadBytes, '\0');
-    if (!(*file)->ReadAt(0, std::as_writable_bytes(std::span(head))).ok()) continue;
-    const Result<datadir::WalIds> ids = datadir::ReadWalIds(head);
-    if (!ids.ok()) continue;
-    data.cluster_id = ids->cluster_id;
-    data.began_empty = entry.name == datadir::kWalFileName && datadir::BeginsEmpty(head);
-    return;
-  }
-}
-
-void ReadData(const machine::InstalledEtcd& etcd, const machine::PreflightTools& tools,
-              MachineFacts& facts) {
-  constexpr int kTries = 5;
-  MemberData& data = facts.data;
-  const auto read = [&] {
-    return upkeep::ReadMemberFiles(tools.files, etcd, facts.version, tools.stop);
-  };
-  Result<upkeep::MemberFiles> found = read();
-  // An etcd that ends after each start changes its files for a moment.
-  for (int tries = 1; found.status().code() == Code::kAborted && tries < kTries; ++tries) {
-    Pause(Milliseconds(300), tools.stop);
-    found = read();
-  }
-  if (!found.ok()) {
-    data.fault = found.error().message();
-    return;
-  }
-  const upkeep::Fault fault = found->found.fault;
-  data.fault = found->found.text;
-  data.state = fault == upkeep::Fault::kDataLost ? DataState::kLost : DataState::kDamaged;
-  if (fault == upkeep::Fault::kStopped) data.state = DataState::kWhole;
-  if (!found->database || !found->database->inspection) {
-    const auto log =
-        datadir::ReadLog(tools.files, etcd.wal_dir.value_or(etcd.data_dir / "member/wal"));
-    if (log.ok()) data.last_index = log->last_index();
-    return;
-  }
-  const mvcc::Inspection& inspection = *found->database->inspection;
-  const std::uint64_t applied = inspection.contents.consistent_index.value_or(0);
-  data.revision = inspection.revision();
-  data.members = MembersOf(inspection.contents.members);
-  data.last_term = found->log.last_term;
-  data.last_index = std::max(found->log.last_index(), applied);
-  data.later_entries = static_cast<std::int64_t>(data.last_index - applied);
-}
-
 }  // namespace
+
+Member MemberOf(const machine::InstalledEtcd& etcd) {
+  return {.name = etcd.name.empty() ? "default" : etcd.name,
+          .peer_urls = etcd.peer_urls.empty() ? std::vector<std::string>{"http://localhost:2380"}
+                                              : etcd.peer_urls,
+          .client_urls = etcd.client_urls};
+}
+
+bool IsLocalhost(std::string_view host) {
+  return host == "127.0.0.1" || host == "localhost" || host == "::1";
+}
+
+bool ServesAt(const machine::InstalledEtcd& etcd, const std::vector<std::string>& urls) {
+  for (const std::string& url : urls) {
+    if (std::ranges::count(etcd.client_urls, url) > 0) return true;
+    const auto asked = machine::ParseHostAndPort(url);
+    for (const std::string& each : etcd.listen_client_urls) {
+      const auto own = machine::ParseHostAndPort(each);
+      if (!asked.ok() || !own.ok() || asked->port != own->port) continue;
+      const bool has_loopback = IsLocalhost(own->host) || own->host == "0.0.0.0";
+      if (asked->host == own->host || (IsLocalhost(asked->host) && has_loopback)) return true;
+    }
+  }
+  return false;
+}
 
 Result<machine::InstalledEtcd> FindOwnEtcd(const Member& member,
                                            const std::vector<machine::InstalledEtcd>& installed) {
@@ -115,9 +92,7 @@ Result<machine::InstalledEtcd> FindOwnEtcd(const Member& member,
     if (IsSameMember(member, own)) return 3;
     if (member.name == own.name) return 2;
     if (!member.name.empty() || !member.peer_urls.empty()) return 0;
-    const bool has_url =
-        std::ranges::find_first_of(own.client_urls, member.client_urls) != own.client_urls.end();
-    return has_url || installed.size() == 1 ? 1 : 0;
+    return ServesAt(etcd, member.client_urls) || installed.size() == 1 ? 1 : 0;
   };
   const auto best = std::ranges::max_element(installed, {}, rank);
   if (best != installed.end() && rank(*best) > 0) return *best;
@@ -163,15 +138,32 @@ HashVerdict CompareHashes(const etcd::ClusterOptions& options, const Clock& cloc
                                             : check.detail};
 }
 
+bool DiffersFromCluster(const machine::InstalledEtcd& etcd, const mvcc::HistorySummary& history,
+                        const etcd::ClusterOptions& options, const machine::PreflightTools& tools) {
+  const auto database = Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir));
+  if (!database.ok() || !history.revision || !history.cluster_id) return false;
+  const auto cluster = etcd::MakeCluster(options, tools.clock);
+  const snapshot::Attestation compared =
+      snapshot::Attest({*cluster, tools.clock, config::AttestPolicy::kAll, *history.cluster_id},
+                       database->keys(), *history.revision,
+                       {.at = tools.clock.Steady() + snapshot::kAttestTimeout, .stop = tools.stop});
+  return compared.verdict == snapshot::Verdict::kMismatch;
+}
+
+bool IsRunning(Files& files, const machine::InstalledEtcd& etcd) {
+  const Result<bool> is_locked = files.IsLocked(datadir::DatabaseIn(etcd.data_dir));
+  return is_locked.ok() && *is_locked;
+}
+
 MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::ClusterOptions& own,
-                           const machine::PreflightTools& tools) {
+                           MemberDataReader& reader, const machine::PreflightTools& tools) {
   Files& files = tools.files;
   MachineFacts facts{.member = MemberOf(etcd),
                      .source = etcd.source,
                      .initial_cluster = etcd.initial_cluster,
                      .data_dir = etcd.data_dir,
                      .wal_dir = etcd.wal_dir,
-                     .is_pod = !etcd.image.empty()};
+                     .missing_mount = FindMissingMount(files, etcd)};
   if (const auto version = machine::FindProgramVersion(etcd, tools); version.ok()) {
     facts.version = *version;
   }
@@ -182,37 +174,61 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
   const auto replacement = upkeep::LoadReplaceJournal(files, etcd.data_dir);
   facts.is_being_replaced = replacement.ok() && *replacement && !(*replacement)->is_over() &&
                             (*replacement)->step >= upkeep::ReplaceStep::kRemoving;
-  const auto is_running = [&] {
-    const Result<bool> is_locked = files.IsLocked(datadir::DatabaseIn(etcd.data_dir));
-    return is_locked.ok() && *is_locked;
-  };
-  const LiveView view = is_running() ? AskCluster(own, tools.clock, tools.stop) : LiveView();
-  const LiveMember* live = view.Find(facts.member);
-  if (live != nullptr && live->works) {
-    facts.data = {.state = DataState::kWhole, .revision = live->revision};
+  reader.ReadHead();
+  MemberData& data = reader.data();
+  const LiveView view =
+      IsRunning(files, etcd) ? AskCluster(own, tools.clock, tools.stop) : LiveView();
+  const auto live = std::ranges::find_if(view.members, [&](const LiveMember& each) {
+    return IsSameMember(each.member, facts.member) ||
+           (each.member.id == data.member_id && each.member.name == facts.member.name);
+  });
+  if (live != view.members.end() && live->works) {
+    reader.AcceptAsWorking(live->revision);
   } else {
-    ReadData(etcd, tools, facts);
+    reader.Verify(facts.version);
   }
-  if (live != nullptr && live->answers) facts.data.members = view.Listed();
-  ReadLogHead(files, etcd, facts.data);
-  if (facts.data.cluster_id == 0) facts.data.cluster_id = view.cluster_id;
-  facts.is_running = is_running();
+  if (live != view.members.end() && live->answers) data.members = view.Listed();
+  if (!data.history.cluster_id) data.history.cluster_id = view.cluster_id;
+  if (!facts.missing_mount.empty()) {
+    data.state = DataState::kUnknown;
+    data.fault = "nothing is mounted at " + facts.missing_mount;
+  }
+  facts.data = data;
+  facts.is_running = IsRunning(files, etcd);
   return facts;
 }
 
-void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
-                  const machine::PreflightTools& tools, LiveView& view) {
+void AdoptPeerUrls(const Member& listed, const machine::PreflightTools& tools,
+                   machine::InstalledEtcd& etcd) {
+  if (listed.name != MemberOf(etcd).name || listed.peer_urls.empty()) return;
+  machine::InstalledEtcd adopted = etcd;
+  adopted.peer_urls = listed.peer_urls;
+  const bool fits = machine::CheckPeerAddresses(adopted, {}, tools).severity == Severity::kOk;
+  if (etcd.peer_urls.empty() || fits) etcd.peer_urls = listed.peer_urls;
+}
+
+machine::StartConditions ConditionsOf(const machine::InstalledEtcd& etcd, const Members& members) {
   machine::StartConditions conditions;
   for (const Member& each : members) {
     if (IsSameMember(each, MemberOf(etcd))) continue;
     std::ranges::copy(each.peer_urls, std::back_inserter(conditions.other_peer_urls));
   }
+  return conditions;
+}
+
+void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
+                  const machine::PreflightTools& tools, LiveView& view) {
+  const machine::StartConditions conditions = ConditionsOf(etcd, members);
   const auto listeners = restore::AskUrls(conditions.other_peer_urls,
                                           {tools.files, tools.resolver, tools.clock, tools.stop});
   if (listeners.ok()) view.listening = listeners->answered;
   if (listeners.ok()) view.silent = listeners->silent;
   for (const Finding& each : machine::CheckStart(etcd, conditions, tools)) {
-    if (each.subject == machine::kCertificateCheck) view.certificate = SeverityName(each.severity);
+    if (each.subject == machine::kCertificateCheck) {
+      view.certificate = etcd.peer_cert_file.empty() && each.severity == Severity::kOk
+                             ? "none"
+                             : SeverityName(each.severity);
+    }
     if (each.severity == Severity::kError ||
         (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck))
       view.obstacles.push_back(each.found + "; " + each.advice);

@@ -4,10 +4,16 @@
 #include <vector>
 
 #include "exporter/etcd/cluster.h"
-#include "exporter/machine/preflight.h"
-#include "exporter/recover/facts.h"
+#include "exporter/recover/member_data.h"
 
 namespace warden::recover {
+
+// The member that the settings describe, with the defaults of etcd.
+Member MemberOf(const machine::InstalledEtcd& etcd);
+
+bool IsLocalhost(std::string_view host);
+// Whether clients on this machine reach the etcd at one of the URLs.
+bool ServesAt(const machine::InstalledEtcd& etcd, const std::vector<std::string>& urls);
 
 // Finds the etcd that is the member. A member without a name and a peer URL is found by its client
 // URL, or is the only etcd. kNotFound says what the machine has instead.
@@ -20,11 +26,22 @@ LiveView AskCluster(const etcd::ClusterOptions& options, const Clock& clock,
                     const std::stop_token& stop);
 HashVerdict CompareHashes(const etcd::ClusterOptions& options, const Clock& clock,
                           const std::stop_token& stop);
+// Whether the database of the stopped etcd has another hash than a quorum of the working members.
+bool DiffersFromCluster(const machine::InstalledEtcd& etcd, const mvcc::HistorySummary& history,
+                        const etcd::ClusterOptions& options, const machine::PreflightTools& tools);
+
+bool IsRunning(Files& files, const machine::InstalledEtcd& etcd);
 
 // Verifies the files unless the member works. `own` has the endpoint of this etcd.
 MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::ClusterOptions& own,
-                           const machine::PreflightTools& tools);
+                           MemberDataReader& reader, const machine::PreflightTools& tools);
 
+// etcd reads its peer URLs from the settings only at its first start, so they can be missing or
+// stale. Takes those of the listed member instead, if they lead to this etcd.
+void AdoptPeerUrls(const Member& listed, const machine::PreflightTools& tools,
+                   machine::InstalledEtcd& etcd);
+
+machine::StartConditions ConditionsOf(const machine::InstalledEtcd& etcd, const Members& members);
 // Adds which peers listen, and what keeps this etcd from starting in a cluster with these members.
 void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
                   const machine::PreflightTools& tools, LiveView& view);

@@ -137,7 +137,7 @@ Status MemberSteps::Check(const Request& request) const {
 
 Status MemberSteps::PreviewUndo(const Request& request) const {
   WARDEN_ASSIGN_OR_RETURN(const restore::Journal journal, FindRun(*this, request));
-  if (journal.id.empty() && request.is_related) {
+  if (journal.id.empty() && request.has_restored_data) {
     return {Code::kFailedPrecondition, "the receipt of the restore of " + etcd.data_dir.string() +
                                            " is missing, so the place of the old data is unknown"};
   }

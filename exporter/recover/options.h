@@ -1,6 +1,7 @@
 // The wishes of the operator.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -8,8 +9,9 @@
 #include <vector>
 
 #include "exporter/config/config.h"
+#include "exporter/recover/decide.h"
 #include "exporter/recovery_point/recovery_point.h"
-#include "exporter/restore/run/plan.h"
+#include "exporter/restore/run/plan_maker.h"
 
 namespace warden::recover {
 
@@ -26,6 +28,10 @@ struct Options {
   std::string from_member = {};
   std::optional<restore::Plan> plan = {};  // replaces these two; its snapshot is on this machine
 
+  // The revision is raised, so that every watch and cache notices that the data has gone back.
+  restore::PlanWishes::Bump bump = restore::PlanWishes::Bump::kAuto;
+  std::int64_t bump_by = 0;
+
   std::vector<std::string> ignored = {};  // checks of the preflight
   Milliseconds timeout{600'000};          // of each step that waits
   bool is_preview = false;
@@ -34,6 +40,13 @@ struct Options {
   std::function<Result<std::string>()> take_backup = {};
 
   bool names_state() const { return plan || !source.source.empty() || source.target.given(); }
+  Wishes wishes() const {
+    return {names_state(), from_member, std::ranges::count(ignored, "address") > 0};
+  }
+  // The file of the snapshot on this machine.
+  Files::Path SnapshotOf(const restore::Plan& planned) const {
+    return plan && !source.source.empty() ? source.source : planned.snapshot.file;
+  }
 };
 
 using Tools = recovery_point::Tools;

@@ -6,51 +6,26 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/recover/assess.h"
+#include "exporter/recover/rehearsal.h"
 #include "exporter/recovery_point/lookup.h"
-#include "exporter/restore/planner.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/succession.h"
 
 namespace warden::recover {
 namespace {
 
-// The new cluster has the machines that were reached, with the settings that they have now.
-restore::PlanOptions PlanOptionsOf(const Situation& situation, const Decision& decision,
-                                   const Options& options) {
-  restore::PlanOptions wanted{.source = options.source, .is_preview = options.is_preview};
-  if (options.cluster.backup) wanted.source.cluster = &options.cluster;
-  restore::PlanWishes& wishes = wanted.cluster;
-  if (const auto quota = options.cluster.quota_backend_bytes) wishes.quota_bytes = *quota;
-  std::vector<std::string> entries;
-  for (const std::size_t i : decision.to_restore) {
-    const MachineFacts& machine = situation.members[i].machine.value();
-    const std::string& name = machine.member.name;
-    for (const std::string& url : machine.member.peer_urls)
-      entries.push_back(Join({name, url}, "="));
-    wishes.data_dirs.by_name[name] = machine.data_dir;
-    if (machine.wal_dir) wishes.wal_dirs.by_name[name] = *machine.wal_dir;
-    wishes.is_kubernetes = wishes.is_kubernetes || machine.is_pod;
-    const bool is_older =
-        wishes.etcd_version.empty() || ComesBefore(machine.version, wishes.etcd_version);
-    if (!machine.version.empty() && is_older) wishes.etcd_version = machine.version;
-  }
-  wishes.initial_cluster = Join(entries, ",");
-  return wanted;
-}
-
 // If no data and no backup has a member list, the snapshot can name members that were not looked
 // at.
-Status CheckNoMemberIsMissed(const Situation& situation, const Decision& decision,
-                             const restore::Plan& plan) {
-  const bool has_list = std::ranges::any_of(decision.members, [](const Assessment& each) {
-    return each.condition <= Condition::kStopped;
+Status CheckNoMemberIsMissed(const Situation& situation, const restore::Plan& plan) {
+  const bool has_list = std::ranges::any_of(ListCopies(situation), [](const Copy& each) {
+    return !each.members.empty() && each.history.has_writes();
   });
-  for (const Member& member : has_list ? Members() : plan.snapshot.members) {
+  if (has_list || restore::StandsApart(plan)) return {};
+  for (const Member& member : plan.snapshot.members) {
     const bool is_known = std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
       return IsSameMember(each.member, member) || each.member.name == member.name;
     });
-    if (is_known || member.name.empty() || restore::StandsApart(plan)) continue;
+    if (is_known || member.name.empty()) continue;
     const std::string name = ToSingleLine(member.name, 64);
     return {Code::kFailedPrecondition,
             Join({"the snapshot has the member ", name, ", whose machine is unknown; add --host ",
@@ -60,45 +35,205 @@ Status CheckNoMemberIsMissed(const Situation& situation, const Decision& decisio
   return {};
 }
 
-}  // namespace
-
-Result<restore::Plan> PlanFromBackups(const Situation& situation, const Decision& decision,
-                                      const Options& options, const Tools& tools) {
-  restore::PlanOptions wanted = PlanOptionsOf(situation, decision, options);
-  recovery_point::Request& request = wanted.source;
-  if (request.source.empty()) request.source = recovery_point::kLatest;
-  if (const std::optional<StoredState>& state = decision.state) {
-    if (request.destination.empty()) request.destination = state->destination;
-    // "latest" would be the history of members that have begun again.
-    if (!state->is_latest && state->has_archive) request.target.time = FormatTime(state->time);
-    if (!state->is_latest && !state->has_archive) request.source = state->backup_id;
-  } else if (request.destination.empty() && recovery_point::NamesBackup(request.source)) {
-    // Without backups here, the first destination that has some serves.
-    const auto first = std::ranges::find(situation.states, "", &StoredState::failure);
-    if (first != situation.states.end()) request.destination = first->destination;
+// Clients can have seen every revision of every copy.
+void SetBump(const Situation& situation, const Options& options, restore::PlanWishes& wishes) {
+  wishes.bump = options.bump;
+  wishes.bump_by = options.bump_by;
+  for (const Copy& copy : ListCopies(situation)) {
+    if (!copy.member) continue;
+    // How far the cluster has come after the copy of a member that does not work is unknown. A
+    // point without a time raises the revision most.
+    wishes.seen.push_back({.at = copy.works ? situation.now : WallTime(),
+                           .revision = copy.history.reach(),
+                           .cluster_id = copy.history.cluster_id.value_or(0)});
   }
-  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, restore::CreatePlan(std::move(wanted), tools));
-  WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation, decision, plan));
-  return plan;
 }
 
-Result<restore::Plan> PlanFromMember(Fleet& fleet, const Decision& decision, const Options& options,
-                                     const Files::Path& directory, const Tools& tools) {
-  const Files::Path file = directory / "member.db";
-  WARDEN_RETURN_IF_ERROR(fleet
-                             .Ask(decision.source,
-                                  {.step = Step::kSalvage, .is_forced = !decision.uses_log},
-                                  {.receive = file})
-                             .status());
-  const MachineFacts& machine = fleet.member(decision.source).machine.value();
-  restore::PlanOptions wanted = PlanOptionsOf(fleet.situation(), decision, options);
+}  // namespace
+
+Planner::Planner(Fleet& fleet, const StoredStates& stored, const Options& options,
+                 const Tools& tools)
+    : fleet_(fleet),
+      situation_(fleet.situation()),
+      options_(options),
+      tools_(tools),
+      sampler_(fleet, stored, tools.stop) {}
+
+Status Planner::Run() {
+  const Wishes wishes = options_.wishes();
+  decision_ = {.members = AssessMembers(situation_, ListCopies(situation_))};
+  WARDEN_RETURN_IF_ERROR(sampler_.Complete());
+  while (!tools_.stop.stop_requested()) {
+    plan_.reset();
+    decision_ = Decide(situation_, wishes);
+    const Way way = decision_.way;
+    if (way == Way::kNone) return {};
+    if (wishes.names_state) return TryNamedState();
+    WARDEN_ASSIGN_OR_RETURN(const bool stands, way == Way::kRebuild   ? TryRebuild()
+                                               : way == Way::kRestore ? TryStoredState()
+                                                                      : TryRepair());
+    if (stands) return {};
+  }
+  return {Code::kCancelled, "interrupted"};
+}
+
+Result<bool> Planner::TryRepair() {
+  const auto is_checked = [](const MemberFacts& each) { return each.readiness.has_value(); };
+  if (std::ranges::any_of(situation_.members, is_checked)) return true;
+  WARDEN_RETURN_IF_ERROR(RehearseRepair(fleet_, decision_, options_));
+  return false;
+}
+
+Status Planner::SalvageSource(const Files::Path& file) {
+  MemberFacts& member = situation_.members[decision_.source];
+  const Step step = decision_.uses_log ? Step::kSalvage : Step::kSalvageDatabase;
+  WARDEN_RETURN_IF_ERROR(fleet_.Ask(decision_.source, {.step = step}, {.receive = file}).status());
+  if (!decision_.uses_log) return {};
+  WARDEN_ASSIGN_OR_RETURN(Database database, Database::Open(tools_.files, file));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, database.ReadRevision(tools_.stop));
+  mvcc::HistorySummary& applied =
+      member.salvage.applied.emplace(member.machine.value().data.history);
+  applied.confirmed_revision = std::min(applied.WithoutUnconfirmed().reach(), revision);
+  applied.revision = revision;
+  if (applied.log) applied.log->all.pending = applied.log->confirmed.pending = 0;
+  return sampler_.Add(std::move(database), applied);
+}
+
+Result<bool> Planner::TryRebuild() {
+  if (!scratch_) {
+    WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+  }
+  MemberFacts& member = situation_.members[decision_.source];
+  SalvageAttempts& attempts = member.salvage;
+  const Files::Path file =
+      scratch_->path() / ("member-" + std::to_string(decision_.source) + ".db");
+  if (!decision_.uses_log || !attempts.applied) {
+    fleet_.Say("Read the data of " + member.Label() + ", as a copy");
+    const Status salvaged = SalvageSource(file);
+    if (!salvaged.ok())
+      (decision_.uses_log ? attempts.log_failure : attempts.database_failure) = salvaged.message();
+    // The log can have fewer writes than it seemed, or those of another history.
+    if (!salvaged.ok() || decision_.uses_log) return false;
+  }
+  restore::PlanOptions wanted = MakePlanOptions();
   wanted.source.source = file.string();
   wanted.source.destination.clear();
-  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, restore::CreatePlan(std::move(wanted), tools));
+  const Result<Database> snapshot = CreatePlan(std::move(wanted));
+  if (snapshot.status().code() == Code::kDataLoss) {
+    (decision_.uses_log ? attempts.log_failure : attempts.database_failure) =
+        snapshot.error().message();
+    return false;
+  }
+  WARDEN_RETURN_IF_ERROR(snapshot.status());
   // The copy has dropped the other members.
-  plan.snapshot.cluster_id = FindClusterId(fleet.situation(), fleet.member(decision.source));
-  plan.snapshot.members = machine.data.members;
-  return plan;
+  const Copy& source = decision_.kept.holders.front();
+  restore::Plan& plan = plan_.value();
+  plan.snapshot.cluster_id = source.history.cluster_id.value_or(0);
+  plan.snapshot.members = source.members;
+  // The data comes from the member itself, so it needs no proof of its origin.
+  std::erase_if(plan.remarks, [](const Finding& each) { return each.subject == "origin"; });
+  WARDEN_RETURN_IF_ERROR(snapshot->CheckLogin(fleet_.credentials(), tools_.stop));
+  return true;
+}
+
+Result<bool> Planner::TryStoredState() {
+  StoredState& state = situation_.states[decision_.state.value()];
+  const std::int64_t wanted_revision = state.restorable.value_or(state.revision());
+  std::optional<std::int64_t> reached;
+  Status failure;
+  for (const StateChoice& choice : ListChoices(state)) {
+    restore::PlanOptions wanted = MakePlanOptions();
+    wanted.source.source = choice.source;
+    wanted.source.target = {.revision = choice.revision, .time = choice.time};
+    wanted.source.destination = state.destination;
+    const Result<Database> snapshot = CreatePlan(std::move(wanted));
+    if (!snapshot.ok()) {
+      if (failure.ok()) failure = snapshot.error();
+      continue;
+    }
+    const restore::SnapshotFacts restored = plan_.value().RestoredFacts();
+    if (restored.cluster_id != state.history.cluster_id.value_or(0)) continue;
+    // The archive of a cluster that still has a leader can have grown since it was listed.
+    if (restored.revision >= wanted_revision) {
+      WARDEN_RETURN_IF_ERROR(snapshot->CheckLogin(fleet_.credentials(), tools_.stop));
+      return true;
+    }
+    reached = std::max(reached, std::optional(restored.revision));
+  }
+  state.restorable = reached;
+  if (!reached)
+    state.failure = failure.ok() ? "the backups have another cluster now" : failure.message();
+  return false;
+}
+
+Result<Database> Planner::OpenGivenPlan() {
+  plan_ = options_.plan;
+  const Files::Path file = options_.SnapshotOf(plan_.value());
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
+  WARDEN_ASSIGN_OR_RETURN(
+      const offsite::UnpackedFile unpacked,
+      recovery_point::Unpack(tools_.files, file, options_.source.fetch.identity_file,
+                             tools_.progress, tools_.stop));
+  return Database::Open(tools_.files, unpacked.path());
+}
+
+Status Planner::TryNamedState() {
+  restore::PlanOptions wanted = MakePlanOptions();
+  recovery_point::Request& request = wanted.source;
+  if (request.source.empty()) request.source = recovery_point::kLatest;
+  // Without backups here, the first destination that has some serves.
+  if (request.destination.empty() && recovery_point::NamesBackup(request.source) &&
+      !situation_.states.empty()) {
+    request.destination = situation_.states.front().destination;
+  }
+  WARDEN_ASSIGN_OR_RETURN(Database snapshot,
+                          options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
+  const restore::Plan& plan = plan_.value();
+  if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation_, plan));
+  WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), tools_.stop));
+  named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
+                  .revision = plan.RestoredFacts().revision};
+  if (plan.snapshot.cluster_id != 0) named_state_.cluster_id = plan.snapshot.cluster_id;
+  WARDEN_RETURN_IF_ERROR(sampler_.Add(std::move(snapshot), named_state_));
+  decision_.kept.holders = {
+      {.name = "the snapshot", .history = named_state_, .changed = plan.snapshot.taken}};
+  return {};
+}
+
+// The new cluster has the machines that were reached.
+restore::PlanOptions Planner::MakePlanOptions() const {
+  restore::PlanOptions wanted{.source = options_.source, .is_preview = options_.is_preview};
+  if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
+  restore::PlanWishes& wishes = wanted.cluster;
+  SetBump(situation_, options_, wishes);
+  wanted.current = etcd::OptionsOf(options_.cluster);
+  wanted.leaders = recovery_point::LeaderPolicy::kKeepUnchanged;
+  if (const auto quota = options_.cluster.quota_backend_bytes) wishes.quota_bytes = *quota;
+  std::vector<std::string> entries;
+  for (const std::size_t i : decision_.to_restore) {
+    const MachineFacts& machine = situation_.members[i].machine.value();
+    const std::string& name = machine.member.name;
+    for (const std::string& url : machine.member.peer_urls)
+      entries.push_back(Join({name, url}, "="));
+    wishes.data_dirs.by_name[name] = machine.data_dir;
+    if (machine.wal_dir) wishes.wal_dirs.by_name[name] = *machine.wal_dir;
+    const bool is_older =
+        wishes.etcd_version.empty() || ComesBefore(machine.version, wishes.etcd_version);
+    if (!machine.version.empty() && is_older) wishes.etcd_version = machine.version;
+  }
+  wishes.initial_cluster = Join(entries, ",");
+  return wanted;
+}
+
+Result<Database> Planner::CreatePlan(restore::PlanOptions wanted) {
+  std::optional<Database> snapshot;
+  wanted.on_verified = [&](const Files::Path& file) {
+    WARDEN_ASSIGN_OR_RETURN(Database opened, Database::Open(tools_.files, file));
+    snapshot.emplace(std::move(opened));
+    return Status();
+  };
+  WARDEN_ASSIGN_OR_RETURN(plan_, restore::CreatePlan(std::move(wanted), tools_));
+  return std::move(snapshot.value());
 }
 
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools) {

@@ -1,20 +1,50 @@
-// Makes the plan of restore/ for the data that a decision has chosen.
+// Does everything that comes before the question. It decides, tries the chosen way without a
+// change, and decides again with what it has learnt, until a way works or none is left.
 #pragma once
 
+#include <memory>
+#include <optional>
+
 #include "exporter/recover/decide.h"
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/sampler.h"
+#include "exporter/restore/planner.h"
 
 namespace warden::recover {
 
-// Plans the state that the operator has named, or else Decision::state. Verifies the snapshot, and
-// fails as restore::CreatePlan.
-Result<restore::Plan> PlanFromBackups(const Situation& situation, const Decision& decision,
-                                      const Options& options, const Tools& tools);
+// The references outlive the planner, and the planner must outlive the restore of its plan.
+class Planner {
+ public:
+  Planner(Fleet& fleet, const StoredStates& stored, const Options& options, const Tools& tools);
 
-// Fetches the data of Decision::source into the directory, and plans its restore. Changes nothing
-// on the members.
-Result<restore::Plan> PlanFromMember(Fleet& fleet, const Decision& decision, const Options& options,
-                                     const Files::Path& directory, const Tools& tools);
+  // Fails if the snapshot of a named state cannot be used, or if a connection breaks.
+  Status Run();
+  const Decision& decision() const { return decision_; }
+  // Only for a rebuild and a restore.
+  const std::optional<restore::Plan>& plan() const { return plan_; }
+
+ private:
+  // Each returns whether the decision stands. Otherwise the situation has a new fact.
+  Result<bool> TryRepair();
+  Result<bool> TryRebuild();
+  Result<bool> TryStoredState();
+  Status TryNamedState();
+
+  Status SalvageSource(const Files::Path& file);
+  restore::PlanOptions MakePlanOptions() const;
+  // Sets the plan, and returns its snapshot.
+  Result<Database> CreatePlan(restore::PlanOptions wanted);
+  Result<Database> OpenGivenPlan();
+
+  Fleet& fleet_;
+  Situation& situation_;
+  const Options& options_;
+  const Tools& tools_;
+  Sampler sampler_;
+  Decision decision_;
+  std::optional<restore::Plan> plan_;
+  std::unique_ptr<TemporaryDirectory> scratch_;
+  mvcc::HistorySummary named_state_;
+};
 
 // Lets the backups of the new cluster continue in the backup directory, if there is one.
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools);

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/recover/assess.h"
 
 namespace warden::recover {
 namespace {
+
+constexpr const char* kNoChange = "Nothing will be changed.";
 
 std::string ConditionName(Condition condition) {
   constexpr std::array<const char*, 7> kNames = {"works",   "runs", "stopped", "lost",
@@ -16,189 +19,290 @@ std::string ConditionName(Condition condition) {
   return kNames.at(static_cast<std::size_t>(condition));
 }
 
-std::string Ago(const Situation& situation, WallTime time) {
-  const auto age = std::max(std::chrono::round<Seconds>(situation.now - time), Seconds(1));
-  return FormatDuration(age) + " ago";
+std::string PlaceName(const std::string& destination) {
+  return destination.empty() ? "this machine" : destination;
 }
 
-std::string IdOrBlank(std::uint64_t id) {
-  return id == 0 ? "" : FormatId(id);
+// The columns REVISION, CHANGED and CLUSTER.
+Row DescribeCopy(const Situation& situation, const Copy& copy) {
+  const mvcc::HistorySummary& history = copy.history;
+  std::string revision = history.revision ? std::to_string(*history.revision) : "";
+  if (history.revision && history.pending() > 0)
+    revision += " + " + std::to_string(history.pending()) + " in log";
+  return {revision, copy.changed && !copy.works ? situation.Ago(*copy.changed) : "",
+          history.cluster_id ? FormatId(*history.cluster_id) : ""};
 }
 
-Row RowOf(const Situation& situation, const MemberFacts& member, const Assessment& assessment) {
-  const LiveMember* live = situation.LiveOf(member);
-  const bool works = live != nullptr && live->works;
-  const std::string host = member.host.empty() && member.machine ? "this machine" : member.host;
+Row RowOf(const Situation& situation, const MemberFacts& member, const Assessment& assessment,
+          const Row& copy) {
   if (!member.machine) {
     return {member.Label(),
-            host,
+            member.host,
             ConditionName(assessment.condition),
             "",
-            works ? std::to_string(live->revision) : "",
+            copy[0],
+            "",
+            copy[2],
             "",
             "",
             ""};
   }
   const MachineFacts& machine = *member.machine;
-  const MemberData& data = machine.data;
-  std::string revision = data.revision == 0 ? "" : std::to_string(data.revision);
-  if (data.later_entries > 0) revision += " + " + std::to_string(data.later_entries) + " in log";
-  const bool is_wrong = assessment.condition == Condition::kLost && data.state == DataState::kWhole;
-  const std::string state = machine.is_running ? "runs" : "stopped";
+  std::string state = machine.is_running ? "runs" : "stopped";
+  if (situation.Works(member)) state = "works";
+  if (assessment.condition == Condition::kOutside) state = "outside";
+  const bool is_wrong =
+      assessment.condition == Condition::kLost && machine.data.state == DataState::kWhole;
   return {member.Label(),
-          host,
-          works ? "works" : state,
-          is_wrong ? "wrong" : std::string(DataStateName(data.state)),
-          works ? std::to_string(live->revision) : revision,
-          IdOrBlank(data.cluster_id),
+          PlaceName(member.host),
+          state,
+          is_wrong ? "wrong" : std::string(DataStateName(machine.data.state)),
+          copy[0],
+          copy[1],
+          copy[2],
+          machine.version,
           machine.free_bytes ? FormatBytes(*machine.free_bytes) : "unknown",
           member.view.certificate};
 }
 
-void AddTable(const Situation& situation, const Decision& decision, Proposal& proposal) {
-  proposal.table = {{"NAME", "PLACE", "STATE", "DATA", "REVISION", "CLUSTER", "FREE", "CERT"}};
+void AddFindings(const Situation& situation, const Decision& decision, Proposal& proposal) {
+  const auto add = [&](std::string text) { proposal.findings.push_back(std::move(text)); };
   for (std::size_t i = 0; i < situation.members.size(); ++i) {
     const MemberFacts& member = situation.members[i];
-    const Assessment& assessment = decision.members[i];
-    if (assessment.condition == Condition::kOutside) {
-      proposal.findings.push_back(member.Label() + " is in an old list, but not in the cluster");
-      continue;
+    const Condition condition = decision.members[i].condition;
+    const std::string name = member.Label();
+    if (condition == Condition::kOutside) {
+      add(name + " is not in the cluster, but " +
+          (member.is_configured ? "the configuration" : "an old list") + " names it" +
+          (member.machine ? "; to add it, give --host " + ShellWord(name) + "=SSH-TARGET" : ""));
+    } else if (condition == Condition::kLost) {
+      add(name + ": " + decision.members[i].why);
+    } else if (condition == Condition::kWorks && !member.machine) {
+      add(name + " works, but its machine was not looked at: " + member.failure);
+    } else if (condition == Condition::kGone && decision.to_restore.empty()) {
+      add(name + " is gone and stays in the member list; `etcd-warden member remove` removes it");
     }
-    proposal.table.push_back(RowOf(situation, member, assessment));
-    if (assessment.condition == Condition::kLost) {
-      proposal.findings.push_back(member.Label() + ": " + assessment.why);
-    } else if (assessment.condition == Condition::kWorks && !member.machine) {
-      proposal.findings.push_back(member.Label() +
-                                  " works, but its machine was not looked at: " + member.failure);
-    }
+    if (!member.salvage.log_failure.empty())
+      add("the log cannot be applied on " + member.salvage.log_failure);
+    if (!member.salvage.database_failure.empty())
+      add("the database cannot be used on " + member.salvage.database_failure);
   }
-  std::sort(proposal.table.begin() + 1, proposal.table.end());
   for (const StoredState& state : situation.states) {
-    const std::string place = state.destination.empty() ? "this machine" : state.destination;
-    if (!state.failure.empty()) {
-      proposal.table.push_back({"backups", place, "none", "", "", "", "", ""});
-      proposal.findings.push_back("backups at " + place + ": " + state.failure);
-    } else if (state.is_latest ||
-               (decision.state && decision.state->backup_id == state.backup_id)) {
-      proposal.table.push_back(
-          {"backups", place, Ago(situation, state.time), state.has_archive ? "archive" : "backup",
-           std::to_string(state.revision), IdOrBlank(state.cluster_id), "", ""});
-    }
+    const std::string backups = "backups at " + PlaceName(state.destination) + ": ";
+    if (!state.failure.empty()) add(backups + state.failure);
+    if (state.restorable)
+      add(backups + "only revision " + std::to_string(*state.restorable) + " can be restored");
+  }
+  for (const EmptyPlace& place : situation.empty_places) {
+    add("backups at " + PlaceName(place.destination) + ": " +
+        (place.failure.empty() ? "no backup" : place.failure));
+  }
+  if (situation.hashes && !situation.hashes->failure.empty()) {
+    add("the data of the members was not compared: " + situation.hashes->failure);
   }
 }
 
-std::string LabelsOf(const Situation& situation, const std::vector<std::size_t>& members) {
-  std::vector<std::string> names;
-  names.reserve(members.size());
-  for (const std::size_t i : members) names.push_back(situation.members[i].Label());
-  std::ranges::sort(names);
-  return Join(names, ", ");
+std::string DescribeAction(const Situation& situation, const Decision& decision,
+                           const std::optional<restore::Plan>& plan) {
+  const std::string all = situation.LabelsOf(decision.to_restore);
+  if (decision.way == Way::kRebuild) {
+    return "Rebuild " + all + " from the data of " + situation.members[decision.source].Label() +
+           ".";
+  }
+  if (plan) {
+    const bool is_file = !decision.state && plan->snapshot.backup_id.empty() &&
+                         !plan->snapshot.file.starts_with("/proc/");
+    return "Restore " + all + " from " + (is_file ? plan->snapshot.file : "the backups") + ".";
+  }
+  std::vector<std::string> parts;
+  if (!decision.to_start.empty())
+    parts.push_back("Start " + situation.LabelsOf(decision.to_start) + ".");
+  if (!decision.to_replace.empty()) {
+    parts.push_back("Replace " + situation.LabelsOf(decision.to_replace) +
+                    "; --undo cannot take this back.");
+  }
+  return Join(parts, " ");
 }
 
-void AddSideEffects(const Situation& situation, const Decision& decision, Proposal& proposal) {
-  for (std::size_t i = 0; i < situation.members.size(); ++i) {
-    const MemberFacts& member = situation.members[i];
-    const LiveMember* live = situation.LiveOf(member);
-    if (decision.members[i].has_gone_back) {
-      proposal.losses.push_back("Writes that only " + member.Label() + " has accepted" +
-                                (live != nullptr && live->works ? " and still accepts" : "") +
-                                " are left out. Its files are kept.");
-    }
-    if (decision.members[i].is_learner && std::ranges::count(decision.to_restore, i) > 0) {
-      proposal.risks.push_back("The learner " + member.Label() + " becomes a voter.");
-    }
-    if (member.is_gone && !decision.to_restore.empty()) {
-      proposal.risks.push_back(member.Label() + " is not in the new cluster, which rejects its " +
-                               "old data. To add the machine later, run `recover --host " +
-                               member.Label() + "=SSH-TARGET`.");
-    }
+void AddRisks(const Situation& situation, const Decision& decision, const restore::Plan& plan,
+              Proposal& proposal) {
+  // The guard has counted the loss, and the stages stop the old members themselves.
+  constexpr std::array<std::string_view, 5> kCovered = {"loss", "peers", "revision",
+                                                        "earlier states", "backups"};
+  for (const Finding& remark : plan.remarks) {
+    if (std::ranges::count(kCovered, remark.subject) > 0) continue;
+    (remark.severity >= Severity::kWarning ? proposal.risks : proposal.notes)
+        .push_back(remark.subject + ": " + remark.found);
+  }
+  if (plan.bump) {
+    proposal.notes.push_back("revision: it is raised to " + std::to_string(plan.new_revision()) +
+                             ", so that each watch ends with an error and each cache reads again");
+  } else {
+    proposal.risks.emplace_back(
+        "revision: it is not raised, so watches and caches miss changes until their clients "
+        "restart");
+  }
+  for (const std::size_t i : decision.to_restore) {
+    if (decision.members[i].is_learner)
+      proposal.risks.push_back("The learner " + situation.members[i].Label() + " becomes a voter.");
+  }
+  for (const std::size_t i : decision.With({Condition::kGone})) {
+    const std::string name = situation.members[i].Label();
+    proposal.risks.push_back(name +
+                             " is not in the new cluster, which rejects its old data. To add the "
+                             "machine later, run `recover --host " +
+                             ShellWord(name) + "=SSH-TARGET`.");
   }
 }
 
-void ProposeRebuild(const Situation& situation, const Decision& decision, Proposal& proposal) {
-  const MemberFacts& source = situation.members[decision.source];
-  const MemberData& data = source.machine.value().data;
-  proposal.action = "Rebuild " + LabelsOf(situation, decision.to_restore) + " from the data of " +
-                    source.Label() + ".";
-  proposal.kept_revision = data.revision;
-  const std::int64_t later = decision.uses_log ? data.later_entries : 0;
-  proposal.losses.push_back(
-      "The cluster keeps revision " + std::to_string(data.revision) +
-      (later == 0 ? "" : ", and the writes among " + std::to_string(later) + " more log entries") +
-      ". It cannot be known whether the other members had accepted later writes.");
-  const std::uint64_t cluster_id = FindClusterId(situation, source);
-  for (const MemberFacts& each : situation.members) {
-    if (!each.machine || cluster_id == 0 || FindClusterId(situation, each) != cluster_id) continue;
-    const MemberData& other = each.machine->data;
-    if (other.state != DataState::kDamaged || other.last_index <= data.last_index) continue;
-    proposal.losses.push_back(
-        "The log of " + each.Label() + " has " +
-        std::to_string(other.last_index - data.last_index) +
-        " later entries. Their writes are lost, because its data is damaged.");
+// The line that says with which state a rebuild or a restore goes on.
+std::string DescribeKeptState(const Situation& situation, const Decision& decision,
+                              const restore::Plan& plan) {
+  const Copy& kept = decision.kept.holders.front();
+  std::string text = (decision.way == Way::kRebuild ? "The cluster keeps revision "
+                                                    : "The cluster goes back to revision ") +
+                     std::to_string(plan.RestoredFacts().revision);
+  // The time of a snapshot is not that of an earlier revision in it.
+  if (kept.changed && !plan.moment)
+    text += " of " + Absolute(*kept.changed) + " UTC, " + situation.Ago(*kept.changed);
+  const bool works = std::ranges::any_of(
+      situation.members, [&](const MemberFacts& each) { return situation.Works(each); });
+  return text + (works ? ". Each write until the members stop is lost."
+                       : ". It cannot be known whether members whose data is lost had accepted "
+                         "later writes.");
+}
+
+void ApplyGuard(const Situation& situation, const Decision& decision, const Wishes& wishes,
+                Proposal& proposal) {
+  std::vector<std::string> newer;
+  for (const Loss& loss : FindLosses(situation, decision.kept)) {
+    const auto is_loss = [&](std::size_t i) {
+      return situation.members[i].Label() == loss.copy && !situation.members[i].machine;
+    };
+    // The findings already name an old member whose machine was not reached.
+    if (std::ranges::any_of(decision.With({Condition::kOutside}), is_loss)) continue;
+    (decision.way == Way::kNone && !loss.is_certain ? proposal.findings : proposal.losses)
+        .push_back(loss.text);
+    if (loss.needs_choice && !wishes.has_chosen()) newer.push_back(loss.copy);
   }
-  if (decision.known_revision > data.revision + later) {
-    const auto lost = static_cast<std::uint64_t>(decision.known_revision - data.revision - later);
-    proposal.losses.push_back("The loss is at least " + Count(lost, "revision") + ".");
-  }
+  if (newer.empty()) return;
+  proposal.Refuse("the best plan gives up newer data of " + Join(newer, ", ") +
+                  "; correct what keeps this data from being used, or accept the loss with `" +
+                  decision.kept.holders.front().choice + "`");
+}
+
+Json DataToJson(const MemberData& data) {
+  const mvcc::HistorySummary& history = data.history;
+  const mvcc::LogSummary log = history.log.value_or(mvcc::LogSummary());
+  const std::uint64_t applied = std::min(history.applied_index.value_or(0), log.last_index);
+  return {{"state", DataStateName(data.state)},
+          {"fault", data.fault},
+          {"cluster_id", history.cluster_id ? Json(FormatId(*history.cluster_id)) : Json()},
+          {"began_empty", data.began_empty},
+          {"revision", history.revision.value_or(0)},
+          {"later_entries", history.revision ? log.last_index - applied : 0},
+          {"last_term", log.last_term},
+          {"last_index", log.last_index},
+          {"members", WriteValue(data.members)}};
 }
 
 }  // namespace
 
-void AddLosses(const Situation& situation, const Decision& decision, const restore::Plan& plan,
-               Proposal& proposal) {
-  const std::int64_t kept = plan.moment ? plan.moment->revision : plan.snapshot.revision;
-  proposal.kept_revision = kept;
-  std::optional<WallTime> time = plan.moment ? std::nullopt : plan.snapshot.taken;
-  if (decision.state && decision.state->revision == kept) time = decision.state->time;
-  proposal.losses.push_back(
-      "The cluster goes back to revision " + std::to_string(kept) +
-      (time ? " of " + Absolute(*time) + " UTC, " + Ago(situation, *time) : "") + ".");
-  const bool works =
-      std::ranges::count(decision.members, Condition::kWorks, &Assessment::condition) > 0;
-  const std::int64_t lost = decision.known_revision - kept;
-  if (lost > 0) {
-    proposal.losses.push_back("The loss is " + std::string(works ? "" : "at least ") +
-                              Count(static_cast<std::uint64_t>(lost), "revision") +
-                              (works ? ", and each write until the members stop." : "."));
-  } else {
-    proposal.losses.emplace_back(works ? "Each write until the members stop is lost."
-                                       : "Later writes are lost; their number cannot be known.");
-  }
-  for (const Finding& remark : plan.remarks) {
-    if (remark.severity < Severity::kWarning || remark.subject == "loss") continue;
-    proposal.risks.push_back(remark.subject + ": " + remark.found);
-  }
+void Proposal::Refuse(std::string obstacle) {
+  if (changes()) reasons.push_back("Without the fault below, the plan would be: " + action);
+  way = WayName(Way::kNone);
+  action = kNoChange;
+  risks.clear();
+  notes.clear();
+  kept_revision.reset();
+  obstacles.insert(obstacles.begin(), std::move(obstacle));
 }
 
-Proposal Propose(const Situation& situation, const Decision& decision, const Options& options,
+Proposal ListFacts(const Situation& situation, const Decision& decision) {
+  Proposal proposal{.way = std::string(WayName(Way::kNone)), .action = kNoChange};
+  std::vector<Row>& table = proposal.table;
+  const std::vector<Copy> copies = ListCopies(situation);
+  for (std::size_t i = 0; i < situation.members.size(); ++i) {
+    const auto copy = std::ranges::find(copies, std::optional(i), &Copy::member);
+    if (copy == copies.end() && decision.members[i].condition == Condition::kOutside) continue;
+    table.push_back(RowOf(situation, situation.members[i], decision.members[i],
+                          copy == copies.end() ? Row(3) : DescribeCopy(situation, *copy)));
+  }
+  std::ranges::sort(table);
+  for (const Copy& copy : copies) {
+    if (!copy.state) continue;
+    const StoredState& state = situation.states[*copy.state];
+    const Row cells = DescribeCopy(situation, copy);
+    table.push_back(
+        {"backups", PlaceName(state.destination), state.is_latest ? "latest" : "earlier",
+         state.has_archive ? "archive" : "backup", cells[0], cells[1], cells[2], "", "", ""});
+  }
+  for (const EmptyPlace& place : situation.empty_places) {
+    table.push_back({"backups", PlaceName(place.destination),
+                     place.failure.empty() ? "none" : "unknown", "", "", "", "", "", "", ""});
+  }
+  table.insert(table.begin(), {"NAME", "PLACE", "STATE", "DATA", "REVISION", "CHANGED", "CLUSTER",
+                               "ETCD", "FREE", "CERT"});
+  return proposal;
+}
+
+void AddPlan(const restore::Plan& plan, Proposal& proposal) {
+  proposal.kept_revision = plan.RestoredFacts().revision;
+  proposal.next_steps = {
+      plan.bump ? "Check the clients, and restart those that do not recover when their watches end."
+                : "Restart all clients that keep watches or caches.",
+      "If the data is wrong, go back with `etcd-warden recover --undo`.",
+      "When all is well, delete the directories *.pre-restore-* next to the data on each machine."};
+}
+
+Proposal Propose(const Situation& situation, const Decision& decision, const Wishes& wishes,
                  const std::optional<restore::Plan>& plan) {
-  Proposal proposal{.way = std::string(WayName(decision.way)),
-                    .reasons = decision.reasons,
-                    .obstacles = decision.obstacles};
-  AddTable(situation, decision, proposal);
-  if (decision.way == Way::kNone) {
-    proposal.action = decision.obstacles.empty() ? "Nothing is wrong." : "Nothing will be changed.";
-    return proposal;
-  }
-  if (decision.way == Way::kRebuild) ProposeRebuild(situation, decision, proposal);
-  if (decision.way == Way::kRestore && plan) {
-    const std::string& id = plan->snapshot.backup_id;
-    const bool is_file = options.plan || (!options.source.source.empty() && id.empty() &&
-                                          options.source.source != "latest");
-    proposal.action = "Restore " + LabelsOf(situation, decision.to_restore) + " from " +
-                      (is_file ? plan->snapshot.file : "the backups") + ".";
-    AddLosses(situation, decision, *plan, proposal);
-  }
-  if (!decision.to_start.empty()) {
-    proposal.action = "Start " + LabelsOf(situation, decision.to_start) + ".";
+  Proposal proposal = ListFacts(situation, decision);
+  AddFindings(situation, decision, proposal);
+  proposal.way = WayName(decision.way);
+  proposal.reasons = decision.reasons;
+  proposal.obstacles = decision.obstacles;
+  if (proposal.changes()) proposal.action = DescribeAction(situation, decision, plan);
+  if (plan) {
+    AddPlan(*plan, proposal);
+    AddRisks(situation, decision, *plan, proposal);
+    proposal.losses = {DescribeKeptState(situation, decision, *plan)};
   }
   if (!decision.to_replace.empty()) {
-    proposal.action += std::string(proposal.action.empty() ? "" : " ") + "Replace " +
-                       LabelsOf(situation, decision.to_replace) + "; --undo cannot take this back.";
+    proposal.next_steps = {"When all is well, delete the files *.replaced-* of " +
+                           situation.LabelsOf(decision.to_replace) + "."};
   }
-  AddSideEffects(situation, decision, proposal);
-  if (proposal.losses.empty()) proposal.losses.emplace_back("No write is lost.");
+  ApplyGuard(situation, decision, wishes, proposal);
+  if (proposal.changes() && proposal.losses.empty()) proposal.losses = {"No write is lost."};
+  const bool is_silent =
+      proposal.obstacles.empty() && proposal.findings.empty() && proposal.losses.empty();
+  if (!proposal.changes() && is_silent) proposal.action = "Nothing is wrong.";
   return proposal;
+}
+
+void AddRehearsal(const Situation& situation, const Indexes& members, Proposal& proposal) {
+  for (const std::size_t i : members) {
+    const MemberFacts& member = situation.members[i];
+    const std::string unreached = "its machine was not reached: " + member.failure +
+                                  "; repair the access, or correct it with --host " +
+                                  ShellWord(member.Label()) + "=SSH-TARGET";
+    const Readiness ready =
+        member.readiness.value_or(Readiness{{unreached}, {unreached}, {unreached}, {}});
+    const auto judge = [&](std::vector<std::string> faults, const std::vector<std::string>& more) {
+      faults.insert(faults.end(), more.begin(), more.end());
+      for (const std::string& fault : faults) {
+        const std::string line = member.Label() + ": " + fault;
+        if (std::ranges::count(proposal.obstacles, line) == 0) proposal.obstacles.push_back(line);
+      }
+      return std::string(faults.empty() ? "would work" : "would FAIL");
+    };
+    std::string line = member.Label() + ": a start " + judge(ready.start, {});
+    if (members.size() >= kMembersToReplaceOne)
+      line += ", a replacement " + judge(ready.replace, ready.login);
+    proposal.rehearsal.push_back(line + ", a rebuild " + judge(ready.rebuild, ready.login) + ".");
+  }
+  std::ranges::sort(proposal.rehearsal);
+  if (!proposal.obstacles.empty()) proposal.action = "The cluster works, but a recovery would not.";
 }
 
 std::vector<std::string> Describe(const Proposal& proposal) {
@@ -209,8 +313,10 @@ std::vector<std::string> Describe(const Proposal& proposal) {
   add("FOUND  ", proposal.findings);
   add("WHY    ", proposal.reasons);
   add("PLAN   ", {proposal.action});
+  add("NOTE   ", proposal.notes);
   add("LOSS   ", proposal.losses);
   add("RISK   ", proposal.risks);
+  add("READY  ", proposal.rehearsal);
   return lines;
 }
 
@@ -222,7 +328,7 @@ Json ToJson(const Proposal& proposal, const Situation& situation, const Decision
                        {"host", each.host},
                        {"condition", ConditionName(decision.members[i].condition)},
                        {"why", decision.members[i].why},
-                       {"data", each.machine ? WriteRecord(each.machine->data) : Json()}});
+                       {"data", each.machine ? DataToJson(each.machine->data) : Json()}});
   }
   return {{"way", proposal.way},
           {"action", proposal.action},
@@ -232,7 +338,10 @@ Json ToJson(const Proposal& proposal, const Situation& situation, const Decision
           {"reasons", proposal.reasons},
           {"losses", proposal.losses},
           {"risks", proposal.risks},
-          {"obstacles", proposal.obstacles}};
+          {"notes", proposal.notes},
+          {"rehearsal", proposal.rehearsal},
+          {"obstacles", proposal.obstacles},
+          {"next_steps", proposal.next_steps}};
 }
 
 }  // namespace warden::recover

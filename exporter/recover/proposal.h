@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "exporter/recover/decide.h"
-#include "exporter/recover/options.h"
 
 namespace warden::recover {
 
@@ -21,22 +20,32 @@ struct Proposal {
   std::vector<std::string> reasons;
   std::vector<std::string> losses;
   std::vector<std::string> risks;
+  std::vector<std::string> notes;
+  std::vector<std::string> rehearsal;  // a line for each machine of a healthy cluster
   std::vector<std::string> obstacles;
+  std::vector<std::string> next_steps;  // after the work has succeeded
   // The cluster will have all changes up to this revision. nullopt: it keeps all that it has.
   std::optional<std::int64_t> kept_revision;
 
   bool changes() const { return way != WayName(Way::kNone); }
+  // Replaces the plan by a refusal, and keeps the lines that explain it.
+  void Refuse(std::string obstacle);
 };
 
-// `plan` is that of Way::kRestore.
-Proposal Propose(const Situation& situation, const Decision& decision, const Options& options,
+// Has only the table.
+Proposal ListFacts(const Situation& situation, const Decision& decision);
+
+// Words the decision, and lets the guard check it. `plan` is that of a rebuild or a restore.
+Proposal Propose(const Situation& situation, const Decision& decision, const Wishes& wishes,
                  const std::optional<restore::Plan>& plan);
 
-// Sets what the restore of the plan loses and risks.
-void AddLosses(const Situation& situation, const Decision& decision, const restore::Plan& plan,
-               Proposal& proposal);
+// Adds the revision that the plan keeps, and what to do after it.
+void AddPlan(const restore::Plan& plan, Proposal& proposal);
 
-// All but the table and the obstacles.
+// Adds for each of these members which ways would work, and their obstacles.
+void AddRehearsal(const Situation& situation, const Indexes& members, Proposal& proposal);
+
+// All but the table, the obstacles and the next steps.
 std::vector<std::string> Describe(const Proposal& proposal);
 Json ToJson(const Proposal& proposal, const Situation& situation, const Decision& decision);
 

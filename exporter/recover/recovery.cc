@@ -5,7 +5,8 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/recover/planning.h"
+#include "exporter/recover/rehearsal.h"
+#include "exporter/recover/repair.h"
 #include "exporter/recover/stages.h"
 #include "exporter/recover/survey.h"
 
@@ -14,6 +15,8 @@ namespace {
 
 // After so long, a cluster that works again has probably been repaired by hand.
 constexpr Seconds kInterruptionMax{3600};
+// The old data has its old faults, so the members may never work on it.
+constexpr Seconds kWaitAfterUndo{30};
 constexpr const char* kContinueWay = "continue";
 constexpr const char* kUndoWay = "undo";
 
@@ -30,6 +33,20 @@ std::string DescribeChoice(const Options& options) {
   return Join(flags, " ");
 }
 
+std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan) {
+  std::optional<std::int64_t> newest;
+  for (const Copy& copy : ListCopies(situation)) {
+    if (copy.history.cluster_id == plan.cluster.id)
+      newest = std::max(newest, std::optional(copy.history.reach()));
+  }
+  const std::string count =
+      newest ? " (at least " +
+                   std::to_string(std::max<std::int64_t>(*newest - plan.new_revision(), 0)) + ")"
+             : "";
+  return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
+         situation.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
+}
+
 Status WithWaysOn(const Status& status) {
   if (status.ok()) return status;
   return {status.code(), status.message() +
@@ -42,19 +59,22 @@ Status WithWaysOn(const Status& status) {
 Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const std::string& version,
                                                  const Tools& tools) {
   WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<Fleet> fleet, Fleet::Create(options, version, tools));
-  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, tools));
+  auto recovery = std::make_unique<Recovery>(options, tools, std::move(fleet));
+  Situation& situation = recovery->fleet_->situation();
+  recovery->stored_.List(situation);
+  WARDEN_RETURN_IF_ERROR(Survey(*recovery->fleet_, options, tools));
   if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
-  return std::make_unique<Recovery>(options, tools, std::move(fleet));
+  recovery->decision_ = {.members = AssessMembers(situation, ListCopies(situation))};
+  recovery->FindJournal();
+  return recovery;
 }
 
 Recovery::Recovery(const Options& options, const Tools& tools, std::unique_ptr<Fleet> fleet)
     : options_(options),
       tools_(tools),
       fleet_(std::move(fleet)),
-      decision_(Decide(fleet_->situation(), {options.names_state(), options.from_member,
-                                             std::ranges::count(options.ignored, "address") > 0})) {
-  FindJournal();
-}
+      stored_(options, tools),
+      planner_(*fleet_, stored_, options, tools) {}
 
 void Recovery::FindJournal() {
   std::vector<Journal> all;
@@ -66,14 +86,6 @@ void Recovery::FindJournal() {
   std::erase_if(all, [&](const Journal& each) { return each.id != id; });
   journal_ = std::ranges::max(all, {}, &Journal::stage);
   is_journal_behind_ = std::ranges::any_of(all, &Journal::is_unfinished);
-}
-
-void Recovery::Refuse(const Status& cause) {
-  proposal_.way = WayName(Way::kNone);
-  proposal_.action = "Nothing will be changed.";
-  proposal_.losses.clear();
-  proposal_.risks.clear();
-  proposal_.obstacles = {cause.message()};
 }
 
 Status Recovery::FindParticipants(bool is_undo) {
@@ -127,9 +139,7 @@ Status Recovery::ProposeContinuation() {
   WARDEN_RETURN_IF_ERROR(FindParticipants(false));
   const Situation& situation = fleet_->situation();
   const bool old_works = std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
-    const LiveMember* live = situation.LiveOf(each);
-    return live != nullptr && live->works &&
-           situation.ViewOf(each)->cluster_id != plan_->cluster.id;
+    return situation.Works(each) && situation.ViewOf(each)->cluster_id != plan_->cluster.id;
   });
   if (old_works && situation.now - journal_.updated > kInterruptionMax) {
     return {Code::kFailedPrecondition,
@@ -140,56 +150,87 @@ Status Recovery::ProposeContinuation() {
   proposal_.reasons = {"A restore was interrupted in the stage \"" +
                        std::string(StageName(journal_.stage)) + "\"."};
   proposal_.action = "Continue " + restore + ".";
-  AddLosses(situation, {.members = old_works ? decision_.members : std::vector<Assessment>()},
-            *plan_, proposal_);
-  proposal_.risks.clear();  // the operator has accepted them
+  AddPlan(*plan_, proposal_);
+  proposal_.losses = {"The cluster goes back to revision " +
+                      std::to_string(plan_->RestoredFacts().revision) +
+                      ", as the first run has said."};
+  if (!old_works) return {};
+  // Clients have written to the old cluster since the operator has accepted the loss.
+  proposal_.losses.emplace_back(
+      "The old cluster works, and each of its writes until the members stop is lost.");
+  if (!choice.empty() || !journal_.choice.empty()) return {};
+  return {
+      Code::kFailedPrecondition,
+      restore +
+          " is not finished, and the old cluster has begun to work since; end this restore with " +
+          undo};
+}
+
+Status Recovery::PreviewRestore() {
+  const restore::Plan& plan = plan_.value();
+  participants_ = decision_.to_restore;
+  journal_ = {.id = plan.id,
+              .updated = journal_.updated + Milliseconds(1),
+              .cluster_id = plan.cluster.id,
+              .old_cluster_id = plan.snapshot.cluster_id,
+              .plan = DumpJson(restore::ToJson(plan)),
+              .choice = DescribeChoice(options_)};
+  return Stages(*fleet_, options_, tools_).Preview(participants_, decision_, journal_);
+}
+
+Status Recovery::Rehearse() {
+  WARDEN_ASSIGN_OR_RETURN(const Indexes members, RehearseAll(*fleet_, decision_, options_));
+  AddRehearsal(fleet_->situation(), members, proposal_);
   return {};
 }
 
+Status Recovery::ProposeNewWay() {
+  const Status planned = planner_.Run();
+  decision_ = planner_.decision();
+  if (planned.ok()) plan_ = planner_.plan();
+  if (!planned.ok()) decision_.kept = {};
+  proposal_ = Propose(fleet_->situation(), decision_, options_.wishes(), plan_);
+  if (!planned.ok()) proposal_.way = WayName(Way::kNone);
+  WARDEN_RETURN_IF_ERROR(planned);
+  if (plan_ && proposal_.changes()) return PreviewRestore();
+  const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
+  return is_healthy && options_.is_preview ? Rehearse() : Status();
+}
+
 void Recovery::ProposeRecovery() {
-  const Situation& situation = fleet_->situation();
   const bool is_stuck = IsUndoStuck();
-  if ((journal_.is_unfinished() && !is_stuck) ||
-      (journal_.stage == Stage::kDone && is_journal_behind_)) {
-    proposal_ = Propose(situation, {.members = decision_.members}, options_, {});
-    proposal_.findings.clear();
-    if (const Status proposed = ProposeContinuation(); !proposed.ok()) Refuse(proposed);
-    return;
-  }
-  Status planned;
-  if (decision_.way == Way::kRestore) {
-    Result<restore::Plan> plan =
-        options_.plan ? *options_.plan : PlanFromBackups(situation, decision_, options_, tools_);
-    planned = plan.status();
-    if (plan.ok()) plan_ = *std::move(plan);
-  }
-  proposal_ = Propose(situation, decision_, options_, plan_);
-  participants_ = decision_.to_restore;
+  const std::string last_id = journal_.id;
+  const bool continues = (journal_.is_unfinished() && !is_stuck) ||
+                         (journal_.stage == Stage::kDone && is_journal_behind_);
+  proposal_ = ListFacts(fleet_->situation(), decision_);
+  const Status proposed = continues ? ProposeContinuation() : ProposeNewWay();
   if (is_stuck && (proposal_.changes() || !proposal_.obstacles.empty())) {
-    proposal_.findings.push_back("The undo of restore " + journal_.id +
+    proposal_.findings.push_back("The undo of restore " + last_id +
                                  " cannot be finished, because old data is missing. Data that it "
                                  "has moved to *.restore-* is kept there, and is not used.");
   }
-  if (!planned.ok()) Refuse(planned);
+  if (proposed.ok()) return;
+  if (!proposal_.changes()) proposal_.losses.clear();
+  proposal_.Refuse(proposed.message());
 }
 
 void Recovery::ProposeUndo() {
-  proposal_ = Propose(fleet_->situation(), {.members = decision_.members}, options_, {});
-  proposal_.findings.clear();
+  proposal_ = ListFacts(fleet_->situation(), decision_);
   const bool is_undone = journal_.stage == Stage::kUndone && !is_journal_behind_;
   if (journal_.stage == Stage::kPrepared || is_undone) {
-    return Refuse({Code::kNotFound,
-                   "no machine has a restore of all members that can be undone; for a restore of "
-                   "one member, run `etcd-warden restore undo` on its machine"});
+    return proposal_.Refuse(
+        "no machine has a restore of all members that can be undone; for a restore of one member, "
+        "run `etcd-warden restore undo` on its machine");
   }
-  if (const Status checked = CheckUndo(); !checked.ok()) return Refuse(checked);
+  if (const Status checked = CheckUndo(); !checked.ok()) return proposal_.Refuse(checked.message());
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
-  if (journal_.stage >= Stage::kStarting) {
-    proposal_.losses = {"The writes to the restored cluster since " + Absolute(plan_->created) +
-                        " UTC are left out. Their files are kept."};
-  }
+  if (journal_.stage >= Stage::kStarting)
+    proposal_.losses = {DescribeUndoneWrites(fleet_->situation(), plan_.value())};
   proposal_.risks = {"The members get the faults back that they had before the restore."};
+  proposal_.next_steps = {
+      "The revision has gone back, so restart every client that keeps a watch or a cache: the API "
+      "servers, controllers and kubelets of Kubernetes, Patroni, and programs that hold a lock."};
 }
 
 Status Recovery::Remaining() const {
@@ -199,88 +240,69 @@ Status Recovery::Remaining() const {
 
 // The operator can have read the plan for a long time.
 Status Recovery::CheckNothingHasChanged() {
-  if (options_.names_state()) return {};
+  WARDEN_RETURN_IF_ERROR(recovery_point::ConfirmLeaders(plan_.value().kept_leaders,
+                                                        etcd::OptionsOf(options_.cluster), tools_));
+  if (options_.wishes().has_chosen()) return {};
   WARDEN_RETURN_IF_ERROR(
       Fleet::ForAll(participants_, [&](std::size_t i) { return Refresh(*fleet_, i); }));
   for (const std::size_t i : participants_) {
     const MemberFacts& member = fleet_->member(i);
     const LiveMember* live = member.view.Find(member.member);
-    const Condition before = decision_.members[i].condition;
-    if (live == nullptr || !live->works || before == Condition::kLost ||
-        before == Condition::kWorks)
-      continue;
+    // Without a named state, the plan replaces a working cluster only if that is empty.
+    if (live == nullptr || !live->works || live->revision <= 1) continue;
     return {Code::kAborted,
-            member.Label() + " has begun to work, so nothing was changed; run the command again"};
+            member.Label() +
+                " has begun to take writes, so nothing was changed; run the command again"};
   }
-  return {};
-}
-
-Status Recovery::Rebuild(const Files::Path& scratch) {
-  fleet_->Say("Read the data of " + fleet_->member(decision_.source).Label() + ", as a copy");
-  WARDEN_ASSIGN_OR_RETURN(plan_, PlanFromMember(*fleet_, decision_, options_, scratch, tools_)
-                                     .WithContext("no member was changed"));
-  const std::int64_t revision = plan_->snapshot.revision;
-  fleet_->Say("  it has revision " + std::to_string(revision));
-  if (decision_.state && decision_.state->revision > revision) {
-    fleet_->Say("The backups have a later revision, so they are used");
-    Result<restore::Plan> later = PlanFromBackups(fleet_->situation(), decision_, options_, tools_);
-    if (!later.ok()) fleet_->Say("  RISK they cannot be used: " + later.error().message());
-    if (later.ok() && later->snapshot.revision > revision) plan_ = *std::move(later);
-  }
-  proposal_.kept_revision = plan_->snapshot.revision;
   return {};
 }
 
 Status Recovery::RestoreAll() {
   Stages stages(*fleet_, options_, tools_);
+  const restore::Plan& plan = plan_.value();
   if (proposal_.way != kContinueWay) {
-    WARDEN_ASSIGN_OR_RETURN(const auto scratch,
-                            TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
-    if (decision_.way == Way::kRebuild) WARDEN_RETURN_IF_ERROR(Rebuild(scratch->path()));
-    const restore::Plan& plan = plan_.value();
-    journal_ = {.id = plan.id,
-                .updated = journal_.updated + Milliseconds(1),
-                .cluster_id = plan.cluster.id,
-                .old_cluster_id = plan.snapshot.cluster_id,
-                .plan = DumpJson(restore::ToJson(plan)),
-                .choice = DescribeChoice(options_)};
-    const Files::Path snapshot = options_.plan && !options_.source.source.empty()
-                                     ? options_.source.source
-                                     : plan.snapshot.file;
-    WARDEN_RETURN_IF_ERROR(stages.Distribute(participants_, decision_, snapshot, journal_)
-                               .WithContext("no member was changed"));
+    WARDEN_RETURN_IF_ERROR(
+        stages.Distribute(participants_, decision_, options_.SnapshotOf(plan), journal_)
+            .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
   }
-  if (const Status adopted = AdoptPlan(plan_.value(), options_, tools_); !adopted.ok()) {
+  if (const Status adopted = AdoptPlan(plan, options_, tools_); !adopted.ok()) {
     fleet_->Say("RISK the backup directory does not know the new cluster: " + adopted.message());
   }
   return WithWaysOn(stages.Restore(participants_, decision_, journal_));
 }
 
+Status Recovery::Undo() {
+  WARDEN_RETURN_IF_ERROR(Stages(*fleet_, options_, tools_).Undo(participants_, journal_));
+  Indexes started = participants_;
+  std::erase_if(started, [&](std::size_t i) {
+    return !fleet_->member(i).machine.value().journal.value().was_running;
+  });
+  const Milliseconds limit = std::min<Milliseconds>(options_.timeout, kWaitAfterUndo);
+  const bool works = 2 * started.size() > participants_.size() &&
+                     AwaitMembers(*fleet_, started, limit, tools_).ok();
+  if (!works || started.size() < participants_.size()) {
+    proposal_.next_steps.insert(
+        proposal_.next_steps.begin(),
+        "Not all members work on the old data; `etcd-warden recover` finds the way on.");
+  }
+  return {};
+}
+
 Status Recovery::Execute() {
   if (!proposal_.changes()) return Remaining();
-  Stages stages(*fleet_, options_, tools_);
-  if (proposal_.way == kUndoWay) return stages.Undo(participants_, journal_);
-  Indexes changed = participants_;
-  if (!changed.empty()) {
-    WARDEN_RETURN_IF_ERROR(RestoreAll());
+  if (proposal_.way == kUndoWay) return Undo();
+  std::size_t working = 0;
+  if (participants_.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(working, ExecuteRepair(*fleet_, decision_, options_, tools_));
   } else {
-    WARDEN_RETURN_IF_ERROR(stages.Start(decision_.to_start));
-    WARDEN_RETURN_IF_ERROR(stages.Replace(decision_));
-    for (std::size_t i = 0; i < decision_.members.size(); ++i) {
-      const bool is_reached = fleet_->member(i).machine.has_value();
-      const bool is_replaced = std::ranges::count(decision_.to_replace, i) > 0;
-      const bool is_started = std::ranges::count(decision_.to_start, i) > 0;
-      const bool was_running = decision_.members[i].condition <= Condition::kRuns;
-      if (is_replaced || is_started || (is_reached && was_running && Remaining().ok())) {
-        changed.push_back(i);
-      }
-    }
-    WARDEN_RETURN_IF_ERROR(stages.AwaitMembers(changed));
+    WARDEN_RETURN_IF_ERROR(RestoreAll());
+    working = participants_.front();
   }
-  WARDEN_RETURN_IF_ERROR(stages.TakeBackup(changed.front())
+  WARDEN_RETURN_IF_ERROR(TakeBackup(*fleet_, working, options_)
                              .WithContext("the cluster works, but it has no new backup"));
-  return Remaining();
+  WARDEN_RETURN_IF_ERROR(Remaining());
+  return CheckNoFaultIsLeft(*fleet_, working);
 }
 
 Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
@@ -296,8 +318,9 @@ Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
     return {Code::kInvalidArgument, "the cluster has no member " + member + "; add --host " +
                                         member + "=SSH-TARGET for a member that was removed"};
   }
-  Request request{
-      .step = Step::kPreviewReplace, .ignored = options.ignored, .is_forced = replaces_good_data};
+  Request request{.step = Step::kPreviewReplace,
+                  .ignored = options.ignored,
+                  .replace = {.replaces_good_data = replaces_good_data}};
   for (const MemberFacts& each : all) {
     if (&each != &*found) request.members.push_back(each.member);
   }

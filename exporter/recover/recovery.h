@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/planning.h"
 #include "exporter/recover/proposal.h"
 
 namespace warden::recover {
@@ -40,14 +40,20 @@ class Recovery {
   // Whether an undo has begun that can never end. The members are then judged by their data.
   bool IsUndoStuck();
   Status ProposeContinuation();
-  void Refuse(const Status& cause);
-  Status Rebuild(const Files::Path& scratch);
+  Status ProposeNewWay();
+  // Makes the journal of the plan, and runs the preflights of the machines.
+  Status PreviewRestore();
+  // Says for a healthy cluster which ways would work.
+  Status Rehearse();
   Status CheckNothingHasChanged();
   Status RestoreAll();
+  Status Undo();
 
   const Options& options_;
   const Tools& tools_;
   std::unique_ptr<Fleet> fleet_;
+  StoredStates stored_;
+  Planner planner_;
   Decision decision_;
   Proposal proposal_;
   Journal journal_;

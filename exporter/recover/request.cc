@@ -6,10 +6,19 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 18> kNames = {
-      "open",    "ask",     "compare",         "start",        "show-log", "await",
-      "remove",  "replace", "preview-replace", "salvage",      "receive",  "record",
-      "preview", "advance", "check",           "preview-undo", "undo",     "save"};
+  constexpr std::array<std::string_view, 26> kNames = {"identify",      "open",
+                                                       "ask",           "sample",
+                                                       "compare",       "compare-stopped",
+                                                       "check-repair",  "check-all-ways",
+                                                       "start",         "check-start",
+                                                       "give-up-start", "show-log",
+                                                       "await",         "remove",
+                                                       "replace",       "preview-replace",
+                                                       "salvage",       "salvage-database",
+                                                       "preview",       "receive",
+                                                       "record",        "advance",
+                                                       "check",         "preview-undo",
+                                                       "undo",          "save"};
   return kNames.at(static_cast<std::size_t>(step));
 }
 
@@ -59,6 +68,16 @@ void Credentials::ListFields(RecordFields& fields) {
   fields("password", password);
 }
 
+void SampleOrder::ListFields(RecordFields& fields) {
+  fields("points", points);
+  fields("works", works);
+}
+
+void ReplaceOrder::ListFields(RecordFields& fields) {
+  fields("replaces_good_data", replaces_good_data);
+  fields("replaces_other_cluster", replaces_other_cluster);
+}
+
 void Request::ListFields(RecordFields& fields) {
   fields("step", Named{step, StepName, Step::kSave});
   fields("member", member);
@@ -69,8 +88,18 @@ void Request::ListFields(RecordFields& fields) {
   fields("stage", Named{stage, StageName, Stage::kUndone});
   fields("undo_stage", Named{undo_stage, restore::UndoStageName, restore::UndoStage::kRevert});
   fields("ignored", ignored);
-  fields("is_forced", is_forced);
-  fields("is_related", is_related);
+  fields("sample", sample);
+  fields("replace", replace);
+  fields("has_restored_data", has_restored_data);
+}
+
+Request ReplaceRequest(Step step, Members others, const Member& member,
+                       std::vector<std::string> ignored) {
+  others.push_back(member);  // a password goes only to endpoints that are named
+  return {.step = step,
+          .members = std::move(others),
+          .ignored = std::move(ignored),
+          .replace = {.replaces_good_data = true, .replaces_other_cluster = true}};
 }
 
 }  // namespace warden::recover

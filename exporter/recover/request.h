@@ -15,24 +15,32 @@
 namespace warden::recover {
 
 enum class Step : std::uint8_t {
-  kOpen,     // finds the etcd of the member, takes its lock, and returns MachineFacts
-  kAsk,      // returns a LiveView
-  kCompare,  // returns a HashVerdict
-  kStart,    // starts etcd on the data that it has, and does not wait
-  kShowLog,
-  kAwait,   // stores the AwaitedMembers
-  kRemove,  // removes the member of this machine from the cluster
-  kReplace,
-  kPreviewReplace,
-  kSalvage,      // sends a snapshot of the data of the member before its result
-  kReceive,      // receives the snapshot, and runs the preflight of the plan
-  kRecord,       // stores the journal
-  kPreview,      // runs the preflight of the plan, without the snapshot
-  kAdvance,      // runs `stage`
-  kCheck,        // compares the cluster with the plan
-  kPreviewUndo,  // checks that the old data can be put back
-  kUndo,         // runs `undo_stage`
-  kSave,         // saves a snapshot of the cluster, and returns its path
+  kIdentify,         // finds the etcd of the member, and returns its Identity
+  kOpen,             // takes the lock of this etcd, and returns MachineFacts
+  kAsk,              // returns a LiveView
+  kSample,           // returns the HistorySummary of the data, with more samples
+  kCompare,          // returns a HashVerdict of the running members
+  kCompareStopped,   // returns a HashVerdict of the stopped database
+  kCheckRepair,      // returns the Readiness for a start and a replacement
+  kCheckAllWays,     // returns the Readiness for a rebuild, too
+  kStart,            // starts etcd on the data that it has, and does not wait
+  kCheckStart,       // returns a StartResult
+  kGiveUpStart,      // the same after the time limit; an etcd that does not run has ended
+  kShowLog,          // notes the last lines of the log of etcd
+  kAwait,            // stores the AwaitedMembers
+  kRemove,           // removes the member of this machine from the cluster
+  kReplace,          // replaces the member of this machine
+  kPreviewReplace,   // makes the checks of the replacement
+  kSalvage,          // sends a snapshot of the database and the log before its result
+  kSalvageDatabase,  // the same without the log
+  kPreview,          // runs the preflight of the plan, without the snapshot
+  kReceive,          // receives the snapshot, and runs the preflight of the plan
+  kRecord,           // stores the journal
+  kAdvance,          // runs `stage`
+  kCheck,            // compares the cluster with the plan
+  kPreviewUndo,      // checks that the old data can be put back
+  kUndo,             // runs `undo_stage`
+  kSave,             // saves a snapshot of the cluster, and returns its path
 };
 std::string_view StepName(Step step);
 
@@ -45,6 +53,7 @@ struct Credentials {
   bool skips_verification = false;
   std::string user;
   std::string password;
+  bool has_certificate = false;  // this one, or one that the machine has; it does not travel
 
   static Result<Credentials> Read(Files& files, const etcd::ClusterOptions& options);
   // Sets what it has in `options`, which are valid as long as the result lives.
@@ -52,9 +61,23 @@ struct Credentials {
   void ListFields(RecordFields& fields);
 };
 
+struct SampleOrder {
+  mvcc::SamplePoints points;
+  bool works = false;  // the member works, so its files change
+
+  void ListFields(RecordFields& fields);
+};
+
+struct ReplaceOrder {
+  bool replaces_good_data = false;
+  bool replaces_other_cluster = false;  // the data can belong to another cluster
+
+  void ListFields(RecordFields& fields);
+};
+
 struct Request {
   Step step = Step::kOpen;
-  Member member = {};                           // kOpen
+  Member member = {};
   std::optional<Credentials> credentials = {};  // kOpen
   Nanoseconds timeout{};                        // kOpen: of each later step that waits
   Members members = {};                         // the members to ask, or to reach
@@ -62,10 +85,15 @@ struct Request {
   Stage stage = Stage::kPrepared;
   restore::UndoStage undo_stage = restore::UndoStage::kStop;
   std::vector<std::string> ignored = {};
-  bool is_forced = false;   // kReplace: also good data; kSalvage: without the log
-  bool is_related = false;  // kReplace: as Assessment; kPreviewUndo: has the restored data
+  std::optional<SampleOrder> sample = {};
+  ReplaceOrder replace = {};
+  bool has_restored_data = false;  // kPreviewUndo
 
   void ListFields(RecordFields& fields);
 };
+
+// Replaces a member whose data the guard has accounted for. `others` are the members that work.
+Request ReplaceRequest(Step step, Members others, const Member& member,
+                       std::vector<std::string> ignored);
 
 }  // namespace warden::recover

@@ -8,7 +8,10 @@
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/datadir/database.h"
 #include "exporter/drill/etcd.h"
+#include "exporter/recover/database.h"
+#include "exporter/recover/member_data.h"
 #include "exporter/upkeep/data_fault.h"
 
 namespace warden::recover {
@@ -55,11 +58,10 @@ Result<Path> CopyFiles(Files& files, const Path& from, const Path& to) {
   return last;
 }
 
-Status CheckRoomToSalvage(Files& files, const machine::InstalledEtcd& etcd, const Path& log,
-                          const Path& scratch) {
+Status CheckRoomToSalvage(Files& files, const machine::InstalledEtcd& etcd, const Path& scratch) {
   WARDEN_ASSIGN_OR_RETURN(const auto database, files.Stat(datadir::DatabaseIn(etcd.data_dir)));
   std::uint64_t needed = drill::EtcdDiskBytes(database.size_bytes);
-  if (const auto entries = files.List(log); entries.ok()) {
+  if (const auto entries = files.List(LogDirectoryOf(etcd)); entries.ok()) {
     for (const DirectoryEntry& entry : *entries) needed += entry.size_bytes;
   }
   return machine::CheckRoom(files, scratch, needed).status();
@@ -88,8 +90,10 @@ class MountedImage {
 };
 
 // Prefers the program of the member, then that of its image, then one in PATH.
-Result<drill::EtcdProgram> FindEtcd(const machine::InstalledEtcd& etcd, const std::string& version,
-                                    const Path& scratch, const Deadline& deadline) {
+Result<drill::EtcdProgram> FindEtcd(const machine::InstalledEtcd& etcd, const Path& scratch,
+                                    const Deadline& deadline,
+                                    const machine::PreflightTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string version, machine::FindProgramVersion(etcd, tools));
   std::vector<Path> candidates;
   if (!etcd.program.empty()) candidates.push_back(etcd.program);
   std::string remark;
@@ -133,19 +137,16 @@ Status ApplyLog(const machine::InstalledEtcd& etcd, const machine::InstalledEtcd
   const Path member = copy.data_dir / "member";
   // The database is copied first, because the log may be ahead of it but not behind it.
   WARDEN_RETURN_IF_ERROR(CopyFiles(files, etcd.data_dir / "member/snap", member / "snap").status());
-  WARDEN_ASSIGN_OR_RETURN(
-      const Path last,
-      CopyFiles(files, etcd.wal_dir.value_or(etcd.data_dir / "member/wal"), member / "wal"));
-  WARDEN_ASSIGN_OR_RETURN(const std::string version, machine::FindProgramVersion(etcd, tools));
+  WARDEN_ASSIGN_OR_RETURN(const Path last, CopyFiles(files, LogDirectoryOf(etcd), member / "wal"));
+  WARDEN_ASSIGN_OR_RETURN(const drill::EtcdProgram program,
+                          FindEtcd(etcd, scratch, deadline, tools));
   WARDEN_ASSIGN_OR_RETURN(const upkeep::MemberFiles read,
-                          upkeep::ReadMemberFiles(files, copy, version, tools.stop));
+                          upkeep::ReadMemberFiles(files, copy, program.version, tools.stop));
   if (read.found.fault != upkeep::Fault::kStopped) return {Code::kDataLoss, read.found.text};
   // --force-new-cluster would drop the entries that the member does not know to be committed.
   WARDEN_RETURN_IF_ERROR(CopyFile(files, last, scratch / "log", read.log.end,
                                   [&](const Sha256&) { return datadir::CommitRecord(read.log); }));
   WARDEN_RETURN_IF_ERROR(files.Rename(scratch / "log", last));
-  WARDEN_ASSIGN_OR_RETURN(const drill::EtcdProgram program,
-                          FindEtcd(etcd, version, scratch, deadline));
   WARDEN_ASSIGN_OR_RETURN(const auto database, files.Stat(datadir::DatabaseIn(copy.data_dir)));
   WARDEN_ASSIGN_OR_RETURN(
       const auto server,
@@ -162,22 +163,56 @@ Status ApplyLog(const machine::InstalledEtcd& etcd, const machine::InstalledEtcd
   return CheckLogIsApplied(files, datadir::DatabaseIn(copy.data_dir), tools.stop);
 }
 
+// The copy has been a cluster of its own, so a member that was upgraded before the others has
+// raised its version. Returns the database with the versions that the member has.
+Result<Path> KeepVersions(const machine::InstalledEtcd& etcd, const Path& applied,
+                          const Path& scratch, const machine::PreflightTools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const Database own,
+                          Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir)));
+  WARDEN_ASSIGN_OR_RETURN(const Database copy, Database::Open(tools.files, applied));
+  const mvcc::Contents& before = own.keys().contents();
+  if (before.cluster_version.empty() ||
+      before.cluster_version == copy.keys().contents().cluster_version)
+    return applied;
+  datadir::BucketEdits edits;
+  edits.Add({{"cluster", "clusterVersion", before.cluster_version}});
+  if (before.storage_version.empty()) {
+    edits.dropped_of_meta = {"storageVersion"};
+  } else {
+    edits.Add({{std::string(mvcc::kMetaBucket), "storageVersion", before.storage_version}});
+  }
+  Path lowered = scratch / "lowered.db";
+  WARDEN_ASSIGN_OR_RETURN(const auto input, tools.files.Open(applied));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, input->State());
+  WARDEN_ASSIGN_OR_RETURN(const auto output, tools.files.Create(lowered));
+  WARDEN_RETURN_IF_ERROR(
+      datadir::WriteDatabase({*input, state.size_bytes}, edits, *output, tools.stop, {}).status());
+  WARDEN_RETURN_IF_ERROR(output->Close());
+  return lowered;
+}
+
 }  // namespace
+
+Status CheckSalvage(const machine::InstalledEtcd& etcd, const Path& scratch, Milliseconds timeout,
+                    const machine::PreflightTools& tools) {
+  WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(tools.files, etcd, scratch));
+  return FindEtcd(etcd, scratch, {.at = tools.clock.Steady() + timeout, .stop = tools.stop}, tools)
+      .status();
+}
 
 Result<Path> Salvage(const machine::InstalledEtcd& etcd, bool uses_log, const Path& scratch,
                      Milliseconds timeout, const machine::PreflightTools& tools) {
-  WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(
-      tools.files, etcd, etcd.wal_dir.value_or(etcd.data_dir / "member/wal"), scratch));
-  const machine::InstalledEtcd copy{.data_dir = scratch / "data"};
+  Path database = datadir::DatabaseIn(etcd.data_dir);
   if (uses_log) {
+    WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(tools.files, etcd, scratch));
+    const machine::InstalledEtcd copy{.data_dir = scratch / "data"};
     const Deadline deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
-    WARDEN_RETURN_IF_ERROR(
-        ApplyLog(etcd, copy, scratch, deadline, tools).WithContext("apply the log to a copy"));
+    WARDEN_RETURN_IF_ERROR(ApplyLog(etcd, copy, scratch, deadline, tools));
+    WARDEN_ASSIGN_OR_RETURN(database,
+                            KeepVersions(etcd, datadir::DatabaseIn(copy.data_dir), scratch, tools));
   }
   Path snapshot = scratch / "salvaged.db";
-  WARDEN_RETURN_IF_ERROR(CopyFile(tools.files,
-                                  datadir::DatabaseIn(uses_log ? copy.data_dir : etcd.data_dir),
-                                  snapshot, kWholeFile, &Sha256::Digest));
+  WARDEN_RETURN_IF_ERROR(CopyFile(tools.files, database, snapshot, kWholeFile, &Sha256::Digest));
   return snapshot;
 }
 

@@ -7,6 +7,10 @@
 
 namespace warden::recover {
 
+// Checks that the machine has the room and the etcd to apply the log. Uses the empty directory.
+Status CheckSalvage(const machine::InstalledEtcd& etcd, const Files::Path& scratch,
+                    Milliseconds timeout, const machine::PreflightTools& tools);
+
 // Returns the snapshot, which is in the empty directory `scratch`. Without `uses_log`, it has only
 // what the database has. Entries of the log that no quorum has confirmed are applied, too, because
 // the member may have missed the confirmation.

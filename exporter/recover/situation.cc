@@ -1,6 +1,9 @@
 #include "exporter/recover/situation.h"
 
+#include <algorithm>
+
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 
 namespace warden::recover {
 
@@ -25,6 +28,23 @@ const LiveView* Situation::ViewOf(const MemberFacts& member) const {
 const LiveMember* Situation::LiveOf(const MemberFacts& member) const {
   const LiveView* view = ViewOf(member);
   return view == nullptr ? nullptr : view->Find(member.member);
+}
+
+bool Situation::Works(const MemberFacts& member) const {
+  const LiveMember* live = LiveOf(member);
+  return live != nullptr && live->works;
+}
+
+std::string Situation::LabelsOf(const Indexes& indexes) const {
+  std::vector<std::string> names;
+  names.reserve(indexes.size());
+  for (const std::size_t i : indexes) names.push_back(members[i].Label());
+  std::ranges::sort(names);
+  return Join(names, ", ");
+}
+
+std::string Situation::Ago(WallTime time) const {
+  return Relative(std::min(time, now), now);
 }
 
 }  // namespace warden::recover

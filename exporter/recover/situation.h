@@ -6,32 +6,57 @@
 #include <string>
 #include <vector>
 
+#include "exporter/backup/lineage.h"
 #include "exporter/recover/facts.h"
 
 namespace warden::recover {
 
+// The index of a member in the situation.
+using Indexes = std::vector<std::size_t>;
+
 // The newest state of one history in the backup directory or at a destination.
 struct StoredState {
-  std::string destination;   // empty: the backup directory
-  std::string failure = {};  // the place has no state; the other fields are empty then
-  std::uint64_t cluster_id = 0;
-  std::int64_t revision = 0;
+  std::string destination;  // empty: the backup directory
+  mvcc::HistorySummary history = {};
   WallTime time{};
   std::string backup_id = {};  // of the newest backup of this history
   bool has_archive = false;    // the archive leads beyond this backup
-  bool is_latest = false;      // no later history is at this place
+  bool is_latest = false;      // "latest" means this state
+  bool is_highest = true;      // no later history at this place has reached its revision
   Members members = {};
+  // These two are known after the attempt to plan its restore.
+  std::string failure = {};
+  std::optional<std::int64_t> restorable = {};  // a hole in the archive ends it at this revision
+
+  std::int64_t revision() const { return history.revision.value_or(0); }
+};
+
+// A backup directory or destination without a state.
+struct EmptyPlace {
+  std::string destination;
+  std::string failure = {};  // why it cannot be read; empty: it has no backup
+};
+
+// The attempts to turn the data of a member into a snapshot.
+struct SalvageAttempts {
+  std::optional<mvcc::HistorySummary> applied = {};  // of the snapshot that has the log
+  std::string log_failure = {};
+  std::string database_failure = {};
 };
 
 struct MemberFacts {
   Member member;
-  std::string host = {};  // the target of ssh; empty: this machine
-  bool is_named = false;  // by --host
+  std::string host = {};       // the target of ssh; empty: this machine
+  bool is_named = false;       // by --host
+  bool is_configured = false;  // as an endpoint of the cluster
   bool is_awaited = false;
   bool is_gone = false;
   std::string failure = {};  // why there are no facts
   std::optional<MachineFacts> machine = {};
   LiveView view = {};
+  bool differs = false;  // its stopped database has another hash than the working members
+  SalvageAttempts salvage = {};
+  std::optional<Readiness> readiness = {};
 
   std::string Label() const;
 };
@@ -41,11 +66,18 @@ struct Situation {
   LiveView own_view = {};  // from the machine of the operator
   std::optional<HashVerdict> hashes = {};
   std::vector<StoredState> states = {};  // of each place the newest history first
+  std::vector<EmptyPlace> empty_places = {};
+  backup::Lineage lineage = {};  // the restores that the backup directory and the journals record
   WallTime now{};
 
   // The view with the best evidence about the member; nullptr if it has answered in none.
   const LiveView* ViewOf(const MemberFacts& member) const;
   const LiveMember* LiveOf(const MemberFacts& member) const;
+  bool Works(const MemberFacts& member) const;
+  // "etcd-1, etcd-2", in the order of the names.
+  std::string LabelsOf(const Indexes& indexes) const;
+  // "3 min ago"
+  std::string Ago(WallTime time) const;
 };
 
 }  // namespace warden::recover

@@ -5,115 +5,22 @@
 #include <utility>
 
 #include "exporter/base/text.h"
-#include "exporter/recover/survey.h"
+#include "exporter/recover/repair.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/preflight.h"
 
 namespace warden::recover {
-namespace {
-
-constexpr Seconds kStartTime{120};
-
-}  // namespace
-
-Status Stages::Begin(const std::string& title) {
-  if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-  fleet_.Say(title);
-  return {};
-}
-
-Status Stages::RunOnAll(const std::string& title, const Indexes& members,
-                        const std::function<Status(std::size_t)>& action) {
-  WARDEN_RETURN_IF_ERROR(Begin(title));
-  const SteadyTime began = tools_.clock.Steady();
-  return Fleet::ForAll(members, [&](std::size_t i) {
-    Status done = action(i);
-    const auto took = std::chrono::ceil<Seconds>(tools_.clock.Steady() - began);
-    fleet_.Say("  " + fleet_.member(i).Label() + (done.ok() ? ": done in " : ": FAILED after ") +
-               FormatDuration(took));
-    return done;
-  });
-}
-
-Members Stages::MembersAt(const Indexes& members) const {
-  Members list;
-  for (const std::size_t i : members) list.push_back(fleet_.member(i).member);
-  return list;
-}
-
-Status Stages::AwaitMembers(const Indexes& members) {
-  const SteadyTime end =
-      tools_.clock.Steady() + std::min<Milliseconds>(options_.timeout, kStartTime);
-  return RunOnAll("Wait until reads go through the members", members, [&](std::size_t i) {
-    while (true) {
-      WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, fleet_.Ask(i, {.step = Step::kAsk}));
-      WARDEN_ASSIGN_OR_RETURN(const LiveView view, ReadRecord<LiveView>(answer));
-      const LiveMember* live = view.Find(fleet_.member(i).machine.value().member);
-      if (live != nullptr && live->works && live->fault.empty()) return Status();
-      if (tools_.clock.Steady() >= end || tools_.stop.stop_requested()) {
-        fleet_.Ask(i, {.step = Step::kShowLog}).ok();
-        return Status(Code::kDeadlineExceeded, fleet_.member(i).Label() + " does not work: " +
-                                                   (live == nullptr ? view.failure : live->fault));
-      }
-      Pause(Milliseconds(300), tools_.stop);
-    }
-  });
-}
-
-Status Stages::Start(const Indexes& members) {
-  if (members.empty()) return {};
-  WARDEN_RETURN_IF_ERROR(RunOnAll("Start etcd", members, [&](std::size_t i) {
-    return fleet_.Ask(i, {.step = Step::kStart}).status();
-  }));
-  return AwaitMembers(members);
-}
-
-Status Stages::Replace(const Decision& decision) {
-  Indexes whole;
-  for (std::size_t i = 0; i < decision.members.size(); ++i) {
-    if (decision.members[i].condition <= Condition::kStopped) whole.push_back(i);
-  }
-  const Indexes& lost = decision.to_replace;
-  Indexes reached = lost;
-  std::ranges::copy_if(whole, std::back_inserter(reached),
-                       [&](std::size_t i) { return fleet_.member(i).machine.has_value(); });
-  const auto await = [&](const Indexes& members) {
-    return Fleet::ForAll(reached, [&](std::size_t i) {
-      return fleet_.Ask(i, {.step = Step::kAwait, .members = MembersAt(members)}).status();
-    });
-  };
-  // Most versions of etcd add no member while another voter is down.
-  if (lost.size() > 1) WARDEN_RETURN_IF_ERROR(await(lost));
-  for (std::size_t later = 1; later < lost.size(); ++later) {
-    const std::size_t i = lost[later];
-    WARDEN_RETURN_IF_ERROR(
-        RunOnAll("Remove " + fleet_.member(i).Label() + " until its turn", {i}, [&](std::size_t) {
-          return fleet_.Ask(i, {.step = Step::kRemove, .members = MembersAt(whole)}).status();
-        }));
-  }
-  for (const std::size_t i : lost) {
-    whole.push_back(i);  // a password goes only to endpoints that are named
-    const Request request{.step = Step::kReplace,
-                          .members = MembersAt(whole),
-                          .ignored = options_.ignored,
-                          .is_forced = decision.members[i].has_gone_back,
-                          .is_related = decision.members[i].is_related || i != lost.front()};
-    WARDEN_RETURN_IF_ERROR(RunOnAll("Replace " + fleet_.member(i).Label(), {i}, [&](std::size_t) {
-      return fleet_.Ask(i, request, {.shows_steps = true}).status();
-    }));
-  }
-  return lost.empty() ? Status() : await({});
-}
 
 Request Stages::RequestFor(Step step, std::size_t member, const Decision& decision,
                            const Journal& journal) const {
   Request request{.step = step, .journal = journal, .ignored = options_.ignored};
   // The operator has seen that this data is lost, or the checks have passed before the first stage.
+  // Only a snapshot that the operator has named can belong to the wrong cluster.
   const Assessment& found = decision.members[member];
   const bool is_settled = journal.stage != Stage::kPrepared || found.condition == Condition::kLost;
   const bool is_from_elsewhere = options_.plan || !options_.source.source.empty();
   if (is_settled) request.ignored.emplace_back(restore::kLogElsewhere);
-  if (is_settled || (found.is_related && !is_from_elsewhere)) {
+  if (is_settled || !is_from_elsewhere) {
     request.ignored.emplace_back(restore::kOtherCluster);
   }
   return request;
@@ -124,6 +31,12 @@ Status Stages::Record(const Indexes& members, Stage stage, Journal& journal) {
   journal.updated = std::max(journal.updated, tools_.clock.Now());
   return Fleet::ForAll(members, [&](std::size_t i) {
     return fleet_.Ask(i, {.step = Step::kRecord, .journal = journal}).status();
+  });
+}
+
+Status Stages::Preview(const Indexes& members, const Decision& decision, const Journal& journal) {
+  return Fleet::ForAll(members, [&](std::size_t i) {
+    return fleet_.Ask(i, RequestFor(Step::kPreview, i, decision, journal)).status();
   });
 }
 
@@ -148,17 +61,20 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
     });
   };
   const std::string title = "Copy " + FormatBytes(state.size_bytes) + ", and check the machines";
-  WARDEN_RETURN_IF_ERROR(RunOnAll(title, members, [&](std::size_t i) {
+  WARDEN_RETURN_IF_ERROR(fleet_.RunOnAll(title, members, [&](std::size_t i) {
     return fleet_.Ask(i, RequestFor(Step::kReceive, i, decision, journal), {.send = send}).status();
   }));
   return Record(members, Stage::kPrepared, journal);
 }
 
 Status Stages::Compare(const Indexes& members, const Journal& journal) {
-  return RunOnAll("Compare the cluster with the plan", {members.front()}, [&](std::size_t i) {
-    return fleet_.Ask(i, {.step = Step::kCheck, .members = MembersAt(members), .journal = journal})
-        .status();
-  });
+  return fleet_.RunOnAll(
+      "Compare the cluster with the plan", {members.front()}, [&](std::size_t i) {
+        return fleet_
+            .Ask(i,
+                 {.step = Step::kCheck, .members = fleet_.MembersAt(members), .journal = journal})
+            .status();
+      });
 }
 
 Status Stages::Restore(const Indexes& members, const Decision& decision, Journal journal) {
@@ -171,7 +87,7 @@ Status Stages::Restore(const Indexes& members, const Decision& decision, Journal
     // From the first written file on, the restore must be continued or undone.
     const Stage reached = std::max({each.stage, journal.stage, Stage::kStopping});
     WARDEN_RETURN_IF_ERROR(Record(members, reached, journal));
-    Status done = RunOnAll(each.title, members, [&](std::size_t i) {
+    Status done = fleet_.RunOnAll(each.title, members, [&](std::size_t i) {
       Request request = RequestFor(Step::kAdvance, i, decision, journal);
       request.stage = each.stage;
       return fleet_.Ask(i, std::move(request)).status();
@@ -191,9 +107,10 @@ Status Stages::Restore(const Indexes& members, const Decision& decision, Journal
 
 Status Stages::CheckUndo(const Indexes& members, const Journal& journal) {
   Status checked = Fleet::ForAll(members, [&](std::size_t i) {
-    const bool is_restored = fleet_.member(i).machine.value().data.cluster_id == journal.cluster_id;
+    const bool is_restored =
+        fleet_.member(i).machine.value().data.history.cluster_id == journal.cluster_id;
     return fleet_
-        .Ask(i, {.step = Step::kPreviewUndo, .journal = journal, .is_related = is_restored})
+        .Ask(i, {.step = Step::kPreviewUndo, .journal = journal, .has_restored_data = is_restored})
         .status();
   });
   if (checked.code() != Code::kFailedPrecondition) return checked;
@@ -207,7 +124,7 @@ Status Stages::CheckUndo(const Indexes& members, const Journal& journal) {
 
 Status Stages::RunUndoStage(const std::string& title, restore::UndoStage stage,
                             const Indexes& members, const Journal& journal) {
-  return RunOnAll(title, members, [&](std::size_t i) {
+  return fleet_.RunOnAll(title, members, [&](std::size_t i) {
     return fleet_.Ask(i, {.step = Step::kUndo, .journal = journal, .undo_stage = stage}).status();
   });
 }
@@ -217,11 +134,12 @@ Status Stages::RevertUndo(const Indexes& members, Journal journal) {
   const bool is_continued = journal.stage >= Stage::kUndoing;
   const Stage before = is_continued ? Stage::kDone : journal.stage;
   std::vector<Status> outcomes(fleet_.situation().members.size(), {Code::kCancelled, ""});
-  const Status reverted = RunOnAll("Put the restored data back", members, [&](std::size_t i) {
-    const Request request{
-        .step = Step::kUndo, .journal = journal, .undo_stage = restore::UndoStage::kRevert};
-    return outcomes[i] = fleet_.Ask(i, request).status();
-  });
+  const Status reverted =
+      fleet_.RunOnAll("Put the restored data back", members, [&](std::size_t i) {
+        const Request request{
+            .step = Step::kUndo, .journal = journal, .undo_stage = restore::UndoStage::kRevert};
+        return outcomes[i] = fleet_.Ask(i, request).status();
+      });
   // Then some members may never have had the restored data, and can run on the old data.
   if (is_continued) WARDEN_RETURN_IF_ERROR(reverted);
   // A machine that fails must not keep a quorum from starting.
@@ -230,7 +148,7 @@ Status Stages::RevertUndo(const Indexes& members, Journal journal) {
   for (const restore::TitledStage& each : restore::kStages) {
     if (each.stage < Stage::kStarting || each.stage > before) continue;
     std::erase_if(ready, [&](std::size_t i) { return !outcomes[i].ok(); });
-    const Status done = RunOnAll(each.title, ready, [&](std::size_t i) {
+    const Status done = fleet_.RunOnAll(each.title, ready, [&](std::size_t i) {
       const Request request{.step = Step::kAdvance, .journal = journal, .stage = each.stage};
       return outcomes[i] = fleet_.Ask(i, request).status();
     });
@@ -238,7 +156,7 @@ Status Stages::RevertUndo(const Indexes& members, Journal journal) {
   }
   WARDEN_RETURN_IF_ERROR(failure);
   WARDEN_RETURN_IF_ERROR(Record(members, before, journal));
-  return AwaitMembers(members);
+  return AwaitMembers(fleet_, members, options_.timeout, tools_);
 }
 
 Status Stages::Undo(const Indexes& members, Journal journal) {
@@ -268,20 +186,6 @@ Status Stages::Undo(const Indexes& members, Journal journal) {
   return {back.code(),
           "the undo was taken back, and the restored cluster runs with all its writes: " +
               back.message() + again};
-}
-
-Status Stages::TakeBackup(std::size_t member) {
-  WARDEN_RETURN_IF_ERROR(Begin("Take a backup"));
-  if (options_.take_backup) {
-    const Result<std::string> id = options_.take_backup();
-    fleet_.Say(id.ok() ? "  backup " + *id
-                       : "  RISK the backup directory has not got it: " + id.error().message());
-    if (id.ok()) return {};
-  }
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson saved, fleet_.Ask(member, {.step = Step::kSave}));
-  fleet_.Say("  " + fleet_.member(member).Label() + ": saved " +
-             FindString(saved, "path").value_or("") + "; copy this file off the machine");
-  return {};
 }
 
 }  // namespace warden::recover

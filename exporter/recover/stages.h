@@ -15,11 +15,8 @@ class Stages {
   Stages(Fleet& fleet, const Options& options, const Tools& tools)
       : fleet_(fleet), options_(options), tools_(tools) {}
 
-  // Starts the members, and waits until each works.
-  Status Start(const Indexes& members);
-  // Replaces one member after the other.
-  Status Replace(const Decision& decision);
-
+  // Runs the preflights of the members without the snapshot. Changes nothing.
+  Status Preview(const Indexes& members, const Decision& decision, const Journal& journal);
   // Copies the snapshot to the members and runs their preflights. Changes no data.
   Status Distribute(const Indexes& members, const Decision& decision, const Files::Path& snapshot,
                     Journal& journal);
@@ -30,14 +27,7 @@ class Stages {
   // If a machine cannot put its old data back, all machines return to the restored data.
   Status Undo(const Indexes& members, Journal journal);
 
-  // Waits until each of these members works.
-  Status AwaitMembers(const Indexes& members);
-  Status TakeBackup(std::size_t member);
-
  private:
-  Status Begin(const std::string& title);
-  Status RunOnAll(const std::string& title, const Indexes& members,
-                  const std::function<Status(std::size_t)>& action);
   Status Record(const Indexes& members, Stage stage, Journal& journal);
   Status Compare(const Indexes& members, const Journal& journal);
   Status RunUndoStage(const std::string& title, restore::UndoStage stage, const Indexes& members,
@@ -46,7 +36,6 @@ class Stages {
   Status RevertUndo(const Indexes& members, Journal journal);
   Request RequestFor(Step step, std::size_t member, const Decision& decision,
                      const Journal& journal) const;
-  Members MembersAt(const Indexes& members) const;
 
   Fleet& fleet_;
   const Options& options_;

@@ -1,12 +1,13 @@
-// The part of survey.h that looks at the backups.
+#include "exporter/recover/stored.h"
+
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <utility>
 
 #include "exporter/archive/moment_text.h"
 #include "exporter/base/text.h"
-#include "exporter/recover/survey.h"
-#include "exporter/recovery_point/archived.h"
+#include "exporter/recover/database.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recover {
@@ -14,66 +15,167 @@ namespace {
 
 // Older histories do not help to tell what has happened to the members.
 constexpr std::size_t kHistoriesMax = 3;
+// A cluster that has worked for so long since it went back has probably done so on purpose.
+constexpr Seconds kAccidentAgeMax{24 * 3600};
 
-Result<std::vector<StoredState>> ListHistories(const Options& options,
-                                               const std::string& destination, const Tools& tools) {
-  const Files::Path& catalogue = options.cluster.backup->directory;
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
-                          recovery_point::EnterCatalogue(tools.files, catalogue));
-  recovery_point::ArchiveAccess access{
-      .cluster = options.cluster, .destination = destination, .fetch = options.source.fetch};
-  std::unique_ptr<TemporaryDirectory> scratch;
-  if (!destination.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(scratch, TemporaryDirectory::Create(tools.files, ScratchDirectory()));
-    access.scratch = scratch->path();
-    access.reads_catalogue = false;
-    access.search = offsite::CopySearch();
-  }
-  WARDEN_ASSIGN_OR_RETURN(const auto states, recovery_point::ArchivedStates::Open(access, tools));
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states->Backups());
-  const backup::Manifest* latest = archive::FindLatestBase(*backups, tools.clock.Now());
-  std::vector<const backup::Manifest*> bases = {latest};
-  for (const backup::Manifest& each : *backups) bases.push_back(&each);
-  std::vector<StoredState> found;
-  std::set<archive::Era> seen;
-  for (const backup::Manifest* base : bases) {
-    if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
-    const archive::Era era = states->reader().EraOf(*base);
-    const std::int64_t revision = base->revision.value_or(base->revision_before);
-    // Without an archive, only the revisions show that the cluster has gone back.
-    const bool is_ahead = !found.empty() && revision > found.back().revision;
-    if (!seen.insert(era).second && !is_ahead) continue;
-    const archive::EraEnd end = archive::FindEraEnd(states->reader(), era);
-    found.push_back({.destination = destination,
-                     .cluster_id = base->cluster_id,
-                     .revision = std::max(revision, end.revision),
-                     .time = end.revision >= revision ? end.time : base->started,
-                     .backup_id = base->id,
-                     .has_archive = end.revision > revision,
-                     .is_latest = base == latest,
-                     .members = MembersOf(states->Complete(*base).members)});
-  }
-  if (!found.empty()) return found;
-  const auto& complaints = states->complaints();
-  return Status(Code::kNotFound, complaints.empty() ? "no backup" : complaints.front());
+StoredState StateOfBackup(const backup::Manifest& backup) {
+  StoredState state{.destination = {},
+                    .history = {.cluster_id = backup.cluster_id,
+                                .revision = backup.revision.value_or(backup.revision_before),
+                                .compacted = backup.CompactRevision().value_or(0),
+                                .applied_index = backup.raft_index_before},
+                    .time = backup.started,
+                    .backup_id = backup.id,
+                    .members = MembersOf(backup.members)};
+  if (backup.cluster_id == 0) state.history.cluster_id.reset();
+  state.history.member_ids = IdsOf(state.members);
+  if (!backup.is_assembled())
+    state.history.samples.entries = {{backup.raft_index_before, backup.raft_term}};
+  return state;
+}
+
+mvcc::Samples SampleSegment(const archive::Segment& segment, std::int64_t first,
+                            std::int64_t last) {
+  std::deque<mvcc::RecordDigest> sample;
+  segment.ForEach([&](const archive::ArchivedRevision& each) {
+    const auto add = [&](const archive::ArchivedRecord& record) {
+      sample.push_back(mvcc::RecordDigest::Of(record.Parse(each.revision)));
+      if (sample.size() > mvcc::kRecordsPerSample) sample.pop_front();
+    };
+    const bool is_near = last - each.revision < static_cast<std::int64_t>(mvcc::kRecordsPerSample);
+    if (each.revision >= first && is_near) archive::ForEachRecord(each.content, add).ok();
+    return each.revision < last;
+  });
+  return {.records = {sample.begin(), sample.end()}, .entries = {}};
 }
 
 }  // namespace
 
-std::vector<StoredState> FindStoredStates(const Options& options, const Tools& tools) {
-  if (!options.cluster.backup) return {};
+std::vector<StoredState> StoredStates::ListHistories(const std::string& destination,
+                                                     const recovery_point::ArchivedStates& archive,
+                                                     const std::vector<backup::Manifest>& backups) {
+  const archive::ArchiveReader& reader = archive.reader();
+  const WallTime now = tools_.clock.Now();
+  const backup::Manifest* latest = archive::FindLatestBase(backups, now);
+  std::vector<const backup::Manifest*> bases = {latest};
+  for (const backup::Manifest& each : backups) {
+    if (&each != latest) bases.push_back(&each);
+  }
+  std::vector<StoredState> found;
+  std::set<archive::Era> seen;
+  for (const backup::Manifest* base : bases) {
+    if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
+    const archive::Era era = reader.EraOf(*base);
+    // Without an archive, only the revisions show that the cluster has gone back.
+    const bool is_ahead = !found.empty() && base->revision > found.back().revision();
+    if (seen.contains(era) && !is_ahead) continue;
+    const backup::Manifest whole = archive.Complete(*base);
+    const bool ends_early = base == latest && archive::AreLaterChangesAbandoned(reader, whole, now);
+    // The cluster has gone back while the archive did not follow it, and this backup came later.
+    const bool is_apart = seen.contains(era) || (ends_early && !reader.eras().IsAbandoned(era));
+    if (!is_apart) seen.insert(era);
+    StoredState state = StateOfBackup(whole);
+    state.destination = destination;
+    const archive::EraEnd end = is_apart ? archive::EraEnd() : archive::FindEraEnd(reader, era);
+    state.has_archive = end.revision > state.revision();
+    state.is_latest = base == latest && !(ends_early && state.has_archive);
+    if (end.revision >= state.revision()) state.time = end.time;
+    if (state.has_archive) {
+      state.history.revision = end.revision;
+      state.history.samples = {};
+    }
+    state.is_highest = std::ranges::all_of(
+        found, [&](const StoredState& later) { return later.revision() < state.revision(); });
+    sources_.push_back(
+        {destination, whole.id, is_apart ? nullptr : &reader, era,
+         destination.empty() ? options_.cluster.backup->directory / whole.file : Files::Path()});
+    found.push_back(std::move(state));
+  }
+  return found;
+}
+
+Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& destination) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const ActAsOwner acting,
+      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory));
+  recovery_point::ArchiveAccess access{
+      .cluster = options_.cluster, .destination = destination, .fetch = options_.source.fetch};
+  Place& place = places_.emplace_back();
+  if (!destination.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(place.scratch,
+                            TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+    access.scratch = place.scratch->path();
+    access.reads_catalogue = false;
+    access.search = offsite::CopySearch();
+  }
+  WARDEN_ASSIGN_OR_RETURN(place.archive, recovery_point::ArchivedStates::Open(access, tools_));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, place.archive->Backups());
+  std::vector<StoredState> found = ListHistories(destination, *place.archive, *backups);
+  const std::vector<std::string>& complaints = place.archive->complaints();
+  if (found.empty() && !complaints.empty()) return Status(Code::kDataLoss, complaints.front());
+  return found;
+}
+
+void StoredStates::List(Situation& situation) {
+  if (!options_.cluster.backup) return;
   std::vector<std::string> places = {""};
-  for (const config::DestinationConfig& each : options.cluster.backup->destinations) {
-    if (!each.put_only) places.push_back(each.name);
-  }
-  std::vector<StoredState> all;
+  for (const config::DestinationConfig& each : options_.cluster.backup->destinations)
+    places.push_back(each.name);
   for (const std::string& place : places) {
-    Result<std::vector<StoredState>> found = ListHistories(options, place, tools);
-    if (found.ok()) std::ranges::move(*found, std::back_inserter(all));
-    if (found.ok()) continue;
-    all.push_back({.destination = place, .failure = ToSingleLine(found.error().message())});
+    Result<std::vector<StoredState>> found = ListPlace(place);
+    if (found.ok() && !found->empty()) {
+      std::ranges::move(*found, std::back_inserter(situation.states));
+    } else {
+      situation.empty_places.push_back({place, ToSingleLine(found.status().message())});
+    }
   }
-  return all;
+  const Files::Path& catalogue = options_.cluster.backup->directory;
+  if (const auto acting = recovery_point::EnterCatalogue(tools_.files, catalogue); acting.ok()) {
+    // Without the record, the operator must choose between the clusters.
+    const Result<backup::Lineage> lineage = backup::Lineage::Load(tools_.files, catalogue);
+    if (lineage.ok()) situation.lineage = *lineage;
+  }
+}
+
+void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) const {
+  const auto source = std::ranges::find_if(sources_, [&](const Source& each) {
+    return each.destination == state.destination && each.backup_id == state.backup_id;
+  });
+  const auto acting =
+      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
+  if (source == sources_.end() || !acting.ok()) return;
+  std::vector<std::int64_t> revisions = points.revisions;
+  std::erase_if(revisions, [&](std::int64_t each) { return each > state.revision(); });
+  if (const auto base = Database::Open(tools_.files, source->file); base.ok()) {
+    const auto records = mvcc::SampleRecords(base->keys(), revisions, tools_.stop);
+    if (records.ok()) state.history.samples.Add(*records);
+  }
+  if (source->reader == nullptr) return;
+  for (const archive::History::Part& part :
+       archive::History(*source->reader, source->era).Parts()) {
+    for (const std::int64_t revision : revisions) {
+      if (revision < part.first || revision > part.last) continue;
+      const Result<archive::Segment> segment = source->reader->Read(*part.file);
+      if (segment.ok()) state.history.samples.Add(SampleSegment(*segment, part.first, revision));
+    }
+  }
+}
+
+void DropPastStates(Situation& situation, const std::vector<std::uint64_t>& undone_clusters) {
+  std::vector<StoredState> kept;
+  for (StoredState& state : situation.states) {
+    if (std::ranges::count(undone_clusters, state.history.cluster_id) > 0) continue;
+    const std::uint64_t id = state.history.cluster_id.value_or(0);
+    const bool is_past = std::ranges::any_of(kept, [&](const StoredState& later) {
+      if (later.destination != state.destination) return false;
+      const std::uint64_t later_id = later.history.cluster_id.value_or(0);
+      const bool is_restored = later_id != id && situation.lineage.AreRelated(later_id, id);
+      const bool is_old = situation.now - state.time > kAccidentAgeMax;
+      return later.history.has_writes() && (is_restored || is_old);
+    });
+    if (!is_past) kept.push_back(std::move(state));
+  }
+  situation.states = std::move(kept);
 }
 
 }  // namespace warden::recover

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/machine/peer_checks.h"
 #include "exporter/recover/look.h"
+#include "exporter/recover/stored.h"
 #include "exporter/restore/run/apart.h"
+#include "exporter/restore/run/succession.h"
 
 namespace warden::recover {
 namespace {
@@ -39,23 +42,20 @@ class Surveyor {
         installed_(machine::FindInstalled(tools.files, machine::ThisMachine())) {}
 
   Status Run() {
-    if (only_.empty()) situation_.states = FindStoredStates(options_, tools_);
     if (options_.plan) {
       AddPlanned(*options_.plan);
     } else {
       AddFirstMembers();
     }
-    while (opened_ < all_.size()) {
-      const std::size_t first = opened_;
-      WARDEN_RETURN_IF_ERROR(OpenNew());
-      for (std::size_t i = first; i < opened_ && !options_.plan; ++i) AddListedBy(i);
-    }
+    WARDEN_RETURN_IF_ERROR(OpenAll());
+    if (!options_.plan && options_.is_cluster_named) WARDEN_RETURN_IF_ERROR(VisitEndpoints());
     if (all_.empty()) {
       return {Code::kNotFound,
               "no member of the cluster is known; run the command on the machine of a member, or "
               "add --host NAME=SSH-TARGET"};
     }
     WARDEN_RETURN_IF_ERROR(CheckGone());
+    ReadJournals();
     return only_.empty() ? AskAll() : Status();
   }
 
@@ -72,6 +72,8 @@ class Surveyor {
         all_.push_back({.member = member});
       } else if (known->member.peer_urls.empty()) {
         known->member = member;
+      } else if (known->member.id == 0 && IsSameMember(known->member, member)) {
+        known->member.id = member.id;
       }
     }
   }
@@ -98,9 +100,7 @@ class Surveyor {
     asks_directly_ = IsMeant(view.Listed()) || options_.is_cluster_named;
     if (asks_directly_) situation_.own_view = view;
     Add(situation_.own_view.Listed());
-    for (const StoredState& state : situation_.states) {
-      if (state.is_latest) Add(state.members);
-    }
+    for (const StoredState& state : situation_.states) Add(state.members);
     if (!options_.is_cluster_named && installed_.size() == 1) {
       const machine::InstalledEtcd& own = installed_.front();
       Members list = ParseMembers(own.initial_cluster);
@@ -108,9 +108,86 @@ class Surveyor {
       if (!own.is_hint && IsMeant(list)) Add({list.back()});
     }
     for (const auto& [name, host] : options_.hosts) Add({{.name = name}});
-    if (!all_.empty() || !options_.is_cluster_named) return;
-    for (const config::Endpoint& each : options_.cluster.endpoints) {
-      all_.push_back({.member = {.client_urls = {each.url}}});
+  }
+
+  Status OpenAll() {
+    while (opened_ < all_.size()) {
+      const std::size_t first = opened_;
+      WARDEN_RETURN_IF_ERROR(OpenNew());
+      for (std::size_t i = first; i < opened_ && !options_.plan; ++i) AddListedBy(i);
+    }
+    return {};
+  }
+
+  // A member that has joined after the last backup is in no list if the others have lost their
+  // data.
+  Status VisitEndpoints() {
+    SystemResolver resolver(tools_.clock);
+    const std::size_t listed = all_.size();
+    for (const config::Endpoint& endpoint : options_.cluster.endpoints) {
+      const Member unnamed{.client_urls = {endpoint.url}};
+      const auto known = std::ranges::find_if(all_, [&](const MemberFacts& each) {
+        return machine::ShareAnAddress(each.member.client_urls, unnamed.client_urls,
+                                       {tools_.files, tools_.clock, resolver, tools_.stop}) ||
+               (each.member.client_urls.empty() && HostOf(each.member) == HostOf(unnamed));
+      });
+      if (known != all_.end()) {
+        known->is_configured = true;
+      } else if (only_.empty()) {
+        all_.push_back({.member = unnamed, .is_configured = true});
+      }
+    }
+    WARDEN_RETURN_IF_ERROR(OpenNew());
+    DropTwins(listed);
+    for (std::size_t i = 0; i < opened_; ++i) AddListedBy(i);
+    return OpenAll();
+  }
+
+  // An endpoint can be a proxy, or another address of a member that is known.
+  void DropTwins(std::size_t first_endpoint) {
+    Indexes twins;
+    for (std::size_t i = first_endpoint; i < all_.size(); ++i) {
+      const std::optional<std::size_t> twin = all_[i].machine ? std::nullopt : fleet_.FindTwin(i);
+      if (twin) all_[*twin].is_configured = true;
+      const bool is_local_proxy =
+          !all_[i].machine && first_endpoint > 0 && IsLocalhost(all_[i].host);
+      if (twin || is_local_proxy) twins.push_back(i);
+      for (std::size_t other = 0; other < first_endpoint && all_[i].machine; ++other) {
+        if (!all_[other].machine && IsSameMember(all_[other].member, all_[i].member))
+          twins.push_back(other);
+      }
+    }
+    fleet_.Drop(twins);
+    opened_ = all_.size();
+  }
+
+  // The journals know restores that the backup directory of this machine may not know.
+  void ReadJournals() {
+    std::vector<backup::RestoredCluster> restores = situation_.lineage.restores();
+    std::vector<std::uint64_t> undone;
+    for (const std::size_t i : fleet_.Reached()) {
+      const std::optional<Journal> journal = all_[i].machine.value().journal;
+      const Result<restore::Plan> plan = restore::ParsePlan(journal ? journal->plan : "");
+      if (!journal || !plan.ok() || journal->stage == Stage::kPrepared) continue;
+      if (journal->stage == Stage::kUndone) undone.push_back(plan->cluster.id);
+      restores.push_back(restore::SuccessorOf(*plan, plan->created));
+      if (plan->bump)
+        SetJump(plan->cluster.id, {plan->RestoredFacts().revision, plan->new_revision()});
+    }
+    std::erase_if(restores, [&](const auto& each) {
+      return std::ranges::count(undone, each.cluster_id) > 0;
+    });
+    situation_.lineage = backup::Lineage(std::move(restores));
+    DropPastStates(situation_, undone);
+  }
+
+  void SetJump(std::uint64_t cluster_id, const mvcc::RevisionJump& jump) {
+    for (MemberFacts& member : all_) {
+      if (member.machine && member.machine->data.history.cluster_id == cluster_id)
+        member.machine->data.history.jump = jump;
+    }
+    for (StoredState& state : situation_.states) {
+      if (state.history.cluster_id == cluster_id) state.history.jump = jump;
     }
   }
 
@@ -138,9 +215,14 @@ class Surveyor {
   bool IsLocal(const Member& member) const {
     const auto own = FindOwnEtcd(member, installed_);
     if (!own.ok()) return false;
-    if (!member.peer_urls.empty()) return IsSameMember(member, {.peer_urls = own->peer_urls});
-    return std::ranges::find_first_of(own->client_urls, member.client_urls) !=
-           own->client_urls.end();
+    if (member.peer_urls.empty()) return ServesAt(*own, member.client_urls);
+    if (IsSameMember(member, MemberOf(*own))) return true;
+    // The peer URL in the settings can be stale. Many machines advertise the same loopback URL.
+    return std::ranges::any_of(member.client_urls, [&](const std::string& url) {
+      const bool is_unique =
+          !machine::IsLoopbackUrl(url) && url.find("//0.0.0.0") == std::string::npos;
+      return is_unique && std::ranges::count(own->client_urls, url) > 0;
+    });
   }
 
   Status OpenNew() {
@@ -173,47 +255,62 @@ class Surveyor {
   }
 
   bool AnyWorks() const {
-    return std::ranges::any_of(all_, [&](const MemberFacts& each) {
-      const LiveMember* live = situation_.LiveOf(each);
-      return live != nullptr && live->works;
-    });
+    return std::ranges::any_of(all_,
+                               [&](const MemberFacts& each) { return situation_.Works(each); });
   }
 
   // The answers come after all looks at the files, so a member that works is never behind them.
   Status AskAll() {
-    Indexes reached;
-    std::size_t running = 0;
-    for (std::size_t i = 0; i < all_.size(); ++i) {
-      if (!all_[i].machine) continue;
-      reached.push_back(i);
-      const MachineFacts& machine = *all_[i].machine;
-      if (machine.is_running && machine.data.state == DataState::kWhole) ++running;
-    }
+    const Indexes reached = fleet_.Reached();
+    const auto running = std::ranges::count_if(all_, [](const MemberFacts& each) {
+      return each.machine && each.machine->is_running &&
+             each.machine->data.state == DataState::kWhole;
+    });
+    const bool may_elect = 2 * running > std::ssize(reached);
     const SteadyTime end = tools_.clock.Steady() + kElectionTime;
     situation_.own_view = {};
-    do {
+    while (!tools_.stop.stop_requested()) {
       WARDEN_RETURN_IF_ERROR(
           Fleet::ForAll(reached, [&](std::size_t i) { return Refresh(fleet_, i); }));
-    } while (!AnyWorks() && 2 * running > all_.size() && tools_.clock.Steady() < end &&
-             (Pause(Milliseconds(500), tools_.stop), !tools_.stop.stop_requested()));
+      if (AnyWorks() || !may_elect || tools_.clock.Steady() >= end) break;
+      Pause(Milliseconds(500), tools_.stop);
+    }
     if (asks_directly_ && reached.size() < all_.size()) {
       situation_.own_view =
           AskCluster(etcd::OptionsOf(options_.cluster), tools_.clock, tools_.stop);
     }
     situation_.now = tools_.clock.Now();
-    return options_.names_state() ? Status() : CompareData(reached);
+    if (options_.names_state()) return {};
+    WARDEN_RETURN_IF_ERROR(CompareRunning(reached));
+    return CompareStopped(reached);
   }
 
-  Status CompareData(const Indexes& reached) {
+  Status CompareRunning(const Indexes& reached) {
     for (const std::size_t i : reached) {
       const std::vector<LiveMember>& seen = all_[i].view.members;
       const auto answering = std::ranges::count_if(seen, &LiveMember::answers);
       if (answering < 2 || 2 * answering <= std::ssize(seen)) continue;
-      WARDEN_ASSIGN_OR_RETURN(
-          const ParsedJson answer,
-          fleet_.Ask(i, {.step = Step::kCompare, .members = all_[i].view.Listed()}));
-      WARDEN_ASSIGN_OR_RETURN(situation_.hashes, ReadRecord<HashVerdict>(answer));
+      WARDEN_ASSIGN_OR_RETURN(situation_.hashes,
+                              fleet_.AskFor<HashVerdict>(
+                                  i, {.step = Step::kCompare, .members = all_[i].view.Listed()}));
       break;
+    }
+    return {};
+  }
+
+  Status CompareStopped(const Indexes& reached) {
+    Members working;
+    for (const MemberFacts& each : all_) {
+      if (situation_.Works(each)) working.push_back(each.member);
+    }
+    if (working.empty()) return {};
+    for (const std::size_t i : reached) {
+      const MachineFacts& machine = all_[i].machine.value();
+      if (machine.is_running || machine.data.state != DataState::kWhole) continue;
+      WARDEN_ASSIGN_OR_RETURN(
+          const auto verdict,
+          fleet_.AskFor<HashVerdict>(i, {.step = Step::kCompareStopped, .members = working}));
+      all_[i].differs = !verdict.mismatched.empty();
     }
     return {};
   }
@@ -238,8 +335,8 @@ Status Survey(Fleet& fleet, const Options& options, const Tools& tools, const st
 Status Refresh(Fleet& fleet, std::size_t index) {
   Request request{.step = Step::kAsk};
   for (const MemberFacts& each : fleet.situation().members) request.members.push_back(each.member);
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, fleet.Ask(index, std::move(request)));
-  WARDEN_ASSIGN_OR_RETURN(fleet.situation().members[index].view, ReadRecord<LiveView>(answer));
+  WARDEN_ASSIGN_OR_RETURN(fleet.situation().members[index].view,
+                          fleet.AskFor<LiveView>(index, std::move(request)));
   return {};
 }
 

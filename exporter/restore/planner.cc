@@ -196,7 +196,7 @@ void AddSeen(Files& files, const Files::Path& catalogue, PlanWishes& wishes) {
     wishes.unseen = listing.error().message();
     return;
   }
-  wishes.seen = PointsOf(*listing);
+  std::ranges::copy(PointsOf(*listing), std::back_inserter(wishes.seen));
   for (const backup::Manifest& backup : listing->backups) {
     wishes.listed.insert(wishes.listed.end(), backup.members.begin(), backup.members.end());
   }
@@ -276,6 +276,7 @@ Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools)
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, tools));
   WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, tools));
+  if (options.on_verified) WARDEN_RETURN_IF_ERROR(options.on_verified(point.file.path()));
   backup::Timeline timeline;
   if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));

@@ -1,6 +1,8 @@
 // Plans a restore from a recovery point and from what the catalogue and this machine know.
 #pragma once
 
+#include <functional>
+
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
@@ -21,6 +23,8 @@ struct PlanOptions {
   // This cluster is asked for the locks and the keys of leaders, if the snapshot has any.
   std::optional<etcd::ClusterOptions> current = {};
   recovery_point::LeaderPolicy leaders = recovery_point::LeaderPolicy::kLeaveOut;
+  // Gets the verified, unpacked snapshot, which can be a scratch file that ends with the call.
+  std::function<Status(const Files::Path& snapshot)> on_verified = {};
 };
 
 // Opens and verifies the snapshot, and makes the plan. It changes no cluster, but may fetch or

@@ -1,287 +1,274 @@
 // Which way a recovery chooses, and when it refuses.
-#include "exporter/recover/decide.h"
-
 #include <gtest/gtest.h>
 
 #include "exporter/base/text.h"
 #include "exporter/remote/connection.h"
+#include "tests/unit/recover/world.h"
 
 namespace warden::recover {
 namespace {
 
-using Indexes = std::vector<std::size_t>;
-
-constexpr std::uint64_t kCluster = 0xA;
-constexpr WallTime kNow{Seconds(1'800'000'000)};
-
-// Begins with three stopped members that have revision 100.
+// Begins with three stopped members that have 100 writes.
 class DecideTest : public ::testing::Test {
  protected:
-  DecideTest() {
-    for (const std::string name : {"a", "b", "c"}) {
-      list_.push_back(
-          {.id = list_.size() + 1, .name = name, .peer_urls = {"http://" + name + ":2380"}});
-    }
-    for (const Member& each : list_) {
-      const MemberData data{.state = DataState::kWhole,
-                            .cluster_id = kCluster,
-                            .revision = 100,
-                            .last_term = 2,
-                            .last_index = 120,
-                            .members = list_};
-      situation_.members.push_back({.member = each, .machine = {{.member = each, .data = data}}});
-    }
+  ModelMember& At(std::size_t i) { return world_.members[i]; }
+  void Harm(const Indexes& members, Damage damage) {
+    for (const std::size_t i : members) At(i).damage = damage;
   }
-
-  MemberFacts& At(std::size_t i) { return situation_.members[i]; }
-  MemberData& Data(std::size_t i) { return At(i).machine.value().data; }
-  void Lose(const Indexes& members) {
-    for (const std::size_t i : members) Data(i) = {.state = DataState::kLost, .fault = "missing"};
-  }
-  // The members form a working cluster with the list in their data.
   void Work(const Indexes& members) {
-    for (const std::size_t i : members) {
-      At(i).machine.value().is_running = true;
-      At(i).view = {.cluster_id = Data(i).cluster_id};
-      for (const Member& each : Data(i).members) {
-        const bool is_own = each == list_[i];
-        At(i).view.members.push_back({each, is_own, is_own, is_own ? Data(i).revision : 0});
-      }
-    }
+    for (const std::size_t i : members) At(i).works = true;
   }
-  void Store(std::int64_t revision, Seconds age = Seconds(60)) {
-    situation_.states.push_back({.cluster_id = kCluster,
-                                 .revision = revision,
-                                 .time = kNow - age,
-                                 .is_latest = situation_.states.empty(),
-                                 .members = list_});
+  void SetBack(const Indexes& members, std::size_t writes) {
+    for (const std::size_t i : members) At(i).log = First(all_, writes);
   }
-  Way Choose(const Wishes& wishes = {}) {
-    decision_ = Decide(situation_, wishes);
-    return decision_.way;
-  }
-  bool Refuses(const std::string& words) const {
-    return Join(decision_.obstacles, " ").find(words) != std::string::npos;
+  void Archive(std::size_t writes) { world_.states.push_back({First(all_, writes), true}); }
+  // Returns the facts, for what a world cannot describe. Choose uses them until the next call.
+  Situation& Look() { return situation_.emplace(Observe(world_)); }
+  static MachineFacts& MachineOf(Situation& situation, std::size_t i) {
+    return situation.members[i].machine.value();
   }
 
-  Members list_;
-  Situation situation_{.now = kNow};
-  Decision decision_;
+  std::string Choose(const Wishes& wishes = {}) {
+    outcome_ = Recover(world_, situation_.value_or(Observe(world_)), wishes);
+    return outcome_.proposal.way;
+  }
+  const Decision& decision() const { return outcome_.decision; }
+  bool Refuses(const std::string& words) const {
+    return Join(outcome_.proposal.obstacles, " ").find(words) != std::string::npos;
+  }
+  bool Says(const std::string& words) const {
+    return Join(Describe(outcome_.proposal), " ").find(words) != std::string::npos;
+  }
+
+  const Writes all_ = Continue({}, 1, 100);
+  World world_{.members = {{all_}, {all_}, {all_}}};
+  std::optional<Situation> situation_;
+  Outcome outcome_;
 };
 
-TEST_F(DecideTest, AWorkingClusterIsLeftAloneAlsoBehindItsOldBackups) {
-  Work({0, 1, 2});
-  Store(5000);
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(decision_.obstacles.empty());
-}
-
 TEST_F(DecideTest, AQuorumIsStartedAndTheLostMemberReplaced) {
-  Store(100);
-  EXPECT_EQ(Choose(), Way::kStart);
-  Lose({1});
-  EXPECT_EQ(Choose(), Way::kReplace);
-  EXPECT_EQ(decision_.to_start, (Indexes{0, 2}));
-  EXPECT_EQ(decision_.to_replace, Indexes{1});
+  Archive(100);
+  EXPECT_EQ(Choose(), "start");
+  EXPECT_TRUE(Says("No write is lost."));
+  Harm({1}, Damage::kErased);
+  EXPECT_EQ(Choose(), "replace");
+  EXPECT_EQ(decision().to_start, (Indexes{0, 2}));
+  EXPECT_EQ(decision().to_replace, Indexes{1});
 }
 
 TEST_F(DecideTest, OneMemberMayLagAndItsLogCounts) {
-  Data(0).revision = 10;
-  Data(1).revision = 90;
-  Data(1).later_entries = 10;
-  EXPECT_EQ(Choose(), Way::kStart);
-  EXPECT_EQ(decision_.to_start.size(), 3U);
+  SetBack({0}, 10);
+  At(1).unapplied = 10;
+  EXPECT_EQ(Choose(), "start");
+  EXPECT_EQ(decision().to_start.size(), 3U);
+  EXPECT_TRUE(Says("No write is lost."));
+}
+
+TEST_F(DecideTest, AClusterThatWasSetBackIsNeitherCalledHealthyNorRestoredUnasked) {
+  Archive(100);
+  SetBack({0, 1, 2}, 60);
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("`--from latest`"));
+  Work({0, 1, 2});
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("the archive has writes that are missing on a, b, c"));
+  EXPECT_EQ(Choose({.from_member = "a"}), "none");
+  EXPECT_TRUE(outcome_.proposal.obstacles.empty());
+  EXPECT_TRUE(Says("40 writes of the archive are given up"));
+}
+
+TEST_F(DecideTest, AStoppedMemberAheadOfAWorkingQuorumIsNotStarted) {
+  SetBack({0, 1}, 5);
+  Work({0, 1});
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("`--from-member c`"));
+  // The quorum passes the revision of the member with other writes.
+  At(0).log = At(1).log = Continue(First(all_, 5), 1000, 200, 3);
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_EQ(Choose({.from_member = "a"}), "replace");
+  EXPECT_TRUE(Says("95 writes of c are given up"));
 }
 
 TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
-  At(0).view.obstacles = At(1).view.obstacles = {"the certificate has expired"};
-  EXPECT_EQ(Choose(), Way::kNone);
+  Situation& facts = Look();
+  facts.members[0].view.obstacles =
+      facts.members[1].view.obstacles = {"the certificate has expired"};
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
 }
 
 TEST_F(DecideTest, MembersThatRunWithoutAQuorumAreNotRestored) {
-  for (MemberFacts& each : situation_.members) each.machine.value().is_running = true;
-  Store(100);
-  EXPECT_EQ(Choose(), Way::kNone);
+  Archive(100);
+  for (MemberFacts& each : Look().members) each.machine.value().is_running = true;
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("firewall"));
 }
 
 TEST_F(DecideTest, TheNewestOfMemberArchiveAndDatabaseIsUsed) {
-  Lose({0, 1});
-  Data(2).later_entries = 5;
-  Store(105);
-  EXPECT_EQ(Choose(), Way::kRebuild);
-  EXPECT_EQ(decision_.source, 2U);
-  situation_.states.front().revision = 106;
-  EXPECT_EQ(Choose(), Way::kRestore);
-  Data(1) = {.state = DataState::kDamaged, .cluster_id = kCluster, .revision = 107};
-  EXPECT_EQ(Choose(), Way::kRebuild);
-  EXPECT_EQ(decision_.source, 1U);
-  EXPECT_FALSE(decision_.uses_log);
+  Harm({0, 1}, Damage::kErased);
+  SetBack({2}, 90);
+  At(2).unapplied = 5;
+  Archive(90);
+  EXPECT_EQ(Choose(), "rebuild");
+  world_.states = {{First(all_, 91), true}};
+  EXPECT_EQ(Choose(), "restore");
+  Harm({1}, Damage::kLogLost);
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_EQ(decision().source, 1U);
+  EXPECT_FALSE(decision().uses_log);
+}
+
+TEST_F(DecideTest, TheArchiveRefutesTheUnconfirmedLogOfALeaderThatWasCutOff) {
+  Harm({1, 2}, Damage::kErased);
+  At(0) = {.log = Continue(First(all_, 5), 1000, 60, 2, false), .unapplied = 60, .unconfirmed = 60};
+  world_.states = {{Continue(First(all_, 5), 2000, 20, 3), true}};
+  EXPECT_EQ(Choose(), "restore");
+}
+
+TEST_F(DecideTest, AWayThatFailsGivesWayToTheNextAndItsCostNeedsAChoice) {
+  Harm({0, 1}, Damage::kErased);
+  Look().members[2].salvage.log_failure = "removed all voters";
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_FALSE(decision().uses_log);
+  At(2).unapplied = 7;
+  Look().members[2].salvage.log_failure = "removed all voters";
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Says("7 writes of c are given up"));
+  EXPECT_TRUE(Refuses("`--from-member c`"));
+  EXPECT_EQ(Choose({.from_member = "c"}), "rebuild");
 }
 
 TEST_F(DecideTest, AnUnreachableMachineMustBeDeclaredGoneAndMustNotListen) {
-  Lose({1});
-  At(0).machine.reset();
-  EXPECT_EQ(Choose(), Way::kNone);
+  Harm({0}, Damage::kOffline);
+  Harm({1}, Damage::kErased);
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("--gone a"));
-  EXPECT_EQ(Choose({.names_state = true}), Way::kNone);
+  EXPECT_EQ(Choose({.names_state = true}), "none");
   At(0).is_gone = true;
-  EXPECT_EQ(Choose(), Way::kRebuild);
-  EXPECT_EQ(decision_.to_restore, (Indexes{1, 2}));
-  At(2).view.listening = list_[0].peer_urls;
-  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_EQ(decision().to_restore, (Indexes{1, 2}));
+  EXPECT_TRUE(Says("unknown whether a has later writes"));
+  Look().members[2].view.listening = {"http://a"};
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("listens"));
 }
 
-TEST_F(DecideTest, UnknownDataIsNeverTakenForLost) {
-  Lose({0, 1});
-  Data(2).state = DataState::kUnknown;
-  Store(50);
-  EXPECT_EQ(Choose(), Way::kNone);
+TEST_F(DecideTest, UnknownDataAndAMissingDiskAreNeverTakenForLost) {
+  Harm({0, 1}, Damage::kErased);
+  Harm({2}, Damage::kUnreadable);
+  Archive(50);
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("cannot be judged"));
+  MachineOf(Look(), 2).missing_mount = "/data";
+  EXPECT_EQ(Choose({.names_state = true}), "none");
+  EXPECT_TRUE(Refuses("mount /data"));
 }
 
-TEST_F(DecideTest, AnUnknownClusterIdIsNotAnotherCluster) {
-  Data(0).cluster_id = 0;
-  Work({1, 2});
-  EXPECT_EQ(Choose(), Way::kStart) << "the ids of its members tell the cluster";
-  Data(0).members[1].id = 9;
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("the log of a does not tell its cluster"));
-  Work({0});
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(decision_.obstacles.empty());
+TEST_F(DecideTest, ACopyOfAnotherMembersDirectoryIsReplacedAndNeverStarted) {
+  At(2).clone_of = 1;
+  EXPECT_EQ(Choose(), "replace");
+  EXPECT_EQ(decision().to_start, (Indexes{0, 1}));
+  EXPECT_TRUE(Says("a copy of the data of b"));
 }
 
-TEST_F(DecideTest, ANewerDatabaseWithoutItsLogIsNeverPassedOver) {
-  Lose({0, 1});
-  Data(2) = {.state = DataState::kDamaged, .revision = 100, .members = list_};
-  Store(50);
-  EXPECT_EQ(Choose(), Way::kRebuild);
-  Data(2).members[0].id = 9;
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("--from-member c"));
-  EXPECT_EQ(Choose({.from_member = "c"}), Way::kRebuild);
-  Data(2).revision = 50;
-  EXPECT_EQ(Choose(), Way::kRestore);
+TEST_F(DecideTest, AStartThatHasFailedIsNotProposedAgain) {
+  Work({0, 1});
+  MachineFacts& machine = MachineOf(Look(), 2);
+  machine.end = {machine::EndCause::kOther, "cannot listen"};
+  EXPECT_EQ(Choose(), "start") << "an earlier end says nothing about the next start";
+  machine.has_failed_start = true;
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("cannot listen"));
+  machine.end = {machine::EndCause::kSetBack, "tocommit"};
+  EXPECT_EQ(Choose(), "replace");
 }
 
-TEST_F(DecideTest, AMemberThatHasFoundedAnEmptyClusterIsLost) {
-  Data(0).revision = 7;
-  Data(0).began_empty = true;
-  Data(0).members = {list_[0]};
+TEST_F(DecideTest, ARetiredMemberIsNeitherAVoterNorTheSource) {
+  world_.members.push_back({.log = First(all_, 20), .is_retired = true});
+  Harm({0, 1}, Damage::kErased);
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_EQ(decision().source, 2U);
+  EXPECT_EQ(decision().to_restore, (Indexes{0, 1, 2}));
+}
+
+TEST_F(DecideTest, AnEmptyClusterGetsItsHistoryBackButItsOwnWritesNeedAChoice) {
+  SetBack({0, 1, 2}, 0);
   Work({0, 1, 2});
-  EXPECT_EQ(Choose(), Way::kReplace);
-  EXPECT_EQ(decision_.to_replace, Indexes{0});
-}
-
-TEST_F(DecideTest, AClusterThatHasBegunAgainGetsItsOldHistoryUnlessThatIsLongAgo) {
-  for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
-  Work({0, 1, 2});
-  Store(100, Seconds(1));
-  Store(5000);
-  EXPECT_EQ(Choose(), Way::kRestore);
-  EXPECT_EQ(decision_.state.value().revision, 5000);
-  situation_.states.back().time = kNow - Seconds(7 * 86'400);
-  EXPECT_EQ(Choose(), Way::kNone);
+  Archive(0);
+  Archive(100);
+  EXPECT_EQ(Choose(), "restore");
+  EXPECT_EQ(decision().state, 1U);
+  for (ModelMember& each : world_.members) each.log = Continue({}, 1000, 3);
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("`--at-revision 101`"));
 }
 
 TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
-  Data(0).revision = 9000;
-  Data(0).cluster_id = 0xB;
+  SetBack({1, 2}, 50);
+  At(1).cluster_id = At(2).cluster_id = 0xB;
   Work({1, 2});
-  EXPECT_EQ(Choose(), Way::kReplace);
-  EXPECT_EQ(decision_.to_replace, Indexes{0});
-}
-
-TEST_F(DecideTest, AnOldDiskOfAnotherClusterNeverOverwritesAQuorum) {
-  for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
-  Data(2).cluster_id = 0xB;
-  Data(2).revision = 9000;
-  Work({0, 1});
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("the current data is unknown"));
-  Store(100);
-  EXPECT_EQ(Choose(), Way::kReplace);
-  EXPECT_EQ(decision_.to_replace, Indexes{2});
+  EXPECT_EQ(Choose(), "none") << "without a record, nothing shows that the restore was meant";
+  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  EXPECT_EQ(Choose(), "replace");
+  EXPECT_EQ(decision().to_replace, Indexes{0});
+  EXPECT_TRUE(Says("50 writes of a are not in the cluster since an earlier restore"));
 }
 
 TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
-  Data(0).cluster_id = 0xB;
-  Data(0).members = {list_[0]};
-  At(0).machine.value().journal = {
-      .stage = Stage::kDone, .cluster_id = 0xB, .old_cluster_id = kCluster};
+  At(0).cluster_id = 0xB;
   Work({1, 2});
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("recovery belongs to cluster b"));
-  Work({0});
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_FALSE(decision_.obstacles.empty());
-}
-
-TEST_F(DecideTest, OldDataOfAHalfUndoneRestoreDoesNotReplaceTheRestoredData) {
-  Data(0).cluster_id = 0xB;
-  At(0).machine.value().journal = {
-      .stage = Stage::kUndoing, .cluster_id = 0xB, .old_cluster_id = kCluster};
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("--from-member"));
-  Lose({1, 2});
-  EXPECT_EQ(Choose(), Way::kRebuild);
+  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("a restore has replaced the cluster"));
 }
 
 TEST_F(DecideTest, AMemberThatHasSplitOffByForceCondemnsNoOther) {
-  for (std::size_t i = 0; i < 3; ++i) Data(i).began_empty = true;
-  Data(0).members = {list_[0]};
-  Data(0).revision = 200;
+  At(0).log = Continue(all_, 1000, 5);
   Work({0, 1, 2});
-  EXPECT_EQ(Choose(), Way::kNone);
+  Look().members[0].view.members.resize(1);
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("two separate clusters"));
 }
 
-TEST_F(DecideTest, AStoppedClusterThatWasRestoredByHandIsNotRestoredAgain) {
-  Store(5000);
-  EXPECT_EQ(Choose(), Way::kNone);
-  EXPECT_TRUE(Refuses("--from latest"));
-}
-
 TEST_F(DecideTest, ALearnerIsNotAPartOfTheQuorum) {
-  list_[2].is_learner = true;
-  for (std::size_t i = 0; i < 3; ++i) Data(i).members = list_;
-  Lose({1});
-  EXPECT_EQ(Choose(), Way::kRebuild);
-  EXPECT_EQ(decision_.source, 0U);
+  At(2).is_learner = true;
+  Harm({1}, Damage::kErased);
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_EQ(decision().source, 0U);
 }
 
 TEST_F(DecideTest, AMemberThatWouldNotStartAgainIsAFault) {
   Work({0, 1, 2});
-  At(1).view.obstacles = {"the certificate has expired"};
-  EXPECT_EQ(Choose(), Way::kNone);
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Says("Nothing is wrong."));
+  Look().members[1].view.obstacles = {"the certificate has expired"};
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
 }
 
 TEST_F(DecideTest, AMachineBehindAFirewallIsNeitherCountedNorRestored) {
-  Lose({2});
-  At(0).machine.value().is_running = true;
-  At(0).view.silent = {"http://b:2380", "http://c:2380"};
-  EXPECT_EQ(Choose(), Way::kNone);
+  Harm({2}, Damage::kErased);
+  Situation& facts = Look();
+  MachineOf(facts, 0).is_running = true;
+  facts.members[0].view.silent = {"http://b", "http://c"};
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("a has no connection"));
-  EXPECT_EQ(Choose({.names_state = true}), Way::kNone);
-  EXPECT_EQ(Choose({.names_state = true, .ignores_network = true}), Way::kRestore);
+  EXPECT_EQ(Choose({.names_state = true}), "none");
+  EXPECT_EQ(Choose({.names_state = true, .ignores_network = true}), "restore");
 }
 
 TEST_F(DecideTest, AMemberThatAnInterruptedRunHasRemovedIsNotForgotten) {
-  Data(0).members = Data(1).members = {list_[0], list_[1]};
-  Lose({2});
+  At(2).is_retired = true;
+  Harm({2}, Damage::kErased);
   Work({0, 1});
-  EXPECT_EQ(Choose(), Way::kNone);
-  At(2).is_awaited = true;
-  EXPECT_EQ(Choose(), Way::kReplace);
+  EXPECT_EQ(Choose(), "none");
+  Look().members[2].is_awaited = true;
+  EXPECT_EQ(Choose(), "replace");
 }
 
 TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
-  Lose({0, 1, 2});
-  EXPECT_EQ(Choose(), Way::kNone);
+  Harm({0, 1, 2}, Damage::kErased);
+  EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("no backup was found"));
 }
 

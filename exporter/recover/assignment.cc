@@ -1,0 +1,213 @@
+#include "exporter/recover/assignment.h"
+
+#include <algorithm>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+
+namespace warden::recover {
+namespace {
+
+bool HasAny(const std::vector<std::string>& urls, const std::vector<std::string>& wanted) {
+  return std::ranges::find_first_of(urls, wanted) != urls.end();
+}
+
+class Assigner {
+ public:
+  Assigner(const Situation& situation, const Wishes& wishes, Decision& decision)
+      : situation_(situation), wishes_(wishes), all_(situation.members), decision_(decision) {}
+
+  void Repair(const Group& group) {
+    // The alarm CORRUPT stops all reads, but the cluster still has its quorum.
+    const bool has_quorum = group.works || HasMismatch();
+    for (const std::size_t i : decision_.With({Condition::kStopped})) {
+      if (!AddObstaclesOf(i) && !RefuseStart(i)) decision_.to_start.push_back(i);
+    }
+    Indexes running = decision_.With({Condition::kRuns});
+    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i); });
+    const std::size_t able = CountVoters(running) + CountVoters(decision_.to_start);
+    const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= group.quorum);
+    if (!gets_quorum) decision_.to_start.clear();
+    ExplainRunning(has_quorum || (!gets_quorum && able >= group.quorum));
+    for (const std::size_t i : decision_.With({Condition::kUnknown, Condition::kLost})) {
+      if (decision_.members[i].condition == Condition::kUnknown || !all_[i].machine) {
+        RefuseUnknown(i, "run `etcd-warden recover` on its machine");
+      } else if (gets_quorum && !AddObstaclesOf(i) && !RefuseReplacement(i)) {
+        decision_.to_replace.push_back(i);
+      }
+    }
+    if (!decision_.to_start.empty()) decision_.way = Way::kStart;
+    if (!decision_.to_replace.empty()) decision_.way = Way::kReplace;
+  }
+
+  void RestoreAll() {
+    for (std::size_t i = 0; i < all_.size(); ++i) {
+      const Condition condition = decision_.members[i].condition;
+      const MemberFacts& member = all_[i];
+      if (condition == Condition::kGone) RefuseIfListening(member);
+      if (condition == Condition::kOutside || condition == Condition::kGone) continue;
+      const bool is_known = condition != Condition::kUnknown || wishes_.names_state;
+      if (member.machine && member.machine->missing_mount.empty() && is_known) {
+        decision_.to_restore.push_back(i);
+        RefuseIfCutOff(i);
+        continue;
+      }
+      RefuseUnknown(
+          i, "add --gone " + ShellWord(member.Label()) + " if the machine is lost and stays off");
+    }
+    if (decision_.to_restore.empty() && decision_.obstacles.empty()) {
+      Refuse("no machine is left for the cluster; name the machines with --host NAME=SSH-TARGET");
+    }
+  }
+
+ private:
+  void Refuse(std::string obstacle) { decision_.obstacles.push_back(std::move(obstacle)); }
+  // Returns whether there is an obstacle.
+  bool RefuseAll(std::size_t i, const std::vector<std::string>& obstacles) {
+    for (const std::string& each : obstacles) Refuse(all_[i].Label() + ": " + each);
+    return !obstacles.empty();
+  }
+
+  bool HasMismatch() const { return situation_.hashes && !situation_.hashes->mismatched.empty(); }
+  std::size_t CountVoters(const Indexes& members) const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        members, [&](std::size_t i) { return !decision_.members[i].is_learner; }));
+  }
+
+  // Whether ssh reaches other machines, and all of them drop the packets of this machine.
+  bool IsCutOff(std::size_t own) const {
+    const auto is_other = [&](const MemberFacts& each) {
+      return each.machine && &each != &all_[own];
+    };
+    return !wishes_.ignores_network && std::ranges::any_of(all_, is_other) &&
+           std::ranges::all_of(all_, [&](const MemberFacts& each) {
+             return !is_other(each) || HasAny(each.member.peer_urls, all_[own].view.silent);
+           });
+  }
+
+  bool RefuseIfCutOff(std::size_t i) {
+    if (!IsCutOff(i)) return false;
+    Refuse(all_[i].Label() +
+           " has no connection to the peer URLs of the other members; check the network and the "
+           "firewall, or add --ignore address");
+    return true;
+  }
+
+  void RefuseIfListening(const MemberFacts& gone) {
+    const auto hears = [&](const MemberFacts& each) {
+      return HasAny(gone.member.peer_urls, each.view.listening);
+    };
+    if (std::ranges::none_of(all_, hears)) return;
+    Refuse(gone.Label() + " is declared gone, but a server listens at " +
+           Join(gone.member.peer_urls, ",") + "; stop this etcd, or switch its machine off");
+  }
+
+  bool AddObstaclesOf(std::size_t i) {
+    if (decision_.members[i].condition != Condition::kWorks && RefuseIfCutOff(i)) return true;
+    return RefuseAll(i, all_[i].view.obstacles);
+  }
+
+  bool RefuseStart(std::size_t i) {
+    const MemberFacts& member = all_[i];
+    if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
+    const MachineFacts& machine = member.machine.value();
+    // Without the leader that has known the member, a member that was set back can start.
+    const bool is_set_back = machine.end && machine.end->cause == machine::EndCause::kSetBack;
+    if (!machine.has_failed_start || is_set_back) return false;
+    Refuse("the etcd of " + member.Label() + " has ended after the last start" +
+           (machine.end ? " with \"" + machine.end->message + "\"" : "") +
+           "; correct the cause in its log and start etcd there, or, if a quorum works, run "
+           "`etcd-warden member replace " +
+           ShellWord(member.Label()) + " --remote --force`");
+    return true;
+  }
+
+  bool RefuseReplacement(std::size_t i) {
+    for (const std::size_t other :
+         decision_.With({Condition::kWorks, Condition::kRuns, Condition::kStopped})) {
+      const std::optional<Readiness>& readiness = all_[other].readiness;
+      if (readiness && RefuseAll(i, readiness->login)) return true;
+    }
+    const std::optional<Readiness>& readiness = all_[i].readiness;
+    return readiness && RefuseAll(i, readiness->replace);
+  }
+
+  void RefuseUnknown(std::size_t i, const std::string& remedy) {
+    const MemberFacts& member = all_[i];
+    if (!member.machine) {
+      Refuse("the state of " + member.Label() + " is unknown: " + member.failure +
+             "; repair the access, correct it with --host " + ShellWord(member.Label()) +
+             "=SSH-TARGET, or " + remedy);
+    } else if (const std::string& mount = member.machine->missing_mount; !mount.empty()) {
+      Refuse("the disk of " + member.Label() + " is not mounted at " + mount +
+             "; stop its etcd, and run `mount " + ShellWord(mount) +
+             "` there. If the disk is lost, mount a new one, or remove its line from /etc/fstab");
+    } else {
+      Refuse("the data of " + member.Label() + " cannot be judged: " + decision_.members[i].why +
+             "; stop its etcd, and run the command again");
+    }
+  }
+
+  // Says why a member with whole data runs and does not work.
+  void Explain(std::size_t own) {
+    if (AddObstaclesOf(own)) return;
+    const MemberFacts& member = all_[own];
+    Indexes cut;
+    Indexes silent;
+    for (const std::size_t i : decision_.With({Condition::kWorks, Condition::kRuns})) {
+      if (i != own && !HasAny(all_[i].member.peer_urls, member.view.listening)) cut.push_back(i);
+      if (situation_.LiveOf(all_[i]) == nullptr) silent.push_back(i);
+    }
+    const LiveMember* live = situation_.LiveOf(member);
+    const bool others_answer =
+        silent.size() < decision_.With({Condition::kWorks, Condition::kRuns}).size();
+    if (!cut.empty()) {
+      Refuse(member.Label() + " runs with whole data, but has no connection to the peer URL of " +
+             situation_.LabelsOf(cut) + "; check the network and the firewall");
+    } else if (live == nullptr) {
+      Refuse(member.Label() + " runs with whole data, but does not answer: " + member.view.failure +
+             (others_answer
+                  ? "; its etcd may hang, so read its log and restart it"
+                  : "; read the log of its etcd, and check the certificates and the user"));
+    } else if (silent.empty()) {
+      RefuseFault(own);
+    }
+  }
+
+  // All members report an alarm of the cluster, and one line is enough.
+  void RefuseFault(std::size_t i) {
+    const std::string& fault = situation_.LiveOf(all_[i])->fault;
+    const auto has_it = [&](const std::string& each) { return each.ends_with(" " + fault); };
+    if (!fault.empty() && std::ranges::none_of(decision_.obstacles, has_it))
+      Refuse(all_[i].Label() + " " + fault);
+  }
+
+  // A member that only waits for a quorum needs no explanation.
+  void ExplainRunning(bool should_work) {
+    for (const std::size_t i : decision_.With({Condition::kRuns})) {
+      if ((should_work || IsCutOff(i)) && !HasMismatch()) Explain(i);
+    }
+    for (const std::size_t i : decision_.With({Condition::kWorks})) {
+      if (!HasMismatch()) RefuseFault(i);
+      AddObstaclesOf(i);
+    }
+  }
+
+  const Situation& situation_;
+  const Wishes& wishes_;
+  const std::vector<MemberFacts>& all_;
+  Decision& decision_;
+};
+
+}  // namespace
+
+void PlanRepair(const Situation& situation, const Wishes& wishes, const Group& group,
+                Decision& decision) {
+  Assigner(situation, wishes, decision).Repair(group);
+}
+
+void PlanRestoreOfAll(const Situation& situation, const Wishes& wishes, Decision& decision) {
+  Assigner(situation, wishes, decision).RestoreAll();
+}
+
+}  // namespace warden::recover

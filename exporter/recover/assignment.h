@@ -1,0 +1,20 @@
+// Says what a way does with each member, or which fault of a machine or the network is in its way.
+// Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/recover/decide.h"
+
+namespace warden::recover {
+
+// Fills in the members to start and to replace, for a group whose data is kept.
+void PlanRepair(const Situation& situation, const Wishes& wishes, const Group& group,
+                Decision& decision);
+
+// Fills in the members to restore. Every machine must be known, because an old member that still
+// runs would serve the old data.
+void PlanRestoreOfAll(const Situation& situation, const Wishes& wishes, Decision& decision);
+
+}  // namespace warden::recover

@@ -1,0 +1,44 @@
+// Every copy of the data that a survey has found, in one form. Pure, and without a judgement: the
+// decision and the guard both begin here.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/mvcc/compare.h"
+#include "exporter/recover/situation.h"
+
+namespace warden::recover {
+
+struct Copy {
+  std::string name;         // "etcd-2", "the archive at offsite"
+  std::string choice = {};  // the flags that name this state; empty: it cannot be restored
+  std::optional<std::size_t> member = {};
+  std::optional<std::size_t> state = {};
+  mvcc::HistorySummary history = {};
+  Members members = {};
+  std::optional<WallTime> changed = {};  // it has no later write
+  bool works = false;
+  bool is_outvoted = false;  // it has followed the log of the cluster, and has another hash
+
+  // "revision 46 of 3 min ago"
+  std::string DescribeState(const Situation& situation) const;
+};
+
+// Has the members whose database or log can be read, also learners and retired members, and then
+// the states of the backups.
+std::vector<Copy> ListCopies(const Situation& situation);
+
+// Whether a recorded restore has made the cluster of `later` in place of that of `earlier`.
+bool IsSuccessor(const Situation& situation, const Copy& later, const Copy& earlier);
+
+// The flags with which `recover` restores this state, the most exact one first.
+struct StateChoice {
+  std::string source = "latest";
+  std::optional<std::int64_t> revision = {};
+  std::string time = {};
+};
+std::vector<StateChoice> ListChoices(const StoredState& state);
+
+}  // namespace warden::recover

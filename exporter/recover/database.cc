@@ -1,0 +1,91 @@
+#include "exporter/recover/database.h"
+
+#include <crypt.h>
+
+#include <optional>
+
+#include "exporter/archive/history.h"
+#include "exporter/base/text.h"
+#include "exporter/bbolt/page_set.h"
+#include "exporter/mvcc/wire.h"
+
+namespace warden::recover {
+namespace {
+
+// Of authpb.User.
+struct EtcdUser {
+  std::string password_hash;
+  bool is_root = false;
+};
+
+EtcdUser ParseUser(std::string_view record) {
+  EtcdUser user;
+  mvcc::WireReader field(record);
+  while (field.Next()) {
+    if (field.number() == 2) user.password_hash = field.bytes();
+    if (field.number() == 3 && field.bytes() == "root") user.is_root = true;
+  }
+  return user;
+}
+
+Result<std::optional<EtcdUser>> FindUser(const bbolt::Database& database, const std::string& name,
+                                         const std::stop_token& stop) {
+  bbolt::Findings findings;
+  bbolt::PageSet seen(database.meta().page_count);
+  bbolt::TreeWalker walker(
+      {.database = database, .findings = findings, .seen = seen, .stop = stop});
+  std::optional<EtcdUser> user;
+  for (const bbolt::Bucket& bucket : walker.ReadBuckets()) {
+    if (bucket.name != "authUsers") continue;
+    walker.Walk(bucket, [&](const bbolt::Node& leaf, bbolt::PageId /*page*/) {
+      for (std::uint32_t i = 0; i < leaf.count(); ++i) {
+        if (leaf[i].key == name) user = ParseUser(leaf[i].value);
+      }
+      return true;
+    });
+  }
+  WARDEN_RETURN_IF_ERROR(mvcc::ToStatus(findings));
+  return user;
+}
+
+bool IsPasswordOf(const EtcdUser& user, const std::string& password) {
+  const auto scratch = std::make_unique<crypt_data>();
+  const char* hash = crypt_r(password.c_str(), user.password_hash.c_str(), scratch.get());
+  return hash != nullptr && hash == user.password_hash;
+}
+
+}  // namespace
+
+Result<Database> Database::Open(Files& files, const Files::Path& path) {
+  constexpr std::uint64_t kSectorBytes = 512;  // the rest is the trailer of a snapshot
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
+  WARDEN_ASSIGN_OR_RETURN(
+      mvcc::KeySpace keys,
+      mvcc::KeySpace::Open(*file, state.size_bytes - state.size_bytes % kSectorBytes));
+  return Database(std::move(file), std::move(keys));
+}
+
+Result<std::int64_t> Database::ReadRevision(const std::stop_token& stop) const {
+  WARDEN_ASSIGN_OR_RETURN(const archive::Position end, archive::PositionOf(keys_, 0, stop));
+  return end.revision;
+}
+
+Status Database::CheckLogin(const Credentials& credentials, const std::stop_token& stop) const {
+  const bool has_only_certificate = credentials.user.empty() && credentials.has_certificate;
+  if (!keys_.contents().auth_enabled || has_only_certificate) return {};
+  const auto refuse = [](const std::string& cause) {
+    return Status(Code::kUnauthenticated,
+                  "the data has authentication on, and " + cause +
+                      "; give a user of this data with the role root, with --user NAME");
+  };
+  if (credentials.user.empty()) return refuse("no user is given");
+  const std::string name = ToSingleLine(credentials.user, 64);
+  WARDEN_ASSIGN_OR_RETURN(const auto user, FindUser(keys_.database(), credentials.user, stop));
+  if (!user) return refuse("it has no user " + name);
+  if (!IsPasswordOf(*user, credentials.password))
+    return refuse("it has another password for " + name);
+  return user->is_root ? Status() : refuse(name + " lacks the role root");
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,155 @@
+#include "exporter/recover/guard.h"
+
+#include <algorithm>
+#include <set>
+
+#include "exporter/base/text.h"
+
+namespace warden::recover {
+namespace {
+
+class Guard {
+ public:
+  Guard(const Situation& situation, const KeptData& kept)
+      : situation_(situation),
+        kept_(kept),
+        newest_(*std::ranges::max_element(kept.holders, {},
+                                          [](const Copy& each) { return each.history.reach(); })),
+        copies_(ListCopies(situation)) {}
+
+  std::vector<Loss> Run() && {
+    std::vector<mvcc::Answer> answers;
+    std::vector<mvcc::HistorySummary> kept_whole;
+    for (const Copy& copy : copies_) {
+      answers.push_back(IsKept(copy));
+      if (answers.back() == mvcc::Answer::kYes && !LosesUnconfirmed(copy))
+        kept_whole.push_back(copy.history);
+    }
+    for (std::size_t i = 0; i < copies_.size(); ++i) {
+      const Copy& copy = copies_[i];
+      // A copy is also kept if it is a part of a copy that is kept.
+      const auto has_it = [&](const mvcc::HistorySummary& other) {
+        return mvcc::Contains(other, copy.history) == mvcc::Answer::kYes &&
+               !mvcc::DropsUnconfirmed(other, copy.history);
+      };
+      if (answers[i] == mvcc::Answer::kUnknown && std::ranges::none_of(kept_whole, has_it))
+        NameUncompared(copy);
+      if (answers[i] == mvcc::Answer::kNo) NameLost(copy);
+      if (answers[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) NameUnconfirmed(copy);
+    }
+    NameUnread();
+    return std::move(losses_);
+  }
+
+ private:
+  // Members that go on drop the entries which no quorum has, as raft always does.
+  mvcc::HistorySummary Counted(const Copy& copy) const {
+    return kept_.kind == KeptData::Kind::kSnapshot ? copy.history
+                                                   : copy.history.WithoutUnconfirmed();
+  }
+
+  mvcc::Answer AskHolders(const mvcc::HistorySummary& part) const {
+    std::set<mvcc::Answer> answers;
+    for (const Copy& holder : kept_.holders) answers.insert(mvcc::Contains(holder.history, part));
+    if (kept_.kind == KeptData::Kind::kWorking && answers.contains(mvcc::Answer::kYes))
+      return mvcc::Answer::kYes;
+    if (answers.contains(mvcc::Answer::kNo)) return mvcc::Answer::kNo;
+    return answers.contains(mvcc::Answer::kUnknown) ? mvcc::Answer::kUnknown : mvcc::Answer::kYes;
+  }
+
+  mvcc::Answer IsKept(const Copy& copy) const {
+    const bool is_holder =
+        copy.member && std::ranges::count(kept_.holders, copy.member, &Copy::member) > 0;
+    return kept_.kind == KeptData::Kind::kWorking && is_holder ? mvcc::Answer::kYes
+                                                               : AskHolders(Counted(copy));
+  }
+
+  // An earlier restore has given this history up, and the copy has not changed since.
+  bool IsGivenUp(const Copy& copy) const {
+    const bool is_older = newest_.works || (copy.changed && copy.changed <= newest_.changed);
+    return !copy.works && is_older && IsSuccessor(situation_, newest_, copy);
+  }
+
+  void NameLost(const Copy& copy) {
+    if (copy.is_outvoted) {
+      losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.", true});
+      return;
+    }
+    const auto count =
+        static_cast<std::uint64_t>(mvcc::CountMissing(newest_.history, Counted(copy)));
+    std::string text =
+        (count == 0 ? "The last writes" : Count(count, "write")) + " of " + copy.name;
+    text += count == 1 ? " is" : " are";
+    text += IsGivenUp(copy) ? " not in the cluster since an earlier restore." : " given up.";
+    text += " This copy has " + copy.DescribeState(situation_) + ".";
+    losses_.push_back({copy.name, text, true, !IsGivenUp(copy)});
+  }
+
+  void NameUncompared(const Copy& copy) {
+    std::int64_t reach = newest_.history.reach();
+    if (mvcc::IsSameCluster(newest_.history, copy.history) == mvcc::Answer::kNo) reach = 0;
+    losses_.push_back({.copy = copy.name,
+                       .text = "It is unknown whether " + copy.name +
+                               " has writes that the cluster will lack, because its last writes "
+                               "cannot be compared. This copy has " +
+                               copy.DescribeState(situation_) + ".",
+                       .needs_choice = copy.history.revision > reach && !IsGivenUp(copy)});
+  }
+
+  static std::int64_t CountUnconfirmed(const mvcc::HistorySummary& history) {
+    return history.reach() -
+           history.confirmed_revision.value_or(history.WithoutUnconfirmed().reach());
+  }
+
+  bool LosesUnconfirmed(const Copy& copy) const {
+    if (copy.works || CountUnconfirmed(copy.history) == 0) return false;
+    const auto drops = [&](const Copy& holder) {
+      return mvcc::DropsUnconfirmed(holder.history, copy.history);
+    };
+    return AskHolders(copy.history) != mvcc::Answer::kYes ||
+           std::ranges::any_of(kept_.holders, drops);
+  }
+
+  void NameUnconfirmed(const Copy& copy) {
+    const std::int64_t count = CountUnconfirmed(copy.history);
+    losses_.push_back({copy.name, "The cluster may drop " +
+                                      Count(static_cast<std::uint64_t>(count), "write") +
+                                      " in the log of " + copy.name +
+                                      " that no quorum is known to have confirmed."});
+  }
+
+  void NameUnread() {
+    const auto add = [&](const std::string& name, const std::string& why) {
+      losses_.push_back(
+          {name, "It is unknown whether " + name + " has later writes, because " + why + "."});
+    };
+    for (const MemberFacts& member : situation_.members) {
+      if (situation_.Works(member)) continue;
+      if (!member.machine) {
+        add(member.Label(), member.is_gone ? "it is gone" : "its machine was not reached");
+      } else if (member.machine->data.state == DataState::kUnknown) {
+        add(member.Label(), "its data cannot be read");
+      }
+    }
+    for (const EmptyPlace& place : situation_.empty_places) {
+      if (place.failure.empty()) continue;
+      add(place.destination.empty() ? "the backup directory"
+                                    : "the destination " + place.destination,
+          "it cannot be read");
+    }
+  }
+
+  const Situation& situation_;
+  const KeptData& kept_;
+  const Copy& newest_;
+  const std::vector<Copy> copies_;
+  std::vector<Loss> losses_;
+};
+
+}  // namespace
+
+std::vector<Loss> FindLosses(const Situation& situation, const KeptData& kept) {
+  return kept.holders.empty() ? std::vector<Loss>() : Guard(situation, kept).Run();
+}
+
+}  // namespace warden::recover

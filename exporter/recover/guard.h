@@ -1,0 +1,37 @@
+// The last check before a plan is shown: each copy of the data is contained in the result, or the
+// plan names it. Pure.
+//
+// The guard takes from the decision only the data with which the cluster goes on, and shares no
+// reasoning with it. So a wrong decision ends in a refusal or a line LOSS, and not in a silent
+// loss.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/copies.h"
+
+namespace warden::recover {
+
+// The data with which the cluster goes on.
+struct KeptData {
+  enum class Kind : std::uint8_t {
+    kSnapshot,  // there is one holder
+    kWorking,   // the holders work together, so each has the writes of the others
+    kElection,  // any of the holders can become the leader, and the others then get its log
+  };
+  std::vector<Copy> holders;
+  Kind kind = Kind::kSnapshot;
+};
+
+struct Loss {
+  std::string copy;  // its name
+  std::string text;
+  bool is_certain = false;    // otherwise it is unknown whether the copy has more than the result
+  bool needs_choice = false;  // only an operator who names the state may give it up
+};
+
+std::vector<Loss> FindLosses(const Situation& situation, const KeptData& kept);
+
+}  // namespace warden::recover

@@ -1,0 +1,86 @@
+#include "exporter/recover/inspector.h"
+
+#include <algorithm>
+
+#include "exporter/datadir/data_directory.h"
+#include "exporter/datadir/startup_check.h"
+#include "exporter/recover/database.h"
+#include "exporter/recover/readiness.h"
+
+namespace warden::recover {
+
+Status Inspector::WithNode(const std::function<void(machine::MemberNode&)>& action) const {
+  WARDEN_RETURN_IF_ERROR(CheckIsManaged(etcd_));
+  const auto probes = machine::MakeNodeProbes({}, "crictl", tools_.clock);
+  const auto keep_quiet = [](const std::string& /*line*/) {};
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto node,
+      machine::OpenNode(
+          etcd_, machine::MachineOptions("/etc/kubernetes/manifests"),
+          {tools_.files, tools_.clock, *probes, tools_.resolver, keep_quiet, tools_.stop}));
+  action(*node);
+  return {};
+}
+
+std::vector<std::string> Inspector::ReadEtcdLog() const {
+  std::vector<std::string> lines;
+  WithNode([&](machine::MemberNode& node) { lines = node.DescribeLog(); }).ok();
+  return lines;
+}
+
+std::string Inspector::DescribeLogEnd() const {
+  const Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  return log.ok() ? std::to_string(log->last_term) + "-" + std::to_string(log->last_index())
+                  : "none";
+}
+
+MachineFacts Inspector::Look(const Member& listed, const etcd::ClusterOptions& own) {
+  MachineFacts facts = LookAtMachine(etcd_, own, reader_, tools_);
+  const Members& known = facts.data.members;
+  const auto itself = std::ranges::find(known, facts.data.member_id, &Member::id);
+  AdoptPeerUrls(itself == known.end() ? listed : *itself, tools_, etcd_);
+  facts.member = MemberOf(etcd_);
+  // Only the files of a member that does not work have been read with their log.
+  if (facts.data.state != DataState::kWhole || !facts.data.history.log) return facts;
+  facts.end = machine::FindEtcdEnd(ReadEtcdLog());
+  const Result<std::string> failed_at = tools_.files.ReadAll(failed_start_file_, 100);
+  facts.has_failed_start = failed_at.ok() && *failed_at == DescribeLogEnd();
+  return facts;
+}
+
+const mvcc::HistorySummary& Inspector::Sample(const SampleOrder& order) {
+  reader_.Sample(order.points, order.works);
+  return reader_.data().history;
+}
+
+HashVerdict Inspector::CompareStopped(const etcd::ClusterOptions& cluster) {
+  if (!DiffersFromCluster(etcd_, reader_.data().history, cluster, tools_)) return {};
+  return {.mismatched = {MemberOf(etcd_)}};
+}
+
+Readiness Inspector::CheckRepair(const Members& members, const Credentials& credentials) {
+  Readiness readiness{.start = FindFaultsOfStart(etcd_)};
+  const Status opened = WithNode([&](machine::MemberNode& node) {
+    readiness.replace = FindFaultsOfJoin(etcd_, members, node, tools_.files);
+  });
+  if (!opened.ok()) readiness.start = readiness.replace = {opened.message()};
+  const auto database = Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir));
+  const Status login = database.ok() ? database->CheckLogin(credentials, tools_.stop) : Status();
+  if (login.code() == Code::kUnauthenticated) readiness.login = {login.message()};
+  return readiness;
+}
+
+void Inspector::NoteStart() {
+  log_before_start_ = ReadEtcdLog();
+}
+
+StartResult Inspector::CheckStart(bool is_late) {
+  if (IsRunning(tools_.files, etcd_)) return {};
+  const std::vector<std::string> log = ReadEtcdLog();
+  StartResult result{.end = machine::FindEtcdEnd(log)};
+  result.has_ended = is_late || (result.end && log != log_before_start_);
+  if (result.has_ended) WriteAtomically(tools_.files, failed_start_file_, DescribeLogEnd()).ok();
+  return result;
+}
+
+}  // namespace warden::recover

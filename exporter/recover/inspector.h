@@ -1,0 +1,51 @@
+// The steps of the agent that look at its machine and change no member.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "exporter/machine/member_node.h"
+#include "exporter/recover/look.h"
+#include "exporter/recover/request.h"
+
+namespace warden::recover {
+
+// The arguments outlive the inspector.
+class Inspector {
+ public:
+  // `failed_start_file` keeps a failed start in mind until the machine boots or the data changes.
+  Inspector(machine::InstalledEtcd& etcd, Files::Path failed_start_file,
+            machine::PreflightTools tools)
+      : etcd_(etcd),
+        failed_start_file_(std::move(failed_start_file)),
+        tools_(std::move(tools)),
+        reader_(etcd, tools_) {}
+
+  // Also corrects the peer URLs of the etcd. `listed` is the member as other machines list it.
+  MachineFacts Look(const Member& listed, const etcd::ClusterOptions& own);
+  const mvcc::HistorySummary& Sample(const SampleOrder& order);
+  HashVerdict CompareStopped(const etcd::ClusterOptions& cluster);
+
+  // For a start and a replacement in a cluster with these members.
+  Readiness CheckRepair(const Members& members, const Credentials& credentials);
+
+  // Call it before etcd starts, so that CheckStart passes over the lines of earlier runs.
+  void NoteStart();
+  // With `is_late`, an etcd that does not run has ended, whatever its log says.
+  StartResult CheckStart(bool is_late);
+
+ private:
+  Status WithNode(const std::function<void(machine::MemberNode&)>& action) const;
+  std::vector<std::string> ReadEtcdLog() const;
+  // Changes with each entry that the member gets.
+  std::string DescribeLogEnd() const;
+
+  machine::InstalledEtcd& etcd_;
+  const Files::Path failed_start_file_;
+  const machine::PreflightTools tools_;
+  MemberDataReader reader_;
+  std::vector<std::string> log_before_start_;
+};
+
+}  // namespace warden::recover

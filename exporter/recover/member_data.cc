@@ -1,0 +1,188 @@
+#include "exporter/recover/member_data.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <span>
+#include <sstream>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/datadir/startup_check.h"
+#include "exporter/recover/database.h"
+#include "exporter/upkeep/data_fault.h"
+
+namespace warden::recover {
+namespace {
+
+constexpr std::size_t kLogHeadBytes = 64UL << 10;
+constexpr int kReadTries = 5;
+
+std::optional<Nanoseconds> AgeOfNewest(const std::vector<Files::Path>& paths) {
+  std::optional<Nanoseconds> age;
+  for (const Files::Path& path : paths) {
+    std::error_code error;
+    const auto modified = std::filesystem::last_write_time(path, error);
+    if (error) continue;
+    const Nanoseconds own = std::max<Nanoseconds>(std::chrono::file_clock::now() - modified, {});
+    age = std::min(age.value_or(own), own);
+  }
+  return age;
+}
+
+mvcc::LogWrites FindWrites(const std::vector<datadir::LogEntry>& entries, std::uint64_t applied,
+                           std::uint64_t until) {
+  mvcc::LogWrites writes;
+  for (const datadir::LogEntry& entry : entries) {
+    if (!entry.is_write || entry.index > until) continue;
+    writes.last_index = entry.index;
+    if (entry.index > applied) ++writes.pending;
+  }
+  if (writes.last_index == 0) writes.last_index = applied;
+  return writes;
+}
+
+}  // namespace
+
+Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
+  return etcd.wal_dir.value_or(etcd.data_dir / "member" / "wal");
+}
+
+std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
+  const Result<std::string> table = files.ReadAll("/etc/fstab", std::size_t{1} << 20);
+  if (!table.ok()) return "";
+  for (const std::string_view line : Split(*table, '\n')) {
+    std::istringstream fields{std::string(line)};
+    std::string device;
+    std::string point;
+    fields >> device >> point;
+    if (device.starts_with('#') || !point.starts_with('/') || point == "/") continue;
+    const Files::Path mount = datadir::Shortest(point);
+    if (!datadir::IsWithin(etcd.data_dir / "member", mount) &&
+        !datadir::IsWithin(LogDirectoryOf(etcd), mount))
+      continue;
+    const Result<bool> is_mounted = files.IsMountPoint(mount);
+    if (is_mounted.ok() ? !*is_mounted : is_mounted.error().code() == Code::kNotFound)
+      return mount.string();
+  }
+  return "";
+}
+
+// Each file of the log tells whose data this is, also if the rest is damaged.
+void MemberDataReader::ReadHead() {
+  const Files::Path directory = LogDirectoryOf(etcd_);
+  std::vector<Files::Path> logs;
+  if (const auto entries = tools_.files.List(directory); entries.ok()) {
+    for (const DirectoryEntry& entry : *entries) {
+      if (datadir::IsWalFile(entry.name)) logs.push_back(directory / entry.name);
+    }
+  }
+  std::ranges::sort(logs);
+  for (const Files::Path& path : logs) {
+    const auto file = tools_.files.Open(path);
+    std::string head(kLogHeadBytes, '\0');
+    if (!file.ok() || !(*file)->ReadAt(0, std::as_writable_bytes(std::span(head))).ok()) continue;
+    const Result<datadir::WalIds> ids = datadir::ReadWalIds(head);
+    if (!ids.ok()) continue;
+    data_.history.cluster_id = ids->cluster_id;
+    data_.member_id = ids->member_id;
+    data_.began_empty = path.filename() == datadir::kWalFileName && datadir::BeginsEmpty(head);
+    break;
+  }
+  logs.push_back(datadir::DatabaseIn(etcd_.data_dir));
+  data_.age = AgeOfNewest(logs);
+}
+
+void MemberDataReader::Verify(const std::string& version) {
+  const auto read = [&] {
+    return upkeep::ReadMemberFiles(tools_.files, etcd_, version, tools_.stop);
+  };
+  Result<upkeep::MemberFiles> found = read();
+  // An etcd that ends after each start changes its files for a moment.
+  for (int tries = 1; found.status().code() == Code::kAborted && tries < kReadTries; ++tries) {
+    Pause(Milliseconds(300), tools_.stop);
+    found = read();
+  }
+  if (!found.ok()) {
+    data_.fault = found.error().message();
+    return;
+  }
+  const upkeep::Fault fault = found->found.fault;
+  data_.fault = found->found.text;
+  data_.state = fault == upkeep::Fault::kDataLost ? DataState::kLost : DataState::kDamaged;
+  if (fault == upkeep::Fault::kStopped) data_.state = DataState::kWhole;
+  if (found->database && found->database->inspection) {
+    const mvcc::Inspection& inspection = *found->database->inspection;
+    data_.history.revision = inspection.revision();
+    data_.members = MembersOf(inspection.contents.members);
+    SetContents(inspection.contents);
+  }
+  if (data_.state == DataState::kWhole) return SetLog(std::move(found->log));
+  // A whole log counts as a copy, although no etcd can start on it.
+  Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  if (log.ok() && log->last_index() > data_.history.applied_index) SetLog(*std::move(log));
+}
+
+void MemberDataReader::AcceptAsWorking(std::int64_t revision) {
+  data_.state = DataState::kWhole;
+  data_.history.revision = revision;
+}
+
+void MemberDataReader::SetContents(const mvcc::Contents& contents) {
+  data_.history.member_ids = IdsOf(MembersOf(contents.members));
+  data_.history.compacted = contents.compaction().revision;
+  data_.history.applied_index = contents.consistent_index;
+}
+
+void MemberDataReader::SetLog(datadir::LogState log) {
+  mvcc::HistorySummary& history = data_.history;
+  const std::uint64_t applied = history.applied_index.value_or(history.revision ? 0 : log.commit);
+  history.log = {.last_term = log.last_term,
+                 .last_index = std::max(log.last_index(), applied),
+                 .all = FindWrites(log.entries, applied, log.last_index()),
+                 .confirmed = FindWrites(log.entries, applied, std::max(log.commit, applied))};
+  entries_ = std::move(log.entries);
+}
+
+// This read comes after the looks at all other copies, so the member is never behind them.
+void MemberDataReader::FollowWorkingMember() {
+  is_followed_ = true;
+  const auto database = Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir));
+  if (database.ok()) SetContents(database->keys().contents());
+  data_.history.log.reset();
+  Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  if (log.ok()) SetLog(*std::move(log));
+}
+
+// A running etcd can reuse a page while it is read, so two readings must agree.
+Result<mvcc::Samples> MemberDataReader::SampleDatabase(
+    const std::vector<std::int64_t>& revisions) const {
+  const auto read = [&]() -> Result<mvcc::Samples> {
+    WARDEN_ASSIGN_OR_RETURN(const Database database,
+                            Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir)));
+    return mvcc::SampleRecords(database.keys(), revisions, tools_.stop);
+  };
+  Result<mvcc::Samples> before = read();
+  for (int tries = 0; tries < kReadTries; ++tries) {
+    Result<mvcc::Samples> now = read();
+    if (before.ok() && now.ok() && WriteRecord(*before) == WriteRecord(*now)) return now;
+    before = std::move(now);
+  }
+  return Status(Code::kAborted, "the database changes while it is read");
+}
+
+void MemberDataReader::Sample(const mvcc::SamplePoints& points, bool works) {
+  const bool is_unread = data_.state == DataState::kWhole && !data_.history.log;
+  if ((works || is_unread) && !is_followed_) FollowWorkingMember();
+  mvcc::Samples& samples = data_.history.samples;
+  if (data_.history.revision) {
+    if (const auto records = SampleDatabase(points.revisions); records.ok()) samples.Add(*records);
+  }
+  for (const std::uint64_t index : points.indexes) {
+    const auto entry = std::ranges::lower_bound(entries_, index, {}, &datadir::LogEntry::index);
+    if (entry == entries_.end() || entry->index != index) continue;
+    samples.entries.push_back({index, entry->term, entry->crc});
+  }
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,48 @@
+// Reads the database and the log of the member of this machine. Changes nothing.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/datadir/wal.h"
+#include "exporter/machine/preflight.h"
+#include "exporter/recover/facts.h"
+
+namespace warden::recover {
+
+Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd);
+
+// The mount point in /etc/fstab that would hold the data or the log, if nothing is mounted there.
+std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd);
+
+// The arguments outlive the reader.
+class MemberDataReader {
+ public:
+  MemberDataReader(const machine::InstalledEtcd& etcd, machine::PreflightTools tools)
+      : etcd_(etcd), tools_(std::move(tools)) {}
+
+  // Reads the ids at the beginning of the log, and the age of the files.
+  void ReadHead();
+  // Verifies the files. `version` is that of the etcd.
+  void Verify(const std::string& version);
+  // The files of a member that works change all the time, so they are not verified.
+  void AcceptAsWorking(std::int64_t revision);
+  // Adds the samples to the summary. What cannot be read stays out, and so stays unknown.
+  void Sample(const mvcc::SamplePoints& points, bool works);
+
+  MemberData& data() { return data_; }
+
+ private:
+  void SetContents(const mvcc::Contents& contents);
+  void SetLog(datadir::LogState log);
+  void FollowWorkingMember();
+  Result<mvcc::Samples> SampleDatabase(const std::vector<std::int64_t>& revisions) const;
+
+  const machine::InstalledEtcd& etcd_;
+  const machine::PreflightTools tools_;
+  MemberData data_;
+  std::vector<datadir::LogEntry> entries_;
+  bool is_followed_ = false;
+};
+
+}  // namespace warden::recover

@@ -1,0 +1,79 @@
+#include "exporter/recover/readiness.h"
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include <filesystem>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/recover/look.h"
+
+namespace warden::recover {
+namespace {
+
+// Empty if the disk of the directory can be written, or if that is unknown.
+std::string DescribeReadOnly(const Files::Path& directory) {
+  struct statvfs disk {};
+  if (::statvfs(directory.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return "";
+  return "the disk of " + directory.string() + " is read-only; check it, and mount it for writing";
+}
+
+// The user can have further groups, so a file that its group may write passes.
+bool IsClosedTo(const Files::Path& path, const FileOwner& user) {
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 && user.user != 0 && file.st_uid != user.user &&
+         (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+}  // namespace
+
+Status CheckIsManaged(const machine::InstalledEtcd& etcd) {
+  if (!etcd.settings_files.empty()) return {};
+  return {Code::kFailedPrecondition,
+          "the command cannot stop and start " + etcd.source + ", because " +
+              (etcd.unknown.empty() ? "it is no service or static pod of its own" : etcd.unknown) +
+              "; follow the steps in `etcd-warden help restore-by-hand`"};
+}
+
+std::vector<std::string> FindFaultsOfStart(const machine::InstalledEtcd& etcd) {
+  const Files::Path log = LogDirectoryOf(etcd);
+  const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
+  for (const Files::Path& directory : {etcd.data_dir, log}) {
+    if (std::string fault = DescribeReadOnly(directory); !fault.empty()) return {fault};
+  }
+  std::vector<Files::Path> written = {database, database.parent_path(), log};
+  std::error_code ignored;  // the data is whole, so the directory can be listed
+  for (const auto& entry : std::filesystem::directory_iterator(log, ignored)) {
+    if (datadir::IsWalFile(entry.path().string())) written.push_back(entry.path());
+  }
+  for (const Files::Path& path : written) {
+    if (!etcd.owner || !IsClosedTo(path, *etcd.owner)) continue;
+    const Files::Path& top = datadir::IsWithin(path, etcd.data_dir) ? etcd.data_dir : log;
+    return {"etcd cannot write " + path.string() + "; run `chown -R " +
+            std::to_string(etcd.owner->user) + ":" + std::to_string(etcd.owner->group) + " " +
+            ShellWord(top.string()) + "` there"};
+  }
+  return {};
+}
+
+std::vector<std::string> FindFaultsOfJoin(const machine::InstalledEtcd& etcd,
+                                          const Members& members, machine::MemberNode& node,
+                                          Files& files) {
+  std::string read_only = DescribeReadOnly(machine::NearestDirectory(files, etcd.data_dir));
+  if (!read_only.empty()) return {read_only};
+  std::vector<std::string> entries;
+  for (const Member& member : members) {
+    for (const std::string& url : member.peer_urls) entries.push_back(member.name + "=" + url);
+  }
+  std::vector<std::string> faults;
+  for (const Finding& each : node.CheckStart(ConditionsOf(etcd, members), Join(entries, ","))) {
+    // The view of the machine already has the other checks.
+    if (each.severity == Severity::kError && !machine::IsStartCheck(each.subject))
+      faults.push_back(each.found);
+  }
+  return faults;
+}
+
+}  // namespace warden::recover

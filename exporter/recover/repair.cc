@@ -1,0 +1,137 @@
+#include "exporter/recover/repair.h"
+
+#include <algorithm>
+
+#include "exporter/base/text.h"
+
+namespace warden::recover {
+namespace {
+
+constexpr Seconds kStartTime{120};
+
+Status AwaitMember(Fleet& fleet, std::size_t index, SteadyTime end, const Tools& tools) {
+  const MemberFacts& member = fleet.member(index);
+  while (!tools.stop.stop_requested()) {
+    WARDEN_ASSIGN_OR_RETURN(const auto view, fleet.AskFor<LiveView>(index, {.step = Step::kAsk}));
+    const LiveMember* live = view.Find(member.machine.value().member);
+    if (live != nullptr && live->works) return {};
+    const bool is_late = tools.clock.Steady() >= end;
+    WARDEN_ASSIGN_OR_RETURN(const auto start,
+                            fleet.AskFor<StartResult>(
+                                index, {.step = is_late ? Step::kGiveUpStart : Step::kCheckStart}));
+    if (start.has_ended) {
+      return {Code::kAborted, "the etcd of " + member.Label() + " has ended" +
+                                  (start.end ? " with \"" + start.end->message + "\"" : "") +
+                                  "; run `etcd-warden recover` again for the next way"};
+    }
+    if (is_late) {
+      std::string why = live == nullptr ? view.failure : live->fault;
+      if (why.empty()) why = "no read goes through it; read the log of its etcd";
+      return {Code::kDeadlineExceeded, member.Label() + " does not work: " + why};
+    }
+    Pause(Milliseconds(300), tools.stop);
+  }
+  return {Code::kCancelled, "interrupted"};
+}
+
+Status ReplaceInTurn(Fleet& fleet, const Decision& decision, const Options& options) {
+  Indexes whole = decision.With({Condition::kWorks, Condition::kRuns, Condition::kStopped});
+  const Indexes& lost = decision.to_replace;
+  Indexes reached = lost;
+  std::ranges::copy_if(whole, std::back_inserter(reached),
+                       [&](std::size_t i) { return fleet.member(i).machine.has_value(); });
+  const auto await = [&](const Indexes& members) {
+    return Fleet::ForAll(reached, [&](std::size_t i) {
+      return fleet.Ask(i, {.step = Step::kAwait, .members = fleet.MembersAt(members)}).status();
+    });
+  };
+  // Most versions of etcd add no member while another voter is down.
+  if (lost.size() > 1) WARDEN_RETURN_IF_ERROR(await(lost));
+  for (std::size_t later = 1; later < lost.size(); ++later) {
+    const std::string title = "Remove " + fleet.member(lost[later]).Label() + " until its turn";
+    WARDEN_RETURN_IF_ERROR(fleet.RunOnAll(title, {lost[later]}, [&](std::size_t i) {
+      return fleet.Ask(i, {.step = Step::kRemove, .members = fleet.MembersAt(whole)}).status();
+    }));
+  }
+  for (const std::size_t next : lost) {
+    const MemberFacts& member = fleet.member(next);
+    const Request request =
+        ReplaceRequest(Step::kReplace, fleet.MembersAt(whole), member.member, options.ignored);
+    WARDEN_RETURN_IF_ERROR(fleet.RunOnAll("Replace " + member.Label(), {next}, [&](std::size_t i) {
+      return fleet.Ask(i, request).status();
+    }));
+    whole.push_back(next);
+  }
+  return lost.empty() ? Status() : await({});
+}
+
+// A database with a wrong byte starts like any other.
+Status CheckHashes(Fleet& fleet, const Indexes& members) {
+  if (members.size() < 2) return {};
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto hashes,
+      fleet.AskFor<HashVerdict>(members.front(),
+                                {.step = Step::kCompare, .members = fleet.MembersAt(members)}));
+  if (!hashes.failure.empty())
+    fleet.Say("RISK the data of the members was not compared: " + hashes.failure);
+  if (hashes.mismatched.empty()) return {};
+  return {Code::kDataLoss, "the data of " + hashes.mismatched.front().name +
+                               " differs from that of the other members; run `etcd-warden recover` "
+                               "again for the next way"};
+}
+
+}  // namespace
+
+Status AwaitMembers(Fleet& fleet, const Indexes& members, Milliseconds limit, const Tools& tools) {
+  const SteadyTime end = tools.clock.Steady() + limit;
+  return fleet.RunOnAll("Wait until reads go through the members", members,
+                        [&](std::size_t i) { return AwaitMember(fleet, i, end, tools); });
+}
+
+Result<std::size_t> ExecuteRepair(Fleet& fleet, const Decision& decision, const Options& options,
+                                  const Tools& tools) {
+  const Milliseconds limit = std::min<Milliseconds>(options.timeout, kStartTime);
+  Indexes working = decision.to_start;
+  if (!working.empty()) {
+    WARDEN_RETURN_IF_ERROR(fleet.RunOnAll("Start etcd", working, [&](std::size_t i) {
+      return fleet.Ask(i, {.step = Step::kStart}).status();
+    }));
+    WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, tools));
+  }
+  WARDEN_RETURN_IF_ERROR(ReplaceInTurn(fleet, decision, options));
+  std::ranges::copy(decision.to_replace, std::back_inserter(working));
+  // With an obstacle, a member that runs is known to stay without a quorum.
+  for (const std::size_t i : decision.With({Condition::kWorks, Condition::kRuns})) {
+    const bool should_work =
+        decision.obstacles.empty() || decision.members[i].condition == Condition::kWorks;
+    if (fleet.member(i).machine && should_work) working.push_back(i);
+  }
+  WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, tools));
+  WARDEN_RETURN_IF_ERROR(CheckHashes(fleet, working));
+  return working.front();
+}
+
+Status CheckNoFaultIsLeft(Fleet& fleet, std::size_t member) {
+  WARDEN_ASSIGN_OR_RETURN(const auto view, fleet.AskFor<LiveView>(member, {.step = Step::kAsk}));
+  const LiveMember* live = view.Find(fleet.member(member).machine.value().member);
+  if (live == nullptr || !live->works || live->fault.empty()) return {};
+  return {Code::kFailedPrecondition,
+          "the members run, but " + fleet.member(member).Label() + " " + live->fault};
+}
+
+Status TakeBackup(Fleet& fleet, std::size_t member, const Options& options) {
+  WARDEN_RETURN_IF_ERROR(fleet.Begin("Take a backup"));
+  if (options.take_backup) {
+    const Result<std::string> id = options.take_backup();
+    if (id.status().code() == Code::kCancelled) return id.error();
+    fleet.Say(id.ok() ? "  backup " + *id
+                      : "  RISK the backup directory has not got it: " + id.error().message());
+    if (id.ok()) return {};
+  }
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson saved, fleet.Ask(member, {.step = Step::kSave}));
+  fleet.Say("  " + fleet.member(member).Label() + ": saved " +
+            FindString(saved, "path").value_or("") + "; copy this file off the machine");
+  return {};
+}
+
+}  // namespace warden::recover

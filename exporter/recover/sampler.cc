@@ -1,0 +1,56 @@
+#include "exporter/recover/sampler.h"
+
+#include <algorithm>
+
+#include "exporter/recover/copies.h"
+
+namespace warden::recover {
+
+Status Sampler::SampleSnapshot(const Snapshot& snapshot, const mvcc::SamplePoints& points) const {
+  std::vector<std::int64_t> revisions = points.revisions;
+  // The plan can restore an earlier revision of the snapshot.
+  std::erase_if(revisions, [&](std::int64_t each) { return each > snapshot.history->revision; });
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::Samples samples,
+                          mvcc::SampleRecords(snapshot.database.keys(), revisions, stop_));
+  snapshot.history->samples.Add(samples);
+  return {};
+}
+
+Status Sampler::SampleAll(const mvcc::SamplePoints& points) {
+  Situation& situation = fleet_.situation();
+  WARDEN_RETURN_IF_ERROR(Fleet::ForAll(fleet_.Reached(), [&](std::size_t i) {
+    MemberFacts& member = situation.members[i];
+    const Request request{.step = Step::kSample, .sample = {{points, situation.Works(member)}}};
+    WARDEN_ASSIGN_OR_RETURN(auto history, fleet_.AskFor<mvcc::HistorySummary>(i, request));
+    mvcc::HistorySummary& known = member.machine.value().data.history;
+    history.jump = known.jump;
+    known = std::move(history);
+    if (member.salvage.applied) member.salvage.applied->samples.entries = known.samples.entries;
+    return Status();
+  }));
+  for (StoredState& state : situation.states) stored_.Sample(points, state);
+  for (const Snapshot& snapshot : snapshots_)
+    WARDEN_RETURN_IF_ERROR(SampleSnapshot(snapshot, points));
+  return {};
+}
+
+Status Sampler::Complete() {
+  while (!stop_.stop_requested()) {
+    std::vector<mvcc::HistorySummary> all;
+    for (Copy& copy : ListCopies(fleet_.situation())) all.push_back(std::move(copy.history));
+    for (const Snapshot& snapshot : snapshots_) all.push_back(*snapshot.history);
+    const mvcc::SamplePoints points = mvcc::FindSamplePoints(all, done_);
+    if (points.empty()) return {};
+    WARDEN_RETURN_IF_ERROR(SampleAll(points));
+  }
+  return {Code::kCancelled, "interrupted"};
+}
+
+Status Sampler::Add(Database snapshot, mvcc::HistorySummary& history) {
+  history.compacted = snapshot.keys().contents().compaction().revision;
+  WARDEN_RETURN_IF_ERROR(
+      SampleSnapshot(snapshots_.emplace_back(Snapshot{std::move(snapshot), &history}), done_));
+  return Complete();
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,53 @@
+// The states in the backup directory and at the destinations. Fetches no snapshot.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/options.h"
+#include "exporter/recover/situation.h"
+#include "exporter/recovery_point/archived.h"
+
+namespace warden::recover {
+
+// The options and the tools outlive the object.
+class StoredStates {
+ public:
+  StoredStates(const Options& options, const Tools& tools) : options_(options), tools_(tools) {}
+
+  // Adds the states, the places without one, and the restores that the backup directory records.
+  void List(Situation& situation);
+  // Adds the samples to the state. What cannot be read stays out, and so stays unknown.
+  void Sample(const mvcc::SamplePoints& points, StoredState& state) const;
+
+ private:
+  struct Place {
+    std::unique_ptr<TemporaryDirectory> scratch;
+    std::unique_ptr<recovery_point::ArchivedStates> archive;
+  };
+  // Where the records of a state are.
+  struct Source {
+    std::string destination;
+    std::string backup_id;
+    const archive::ArchiveReader* reader = nullptr;  // nullptr: the archive has another history
+    archive::Era era;
+    Files::Path file;  // empty: only a destination has the backup
+  };
+
+  Result<std::vector<StoredState>> ListPlace(const std::string& destination);
+  std::vector<StoredState> ListHistories(const std::string& destination,
+                                         const recovery_point::ArchivedStates& archive,
+                                         const std::vector<backup::Manifest>& backups);
+
+  const Options& options_;
+  const Tools& tools_;
+  std::vector<Place> places_;
+  std::vector<Source> sources_;
+};
+
+// Removes the states that say nothing about the members of today: those of a restore that was
+// undone, and the earlier histories that a recorded restore or a day of work has left behind.
+void DropPastStates(Situation& situation, const std::vector<std::uint64_t>& undone_clusters);
+
+}  // namespace warden::recover

@@ -1,0 +1,286 @@
+// Plays many worlds with a known truth through the decision and the guard. The truth judges: it has
+// the writes of each copy, and uses neither the comparison of histories nor the decision.
+#include <gtest/gtest.h>
+
+#include <random>
+#include <set>
+#include <sstream>
+
+#include "exporter/base/text.h"
+#include "tests/unit/recover/world.h"
+
+namespace warden::recover {
+namespace {
+
+constexpr std::uint32_t kWorlds = 100'000;
+using Ids = std::set<std::uint32_t>;
+
+// The number of a world decides all about it.
+class WorldMaker {
+ public:
+  explicit WorldMaker(std::uint32_t number) : random_(number * 2'654'435'761U + 1) {}
+
+  World Make() {
+    // A new leader has followed the first writes.
+    const std::size_t first_term = Below(4);
+    main_ = Continue(Continue({}, 1, first_term), 10, Below(4), 3);
+    cut_off_ = Continue(First(main_, first_term), 20, 1 + Below(4), 2, false);
+    // Machines were set back or have begun again, and can have got the same term once more.
+    branch_ = Continue(First(main_, Below(main_.size() + 1)), 30, Below(4), 3 + Below(2));
+    has_branch_ = Below(3) == 0;
+    World world;
+    const std::size_t count = 1 + Below(5);
+    for (std::size_t i = 0; i < count; ++i) world.members.push_back(MakeMember(i, first_term));
+    if (Below(3) == 0) StartQuorum(world);
+    for (std::size_t states = Below(3); states > 0; --states) {
+      const Writes& line = has_branch_ && Below(3) == 0 ? branch_ : main_;
+      const bool has_archive = Below(2) == 0;
+      world.states.push_back(
+          {has_archive ? line : First(line, Below(line.size() + 1)), has_archive});
+    }
+    return world;
+  }
+
+ private:
+  std::size_t Below(std::size_t limit) { return (random_() >> 8) % limit; }
+
+  ModelMember MakeMember(std::size_t index, std::size_t first_term) {
+    const Writes& line = has_branch_ && Below(2) == 0 ? branch_ : main_;
+    ModelMember member{.log = Below(2) == 0 ? line : First(line, Below(line.size() + 1))};
+    member.unapplied = std::min(Below(3), member.log.size());
+    member.unconfirmed = Below(member.unapplied + 1);
+    if (Below(10) == 0) {
+      member.log = cut_off_;
+      member.unapplied = member.unconfirmed = cut_off_.size() - first_term;
+    } else if (Below(20) == 0) {
+      member = {.log = Continue({}, 40, Below(3)), .cluster_id = 0xB};
+    }
+    member.is_compacted = Below(4) == 0;
+    if (Below(5) < 2) member.damage = static_cast<Damage>(1 + Below(5));
+    const std::size_t role = index == 0 ? 3 : Below(12);
+    member.is_learner = role == 0;
+    member.is_retired = role == 1;
+    if (role == 2) member.clone_of = 0;
+    return member;
+  }
+
+  void StartQuorum(World& world) {
+    const Writes& line = has_branch_ && Below(2) == 0 ? branch_ : main_;
+    const Members list = ListOfWorld(world);
+    auto needed = std::ranges::count(list, false, &Member::is_learner) / 2 + 1;
+    for (ModelMember& member : world.members) {
+      if (member.is_learner || member.is_retired || (needed-- <= 0 && Below(2) == 0)) continue;
+      member = {.log = line, .is_compacted = member.is_compacted, .works = true};
+    }
+  }
+
+  std::minstd_rand random_;
+  Writes main_;
+  Writes cut_off_;
+  Writes branch_;
+  bool has_branch_ = false;
+};
+
+Ids AcknowledgedIn(const Writes& writes) {
+  Ids ids;
+  for (const Write& write : writes) {
+    if (write.is_acknowledged) ids.insert(write.id);
+  }
+  return ids;
+}
+
+// The writes that can still be read on the machine of the member.
+Writes ReadableOn(const ModelMember& member) {
+  if (member.is_gone || member.damage == Damage::kErased || member.damage >= Damage::kUnreadable)
+    return {};
+  return member.damage == Damage::kLogLost ? First(member.log, member.applied()) : member.log;
+}
+
+// Every log with which the cluster can go on. Raft elects any voter whose log is at least as new
+// as those of a quorum.
+std::vector<Writes> ListResults(const World& world, const Decision& decision) {
+  if (decision.way == Way::kRebuild) {
+    const ModelMember& source = world.members[decision.source];
+    return {decision.uses_log ? source.log : First(source.log, source.applied())};
+  }
+  if (decision.way == Way::kRestore) return {world.states[decision.state.value_or(0)].writes};
+  for (const ModelMember& member : world.members) {
+    if (member.works) return {member.log};
+  }
+  const auto order = [&](std::size_t i) {
+    const Writes& log = world.members[i].log;
+    return std::pair(log.empty() ? 1 : log.back().term, log.size());
+  };
+  Indexes voters = decision.to_start;
+  std::erase_if(voters, [&](std::size_t i) { return world.members[i].is_learner; });
+  std::vector<Writes> results;
+  for (const std::size_t i : voters) {
+    const auto votes =
+        std::ranges::count_if(voters, [&](std::size_t other) { return order(other) <= order(i); });
+    const Members list = ListOfWorld(world, i);
+    if (2 * votes > std::ranges::count(list, false, &Member::is_learner))
+      results.push_back(world.members[i].log);
+  }
+  return results;
+}
+
+bool HasText(const std::vector<std::string>& lines, const std::string& one,
+             const std::string& other = "") {
+  return std::ranges::any_of(lines, [&](const std::string& line) {
+    return line.find(one) != std::string::npos && line.find(other) != std::string::npos;
+  });
+}
+
+// "a" is also a word, so the texts are searched with their context.
+bool NamesInLoss(const Proposal& proposal, const std::string& name) {
+  return HasText(proposal.losses, " of " + name + " ") ||
+         HasText(proposal.losses, "whether " + name + " ");
+}
+
+std::string NameOfState(const World& world, std::size_t index) {
+  return world.states[index].has_archive ? "the archive" : "backup B" + std::to_string(index);
+}
+
+std::string Show(const World& world, const Proposal& proposal) {
+  std::ostringstream text;
+  const auto show = [&](const Writes& writes) {
+    for (const Write& write : writes) text << " " << write.id << "/" << write.term;
+    text << "\n";
+  };
+  for (const ModelMember& each : world.members) {
+    text << "member: damage " << static_cast<int>(each.damage) << ", works " << each.works
+         << ", unapplied " << each.unapplied << ", unconfirmed " << each.unconfirmed
+         << ", compacted " << each.is_compacted << ", learner " << each.is_learner << ", retired "
+         << each.is_retired << ", clone " << each.clone_of.has_value() << ", gone " << each.is_gone
+         << ":";
+    show(each.log);
+  }
+  for (const ModelState& each : world.states) {
+    text << (each.has_archive ? "archive:" : "backup:");
+    show(each.writes);
+  }
+  return text.str() + Join(Describe(proposal), "\n") + "\nFAULT  " +
+         Join(proposal.obstacles, "\nFAULT  ");
+}
+
+// Returns the copy whose acknowledged writes the plan gives up without naming it, or without the
+// operator's choice although it knows them; empty: there is none.
+std::string FindSilentLoss(const World& world, const Outcome& outcome, const Wishes& wishes) {
+  const Proposal& proposal = outcome.proposal;
+  if (!proposal.changes() || wishes.names_state) return "";
+  if (!wishes.has_chosen() && HasText(proposal.losses, " given up."))
+    return "a copy, without a choice";
+  const std::vector<Writes> results = ListResults(world, outcome.decision);
+  if (results.empty()) return "all, because no leader can be elected";
+  for (const Writes& result : results) {
+    const Ids kept = AcknowledgedIn(result);
+    const auto is_silent = [&](const Writes& writes, const std::string& name) {
+      return !std::ranges::includes(kept, AcknowledgedIn(writes)) && !NamesInLoss(proposal, name);
+    };
+    for (std::size_t i = 0; i < world.members.size(); ++i) {
+      if (is_silent(ReadableOn(world.members[i]), NameAt(i))) return NameAt(i);
+    }
+    for (std::size_t i = 0; i < world.states.size(); ++i) {
+      if (is_silent(world.states[i].writes, NameOfState(world, i))) return NameOfState(world, i);
+    }
+  }
+  return "";
+}
+
+// Makes one copy, or one fact of a copy, unreadable. Returns how the plan would name this copy; a
+// missing fact can also leave the other side of a comparison unknown, which has the name "".
+std::string Obscure(std::uint32_t number, Situation& situation) {
+  const std::size_t kind = number % 5;
+  if (kind == 4 && !situation.states.empty()) {
+    situation.states.pop_back();
+    situation.empty_places.push_back({"far", "no answer"});
+    return "the destination far ";
+  }
+  MemberFacts& member = situation.members[number / 5 % situation.members.size()];
+  if (!member.machine) return "";
+  MemberData& data = member.machine->data;
+  if (kind == 2) data.history.samples = {};
+  if (kind == 3) data.history.cluster_id.reset();
+  if (kind >= 2 || situation.Works(member)) return "";
+  data = {.state = DataState::kUnknown, .fault = "unreadable"};
+  if (kind == 1) member.machine.reset();
+  return member.Label() + " ";
+}
+
+// Does what the refusal says. Returns false if it names no step.
+bool FollowAdvice(const std::string& refusal, World& world, Wishes& wishes) {
+  const auto has = [&](const std::string& words) {
+    return refusal.find(words) != std::string::npos;
+  };
+  const auto voters = std::ranges::count_if(
+      world.members, [](const ModelMember& each) { return !each.is_gone && !each.is_retired; });
+  for (std::size_t i = 0; i < world.members.size(); ++i) {
+    ModelMember& member = world.members[i];
+    if (has("--gone " + NameAt(i)) && voters > 1) return member.is_gone = true;
+    if (has("the state of " + NameAt(i) + " is unknown") ||
+        has("the data of " + NameAt(i) + " cannot be judged")) {
+      member.damage = Damage::kNone;
+      return true;
+    }
+    if (has("`--from-member " + NameAt(i) + "`") && wishes.from_member != NameAt(i)) {
+      wishes = {.from_member = NameAt(i)};
+      return true;
+    }
+  }
+  if (wishes.names_state) return false;
+  wishes = {.names_state = true};
+  return has("`--from ") || has("`--at-") || has("--from FILE");
+}
+
+// Returns a description if a missing fact has made the plan bolder without a word.
+std::string FindHiddenDoubt(std::uint32_t number, const World& world, const Proposal& before) {
+  Situation situation = Observe(world);
+  const std::string name = Obscure(number, situation);
+  const Proposal after = Recover(world, std::move(situation)).proposal;
+  const bool is_named = HasText(after.losses, "unknown whether " + name) ||
+                        HasText(after.obstacles, name + "cannot be judged") ||
+                        HasText(after.findings, name + "is not in the cluster");
+  if (!after.changes() || is_named) return "";
+  bool is_bolder = !before.changes() && !before.obstacles.empty();
+  for (std::size_t i = 0; i < world.members.size(); ++i) {
+    is_bolder = is_bolder || (NamesInLoss(before, NameAt(i)) && !NamesInLoss(after, NameAt(i)));
+  }
+  return is_bolder ? "without the evidence:\n" + Join(Describe(after), "\n") : "";
+}
+
+// Follows the advice of each refusal. Returns the first property that does not hold.
+std::string Play(std::uint32_t number, std::set<Way>& ways) {
+  constexpr std::size_t kStepsMax = 8;
+  World world = WorldMaker(number).Make();
+  Wishes wishes;
+  for (std::size_t step = 0;; ++step) {
+    const Outcome outcome = Recover(world, Observe(world), wishes);
+    const Proposal& proposal = outcome.proposal;
+    ways.insert(outcome.decision.way);
+    std::string fault = FindSilentLoss(world, outcome, wishes);
+    if (!fault.empty())
+      return "writes of " + fault + " are lost silently\n" + Show(world, proposal);
+    if (step == 0) fault = FindHiddenDoubt(number, world, proposal);
+    if (!fault.empty()) return Show(world, proposal) + "\n" + fault;
+    if (proposal.obstacles.empty()) return "";
+    if (step == kStepsMax || !FollowAdvice(proposal.obstacles.front(), world, wishes)) {
+      return "the refusal leads nowhere\n" + Show(world, proposal);
+    }
+  }
+}
+
+TEST(Model, NoWriteIsLostSilentlyMissingEvidenceIsNamedAndEveryRefusalLeadsOn) {
+  constexpr int kFaultsShown = 5;
+  std::set<Way> ways;
+  int faults = 0;
+  for (std::uint32_t number = 0; number < kWorlds && faults < kFaultsShown; ++number) {
+    const std::string fault = Play(number, ways);
+    if (fault.empty()) continue;
+    ++faults;
+    ADD_FAILURE() << "world " << number << ": " << fault;
+  }
+  EXPECT_EQ(ways.size(), 5U);
+}
+
+}  // namespace
+}  // namespace warden::recover
