@@ -33,7 +33,7 @@ from lab.waiting import wait_until
 PKI = "/etc/etcd/pki"
 HOSTS = {f"etcd-{number}": f"10.0.0.1{number}" for number in (1, 2, 3)}
 PAGES = ("getting-started", "commands", "backups", "point-in-time-recovery", "deleted-keys",
-         "repairing-members", "restore", "monitoring", "../README")  # fmt: skip
+         "repairing-members", "restore-by-hand", "monitoring", "../README")  # fmt: skip
 KEYS = ("/shop/cart", "/shop/prices")
 OLD = OldCluster(
     debian.ETCD_VERSION,

@@ -28,9 +28,6 @@ DATA = debian.ETCD_DATA
 FAR = "/mnt/far"
 MEMBERS = tuple((f"m{n}", f"http://{NETWORK}.{n}:2380") for n in (1, 2, 3))
 OLD = OldCluster(debian.ETCD_VERSION, MEMBERS, f"http://{NETWORK}.4:2380")
-# With their stale settings, erased members begin a cluster without m3, and `recover` then does not
-# visit its machine: see endpoints-are-not-visited in tests/lab/known_faults.toml.
-NAME_M3 = f"--host=m3={NETWORK}.3"
 ERASE = f"rm -r {DATA}/member"
 DAMAGE_LOG = (
     f"printf damage | dd of=$(ls {DATA}/member/wal/*.wal | head -n1) bs=1 seek=700 conv=notrunc"
@@ -150,7 +147,7 @@ class Recover(unittest.TestCase):
         self.recover("wrong-deletion", "restore", f"--at-time={before}")
 
         self.strike(ERASE, ERASE, "true")
-        self.recover("two-lost", "rebuild", NAME_M3)
+        self.recover("two-lost", "rebuild")
 
         self.write(first, "in-the-log")
         self.strike("true", DAMAGE_LOG, DAMAGE_LOG)
@@ -158,7 +155,7 @@ class Recover(unittest.TestCase):
 
         self.await_archive()
         self.strike(ERASE, ERASE, ERASE)
-        self.recover("all-lost", "restore", NAME_M3)
+        self.recover("all-lost", "restore")
 
         # The operator has kept the configuration and the destination.
         self.await_archive("archive_copy")
@@ -170,9 +167,7 @@ class Recover(unittest.TestCase):
         self.copy_program(second)
         self.machines.remove(first)
         self.strike(ERASE, ERASE)
-        # m2 has begun an empty cluster with its stale settings, so `recover` asks for the state.
-        gone = ("--gone=m1", "--gone=retired")
-        self.recover("backups-lost", "restore", *gone, NAME_M3, "--from=latest")
+        self.recover("backups-lost", "restore", "--gone=m1")
 
 
 if __name__ == "__main__":

@@ -138,5 +138,6 @@ def boot(name: str, host_number: int, disk: Path | None = None) -> Machine:
         ip link set eth0 up
         {OWN_FILES}""")
     _write_accounts(machine)
-    install_program(machine, "systemctl")
+    for name in ("systemctl", "journalctl"):
+        install_program(machine, name)
     return machine

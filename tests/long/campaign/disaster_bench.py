@@ -95,7 +95,7 @@ def measure(plan: Measurement, world: World) -> dict[str, list[float]]:
     )  # fmt: skip
     ways = {
         "script": lambda: warden.machine.begin("sh", "-ec", script),
-        "recover": lambda: warden.terminal.begin("recover", "--yes", f"--ssh-config={ssh.CONFIG}"),
+        "recover": lambda: warden.terminal.begin("recover", "--yes"),
     }
     times: dict[str, list[float]] = {name: [] for name in (*ways, "copies")}
     for _ in range(plan.rounds):

@@ -29,8 +29,8 @@ def _check_data(play: "Play", way: str) -> bool:
         judge("gentlest-way", None if way in ("none", "start") else f"{way} instead of a start")
     judge("least-loss", None if kept >= play.floor else f"{kept} is before {play.floor}")
     # A watch continues after the last revision that it has seen, so it misses the next writes.
-    is_silent = revision < play.newest and "watch" not in play.said
-    judge("watchers", "the revision goes back without a word about watches" if is_silent else None)
+    is_back = revision < play.newest
+    judge("watchers", f"the revision has gone back to {revision}" if is_back else None)
     for member in play.gone:
         member.is_damaged = True
     listed = left[0].connect().call("cluster/member/list")["members"]
@@ -119,7 +119,7 @@ def _check_other_commands(play: "Play") -> None:
     judge, warden, (first, second, _) = play.judge, play.warden, play.cluster.members
 
     def begin(*words: str) -> Job:
-        return warden.terminal.begin(*words, "--yes", *play.ssh_flags)
+        return warden.terminal.begin(*words, "--yes")
 
     def expect(has_key: bool, *words: str) -> None:
         result = begin(*words).finish()

@@ -2,11 +2,11 @@
 
 import json
 import re
+import shlex
 import time
 from typing import TYPE_CHECKING, Any
 
-from lab import credentials, sandbox, ssh
-from lab.aging import RETIRED
+from lab import credentials, sandbox
 from lab.cluster import Member
 from lab.disk import make_private
 from lab.faults.damage import DAMAGES
@@ -45,12 +45,10 @@ class Play:
         self.cuts: dict[Member, str] = {}
         self.gone: list[Member] = []
         self.flags = ["--yes", "-w=json", "--timeout=60s"]
-        self.ssh_flags: list[str] = []
         self.state_flags: list[str] = []  # the state that the operator has named
         self.floor = 0  # the lowest revision that a recovery may keep
         self.deleted = 0  # the revision of the wrong deletion
         self.kept = 0  # the revision that the last plan has promised
-        self.said = ""
         for member in self.cluster.members if disaster.is_installed else ():
             Terminal(member.machine)
         world.start(is_monitored=False)
@@ -81,16 +79,10 @@ class Play:
         self.await_archive()
 
     def rehearse(self) -> None:
-        """If the operator's own ssh reaches a machine, `sudo etcd-warden recover` must, too."""
-        machine = self.warden.machine
-        others = [each for each in self.cluster.members if each.machine is not machine]
-        if not others:
-            return
-        machine.must(*AS_OPERATOR, "ssh", others[0].machine.address, "true")
+        """On a healthy cluster, `sudo etcd-warden recover` must find every way ready."""
         preview = self.warden.run("recover", "--dry-run")
-        refused = re.search(r".*(Host key verif|Permission denied \().*", preview.out + preview.err)
-        if not self.judge("operator-ssh", refused and f"`recover` says: {refused[0]}"):
-            self.ssh_flags = [f"--ssh-config={ssh.CONFIG}"]
+        is_ready = preview.code == 0 and preview.out.count("READY") == len(self.damages)
+        self.judge("rehearsal", None if is_ready else f"{preview}: {preview.out}")
 
     def strike(self) -> None:
         """Stops what the disaster stops, and finds the lowest revision that a recovery may keep."""
@@ -137,7 +129,7 @@ class Play:
     def words(self, *more: str) -> list[str]:
         gone = [f"--gone={each.name}" for each in self.gone]
         identity = f"--identity={credentials.AGE_IDENTITY}"
-        return ["recover", identity, *self.flags, *self.ssh_flags, *self.state_flags, *gone, *more]
+        return ["recover", identity, *self.flags, *self.state_flags, *gone, *more]
 
     def type(self, *more: str) -> Result:
         """Types the preview, and then the command."""
@@ -172,10 +164,9 @@ class Play:
 
     def note_plan(self, result: Result) -> Result:
         self.world.report.note(f"recover ends with {result}")
-        promised = re.findall(r"(?:keeps|goes back to|it has) revision (\d+)", result.err)
+        promised = re.findall(r"(?:keeps|goes back to) revision (\d+)", result.err)
         if promised and "Stop the old cluster" in result.err:
             self.kept = int(promised[-1])
-        self.said += result.err
         return result
 
     def cure(self, result: Result) -> bool:
@@ -187,14 +178,7 @@ class Play:
             for member, damage in self.damages.items()
             if damage in CAUSES and re.search(CAUSES[damage].format(member.name), said)
         ]
-        if not named and self.name_machine(said):
-            return True
-        # After an image or an empty start, the program may ask which history is the right one.
-        is_in_doubt = {*STARTED_AGAIN, "cloned"} & set(self.damages.values())
-        if not named and is_in_doubt and "--from" in said and not self.state_flags:
-            whole = [k.name for k, damage in self.damages.items() if damage in ("none", "stopped")]
-            self.state_flags = [f"--from-member={whole[0]}" if whole else "--from=latest"]
-            self.floor = 0  # the choice is the operator's
+        if not named and self.choose_state(said):
             return True
         # A cut or a lost machine also keeps a replacement from being safe.
         if not self.judge("true-cause", None if named else f"{result}: {said}"):
@@ -213,19 +197,17 @@ class Play:
                 member.machine.set_online(True)
         return True
 
-    def name_machine(self, said: str) -> bool:
-        """Answers a refusal that asks for a machine. Returns whether it does."""
-        answers = {
-            f"--host {m.name}=": f"--host={m.name}={m.machine.address}" for m in self.damages
-        }
-        answers[f"--gone {RETIRED}"] = f"--gone={RETIRED}"  # stale settings still name it
-        for question, flag in answers.items():
-            if question in said and flag not in self.flags:
-                self.flags.append(flag)
-                if RETIRED not in flag:
-                    self.judge("true-cause", f"it asks for a configured endpoint: {said}")
-                return True
-        return False
+    def choose_state(self, said: str) -> bool:
+        """Answers a refusal that offers states, if the damage gives a reason to ask."""
+        wrong = {f"--from-member {k.name}" for k, v in self.damages.items() if v in STARTED_AGAIN}
+        offered = re.findall(r"`(--(?:from|at-)[^`]*)`", said)
+        right = [flags for flags in offered if flags not in wrong]
+        # A log without its database can have writes that no other copy has.
+        has_reason = wrong or "database-damaged" in self.damages.values()
+        if not right or not has_reason or self.state_flags:
+            return False
+        self.state_flags = shlex.split(right[0])
+        return True
 
     def recover(self) -> Result | None:
         """Returns the result of the run that has succeeded."""

@@ -3,7 +3,7 @@
 import unittest
 from dataclasses import dataclass, replace
 
-from lab import known, runner, ssh
+from lab import known, runner
 from lab.cluster import Member
 from lab.gateway import encode
 from lab.installation import Installation
@@ -49,8 +49,7 @@ class FailingUndo(Scenario):
             report.judge("no-harm", None if found == [keys] * len(members) else f"{found}")
 
         def recover(*flags: str) -> Result:
-            access = f"--ssh-config={ssh.CONFIG}"
-            return warden.run("recover", "--yes", "--timeout=60s", access, *flags)
+            return warden.run("recover", "--yes", "--timeout=60s", *flags)
 
         warden.set_up()
         put(members[0], BEFORE)
