@@ -55,6 +55,7 @@ class Witness:
         self.leases: dict[int, int] = {}  # the granted seconds by id
         self.attempts: dict[Member, list[Attempt]] = {member: [] for member in cluster.members}
         self._gateways = {member: member.connect() for member in cluster.members}
+        self._sent: list[Sequence[Change]] = []  # the transactions, also those without an answer
         self._turns = {each: threading.Lock() for each in [*cluster.members, None]}
         self._log = (LOGS / "witness.log").open("a", buffering=1)
 
@@ -84,6 +85,7 @@ class Witness:
         if len(changes) == 1 and isinstance(changes[0], Put):
             answer = gateway.call("kv/put", timeout, **operations[0]["request_put"])
         else:
+            self._sent.append(changes)
             answer = gateway.call("kv/txn", timeout, success=operations)
             results = [each.get("response_delete_range") for each in answer["responses"]]
             if all(each is not None and "deleted" not in each for each in results):
@@ -160,6 +162,13 @@ class Witness:
             with suppress(EtcdError):
                 self._fill_gaps(revision)
         return history.state(revision)
+
+    def fill_gaps_from_keys(self, present: State, until: int) -> None:
+        """Takes the unacknowledged revisions from the keys of a cluster that has no history."""
+        for gap in self.history.gaps(until):
+            puts = [Put(k, v.value, v.lease) for k, v in present.items() if v.mod_revision == gap]
+            sent = [list(each) for each in self._sent if puts and set(puts) <= set(each)]
+            self.history.changes[gap] = sent[-1] if sent else list(puts)
 
     def connect(self) -> Gateway:
         """Connects to the undamaged member that acknowledged a write most recently."""

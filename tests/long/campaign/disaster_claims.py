@@ -40,13 +40,12 @@ def _check_data(play: "Play", way: str) -> bool:
     judge("members", None)
     try:
         expected = play.witness.state(play.witness.history, kept)
-    except UnknownStateError as reason:
-        play.world.report.skip("restored-keys", reason)
-        expected = None
+    except UnknownStateError:  # the restore has compacted the revisions that the witness lacks
+        play.witness.fill_gaps_from_keys(left[0].connect().state(0), kept)
+        expected = play.witness.history.state(kept)
     for member in left:
         _await_revision(member)
-        if expected is not None:
-            judge("restored-keys", describe_restored(member.connect(), expected, kept))
+        judge("restored-keys", describe_restored(member.connect(), expected, kept))
     for member in left:
         member.connect().call("kv/put", START_LIMIT, key="YQ==", value="YQ==")
         _check_machine(play, member)
