@@ -162,8 +162,9 @@ std::string DescribeKeptState(const Situation& situation, const Decision& decisi
   std::string text = (decision.way == Way::kRebuild ? "The cluster keeps revision "
                                                     : "The cluster goes back to revision ") +
                      std::to_string(plan.RestoredFacts().revision);
-  // The time of a snapshot is not that of an earlier revision in it.
-  if (kept.changed && !plan.moment)
+  // The time of a snapshot is not that of an earlier revision in it, and the files of a member
+  // also change without a write.
+  if (kept.state && kept.changed && !plan.moment)
     text += " of " + Absolute(*kept.changed) + " UTC, " + situation.Ago(*kept.changed);
   const bool works = std::ranges::any_of(
       situation.members, [&](const MemberFacts& each) { return situation.Works(each); });
