@@ -5,7 +5,7 @@
 namespace warden::mvcc {
 namespace {
 
-// What the records say that both copies have.
+// The evidence of the records that both copies have.
 struct Overlap {
   std::optional<std::int64_t> first_difference;
   std::optional<std::int64_t> last_agreement;  // before the first difference

@@ -28,7 +28,7 @@ Answer ContainsLog(const HistorySummary& whole, const HistorySummary& part);
 // `whole` has committed others in their place. That proof fails if `whole` was set back.
 bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part);
 
-// Says how `one` stands to `other`.
+// Returns the relation of `one` to `other`.
 Relation Compare(const HistorySummary& one, const HistorySummary& other);
 
 // The number of revisions and pending writes of `part` that `whole` certainly lacks. The revisions

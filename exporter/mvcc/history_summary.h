@@ -1,4 +1,4 @@
-// What a copy of a cluster's data tells about its history. The copy can be the database and the log
+// The facts about the history in a copy of a cluster's data. The copy can be the database and the log
 // of a member, a running member, a backup or the archive. compare.h relates two summaries.
 //
 // A summary is small enough to travel between machines, because it has digests only at the

@@ -12,7 +12,7 @@
 namespace warden::recover {
 namespace {
 
-// Of authpb.User.
+// The field numbers of authpb.User.
 struct EtcdUser {
   std::string password_hash;
   bool is_root = false;

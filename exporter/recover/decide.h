@@ -1,8 +1,9 @@
 // Chooses the gentlest way that recovers a cluster, and says why. Pure.
 //
-// One rule decides: the cluster goes on with data that contains every other copy. Members that work
-// or can start come first, and then a rebuild or a restore. If members have writes and lack those
-// of another copy, they were set back by accident or on purpose, and the operator must choose.
+// One rule decides: the cluster continues with data that contains every other copy. Members that
+// work or can start come first, and then a rebuild or a restore. If members have writes and lack
+// those of another copy, they were set back by accident or on purpose, and the operator must
+// choose.
 #pragma once
 
 #include <cstddef>

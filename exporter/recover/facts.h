@@ -81,7 +81,7 @@ struct Identity {
   void ListFields(RecordFields& fields);
 };
 
-// What would keep each way from working on a machine, with the remedies.
+// The faults that would keep each way from working on a machine, with the remedies.
 struct Readiness {
   std::vector<std::string> start;
   std::vector<std::string> replace;
@@ -91,7 +91,7 @@ struct Readiness {
   void ListFields(RecordFields& fields);
 };
 
-// What has become of an etcd that was started.
+// The state of an etcd that was started.
 struct StartResult {
   bool has_ended = false;
   std::optional<machine::EtcdEnd> end = {};

@@ -1,7 +1,7 @@
 // The last check before a plan is shown: each copy of the data is contained in the result, or the
 // plan names it. Pure.
 //
-// The guard takes from the decision only the data with which the cluster goes on, and shares no
+// The guard takes from the decision only the data with which the cluster continues, and shares no
 // reasoning with it. So a wrong decision ends in a refusal or a line LOSS, and not in a silent
 // loss.
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace warden::recover {
 
-// The data with which the cluster goes on.
+// The data with which the cluster continues.
 struct KeptData {
   enum class Kind : std::uint8_t {
     kSnapshot,  // there is one holder

@@ -27,7 +27,7 @@ class MemberDataReader {
   void Verify(const std::string& version);
   // The files of a member that works change all the time, so they are not verified.
   void AcceptAsWorking(std::int64_t revision);
-  // Adds the samples to the summary. What cannot be read stays out, and so stays unknown.
+  // Adds the samples to the summary. An unreadable sample is left out, and so is unknown.
   void Sample(const mvcc::SamplePoints& points, bool works);
 
   MemberData& data() { return data_; }

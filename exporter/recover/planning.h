@@ -23,7 +23,7 @@ class Planner {
   const std::optional<restore::Plan>& plan() const { return plan_; }
 
  private:
-  // Each returns whether the decision stands. Otherwise the situation has a new fact.
+  // Each returns whether the decision holds. Otherwise the situation has a new fact.
   Result<bool> TryRepair();
   Result<bool> TryRebuild();
   Result<bool> TryStoredState();

@@ -155,7 +155,7 @@ void AddRisks(const Situation& situation, const Decision& decision, const restor
   }
 }
 
-// The line that says with which state a rebuild or a restore goes on.
+// The line that says with which state a rebuild or a restore continues.
 std::string DescribeKeptState(const Situation& situation, const Decision& decision,
                               const restore::Plan& plan) {
   const Copy& kept = decision.kept.holders.front();

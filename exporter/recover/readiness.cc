@@ -31,10 +31,11 @@ bool IsClosedTo(const Files::Path& path, const FileOwner& user) {
 
 Status CheckIsManaged(const machine::InstalledEtcd& etcd) {
   if (!etcd.settings_files.empty()) return {};
-  return {Code::kFailedPrecondition,
-          "the command cannot stop and start " + etcd.source + ", because " +
-              (etcd.unknown.empty() ? "it is no service or static pod of its own" : etcd.unknown) +
-              "; follow the steps in `etcd-warden help restore-by-hand`"};
+  return {
+      Code::kFailedPrecondition,
+      "the command cannot stop and start " + etcd.source + ", because " +
+          (etcd.unknown.empty() ? "it does not have its own service or static pod" : etcd.unknown) +
+          "; follow the steps in `etcd-warden help restore-by-hand`"};
 }
 
 std::vector<std::string> FindFaultsOfStart(const machine::InstalledEtcd& etcd) {

@@ -18,7 +18,7 @@ class StoredStates {
 
   // Adds the states, the places without one, and the restores that the backup directory records.
   void List(Situation& situation);
-  // Adds the samples to the state. What cannot be read stays out, and so stays unknown.
+  // Adds the samples to the state. An unreadable sample is left out, and so is unknown.
   void Sample(const mvcc::SamplePoints& points, StoredState& state) const;
 
  private:

@@ -17,7 +17,7 @@
 
 namespace warden::restore {
 
-// The last three values are no stages of the list. They say how a restore has ended.
+// The last three values are not stages. They say how a restore has ended.
 enum class Stage : std::uint8_t {
   kPrepared,  // the old data and the node have not changed yet
   kStopping,

@@ -107,7 +107,7 @@ struct Plan {
   const MemberPlace* PlaceOf(std::string_view name) const;
   // "a=http://...,b=http://...", by name; what every member's etcd is given.
   std::string InitialCluster() const;
-  // Those of the snapshot, with the keys as they are at restored_revision().
+  // The facts of the snapshot, with the keys as they are at restored_revision().
   SnapshotFacts RestoredFacts() const;
   std::int64_t restored_revision() const { return moment ? moment->revision : snapshot.revision; }
   // Where the new cluster goes on.
