@@ -16,6 +16,10 @@ std::string ProcessName() {
   return HostName() + ":" + std::to_string(getpid());
 }
 
+int ParentProcessId() {
+  return ::getppid();
+}
+
 bool IsRoot() {
   return ::getuid() == 0;
 }

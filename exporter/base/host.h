@@ -11,6 +11,8 @@ std::string HostName();
 // "host:pid", for others that share something with this process.
 std::string ProcessName();
 
+int ParentProcessId();
+
 // Whether this process was started by root.
 bool IsRoot();
 

@@ -1,6 +1,8 @@
 #include "exporter/base/writable.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -16,6 +18,17 @@ Status CheckWritable(const std::filesystem::path& directory) {
   return {Code::kPermissionDenied, "cannot write into " + path.string() + ": " +
                                        std::generic_category().message(error) +
                                        "; choose another directory"};
+}
+
+bool IsOnReadOnlyDisk(const std::filesystem::path& path) {
+  struct statvfs disk {};
+  return ::statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_RDONLY) != 0;
+}
+
+bool IsClosedTo(const std::filesystem::path& path, std::uint32_t user) {
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 && user != 0 && file.st_uid != user &&
+         (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
 }  // namespace warden

@@ -1,5 +1,5 @@
-// The facts about the history in a copy of a cluster's data. The copy can be the database and the log
-// of a member, a running member, a backup or the archive. compare.h relates two summaries.
+// The facts about the history in a copy of a cluster's data: the database and the log of a member,
+// a running member, a backup or the archive. compare.h relates two summaries.
 //
 // A summary is small enough to travel between machines, because it has digests only at the
 // places where other copies end. The caller collects them in rounds: see FindSamplePoints.

@@ -1,12 +1,10 @@
 #include "exporter/recover/readiness.h"
 
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-
 #include <filesystem>
 
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
+#include "exporter/base/writable.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/recover/look.h"
 
@@ -15,16 +13,8 @@ namespace {
 
 // Empty if the disk of the directory can be written, or if that is unknown.
 std::string DescribeReadOnly(const Files::Path& directory) {
-  struct statvfs disk {};
-  if (::statvfs(directory.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return "";
+  if (!IsOnReadOnlyDisk(directory)) return "";
   return "the disk of " + directory.string() + " is read-only; check it, and mount it for writing";
-}
-
-// The user can have further groups, so a file that its group may write passes.
-bool IsClosedTo(const Files::Path& path, const FileOwner& user) {
-  struct stat file {};
-  return ::stat(path.c_str(), &file) == 0 && user.user != 0 && file.st_uid != user.user &&
-         (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
 }  // namespace
@@ -50,7 +40,7 @@ std::vector<std::string> FindFaultsOfStart(const machine::InstalledEtcd& etcd) {
     if (datadir::IsWalFile(entry.path().string())) written.push_back(entry.path());
   }
   for (const Files::Path& path : written) {
-    if (!etcd.owner || !IsClosedTo(path, *etcd.owner)) continue;
+    if (!etcd.owner || !IsClosedTo(path, etcd.owner->user)) continue;
     const Files::Path& top = datadir::IsWithin(path, etcd.data_dir) ? etcd.data_dir : log;
     return {"etcd cannot write " + path.string() + "; run `chown -R " +
             std::to_string(etcd.owner->user) + ":" + std::to_string(etcd.owner->group) + " " +

@@ -1,13 +1,12 @@
 #include "exporter/remote/operator_account.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <fstream>
 #include <string_view>
 
 #include "exporter/base/environment.h"
+#include "exporter/base/host.h"
 
 namespace warden::remote {
 namespace {
@@ -18,7 +17,7 @@ constexpr std::array<std::string_view, 4> kVariables = {
 
 // sudo gives this program another environment, but has that of the operator itself.
 void AddVariablesOfSudo(std::vector<std::string>& command) {
-  std::ifstream environment("/proc/" + std::to_string(::getppid()) + "/environ");
+  std::ifstream environment("/proc/" + std::to_string(ParentProcessId()) + "/environ");
   for (std::string entry; std::getline(environment, entry, '\0');) {
     const auto has_name = [&](std::string_view name) { return entry.starts_with(name); };
     if (std::ranges::any_of(kVariables, has_name)) command.push_back(entry);
@@ -35,7 +34,7 @@ std::optional<OperatorAccount> FindOperatorAccount() {
   const std::string user = GetVariable("SUDO_UID");
   const std::string group = GetVariable("SUDO_GID");
   const bool is_under_sudo =
-      ::getuid() == 0 && IsAccountNumber(user) && IsAccountNumber(group) && user != "0";
+      IsRoot() && IsAccountNumber(user) && IsAccountNumber(group) && user != "0";
   if (!is_under_sudo || !FindProgram("setpriv")) return std::nullopt;
   OperatorAccount account{
       .name = GetVariable("SUDO_USER"),

@@ -214,7 +214,7 @@ warden_test(upkeep_test
   DEPENDS warden_upkeep warden_test_databases)
 
 warden_test(recover_test
-  SOURCES recover/compare_test.cc recover/decide_test.cc recover/model_test.cc
+  SOURCES recover/compare_test.cc recover/decide_test.cc recover/model_test.cc recover/world.cc
   DEPENDS warden_recover)
 
 warden_test(health_test

@@ -1,0 +1,127 @@
+#include "tests/unit/recover/world.h"
+
+namespace warden::recover {
+namespace {
+
+Member MemberAt(const World& world, std::size_t index) {
+  const std::string name = NameAt(index);
+  return {index + 1, name, {"http://" + name}, {}, world.members[index].is_learner};
+}
+
+Members ListOfWorld(const World& world, std::optional<std::size_t> own = {}) {
+  Members list;
+  for (std::size_t i = 0; i < world.members.size(); ++i) {
+    if (!world.members[i].is_retired || own == i) list.push_back(MemberAt(world, i));
+  }
+  return list;
+}
+
+// The log begins with an entry that is no write, so write n has the index and the revision n + 1.
+mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id,
+                                      bool is_compacted) {
+  const auto revision = static_cast<std::int64_t>(writes.size() + 1);
+  mvcc::HistorySummary history{.cluster_id = cluster_id,
+                               .revision = revision,
+                               .compacted = is_compacted ? revision : 0,
+                               .applied_index = writes.size() + 1};
+  for (std::size_t i = is_compacted && writes.size() > 2 ? writes.size() - 2 : 0; i < writes.size();
+       ++i) {
+    history.samples.records.push_back({{static_cast<std::int64_t>(i + 2), 0}, writes[i].id});
+  }
+  return history;
+}
+
+void AddLog(const ModelMember& member, mvcc::HistorySummary& history) {
+  const std::size_t size = member.log.size();
+  history.log = {.last_term = member.log.empty() ? 1 : member.log.back().term,
+                 .last_index = size + 1,
+                 .all = {size + 1, static_cast<std::int64_t>(member.unapplied)},
+                 .confirmed = {size + 1 - member.unconfirmed,
+                               static_cast<std::int64_t>(member.unapplied - member.unconfirmed)}};
+  history.samples.entries = {{1, 1, 0}};
+  for (std::size_t i = 0; i < size; ++i)
+    history.samples.entries.push_back({i + 2, member.log[i].term, member.log[i].id});
+}
+
+MemberData DataOf(const World& world, std::size_t index) {
+  const ModelMember& member = world.members[index];
+  if (member.damage == Damage::kErased) return {.state = DataState::kLost, .fault = "missing"};
+  if (member.damage == Damage::kUnreadable)
+    return {.state = DataState::kUnknown, .fault = "unreadable"};
+  MemberData data{.state = member.damage == Damage::kNone ? DataState::kWhole : DataState::kDamaged,
+                  .fault = "damaged",
+                  .member_id = member.clone_of.value_or(index) + 1,
+                  .age = Seconds(60),
+                  .members = ListOfWorld(world, index),
+                  .history = SummaryOf(First(member.log, member.applied()), member.cluster_id,
+                                       member.is_compacted)};
+  data.history.member_ids = IdsOf(data.members);
+  if (member.damage == Damage::kDatabaseDamaged) {
+    data.members.clear();
+    data.history = {.cluster_id = member.cluster_id};
+  }
+  if (member.damage == Damage::kLogLost) {
+    data.member_id.reset();
+    data.history.cluster_id.reset();
+  } else {
+    AddLog(member, data.history);
+  }
+  return data;
+}
+
+}  // namespace
+
+Situation Observe(const World& world) {
+  Situation situation{.now = kNow};
+  for (std::size_t i = 0; i < world.members.size(); ++i) {
+    const ModelMember& member = world.members[i];
+    MemberFacts& facts = situation.members.emplace_back(MemberFacts{
+        .member = MemberAt(world, i), .is_configured = true, .is_gone = member.is_gone});
+    if (member.damage == Damage::kOffline || member.is_gone) {
+      facts.failure = "no route";
+      continue;
+    }
+    facts.machine = {.member = facts.member, .is_running = member.works, .data = DataOf(world, i)};
+    if (!member.works) continue;
+    facts.view.cluster_id = member.cluster_id;
+    for (const Member& each : ListOfWorld(world)) {
+      const bool is_own = each.name == facts.member.name;
+      facts.view.members.push_back({each, is_own, is_own, is_own ? std::ssize(member.log) + 1 : 0});
+    }
+  }
+  for (const ModelState& state : world.states) {
+    StoredState& stored = situation.states.emplace_back(
+        StoredState{.history = SummaryOf(state.writes, state.cluster_id, false),
+                    .time = kNow - Seconds(90),
+                    .backup_id = "B" + std::to_string(situation.states.size()),
+                    .has_archive = state.has_archive,
+                    .is_latest = situation.states.empty(),
+                    .members = ListOfWorld(world)});
+    stored.history.member_ids = IdsOf(stored.members);
+    if (!state.has_archive && !state.writes.empty()) {
+      stored.history.samples.entries = {{state.writes.size() + 1, state.writes.back().term}};
+    }
+  }
+  return situation;
+}
+
+Outcome Recover(const World& world, Situation situation, const Wishes& wishes) {
+  Decision decision = Decide(situation, wishes);
+  while (decision.way == Way::kRebuild && decision.uses_log) {
+    MemberFacts& source = situation.members[decision.source];
+    if (source.salvage.applied || !source.machine) break;
+    const ModelMember& member = world.members[decision.source];
+    mvcc::HistorySummary& applied = source.salvage.applied.emplace(source.machine->data.history);
+    applied.confirmed_revision = applied.WithoutUnconfirmed().reach();
+    applied.revision = applied.reach();
+    for (std::size_t i = member.applied(); i < member.log.size(); ++i) {
+      applied.samples.records.push_back({{static_cast<std::int64_t>(i + 2), 0}, member.log[i].id});
+    }
+    if (applied.log) applied.log->all.pending = applied.log->confirmed.pending = 0;
+    decision = Decide(situation, wishes);
+  }
+  Proposal proposal = Propose(situation, decision, wishes, std::nullopt);
+  return {std::move(decision), std::move(proposal)};
+}
+
+}  // namespace warden::recover
