@@ -27,8 +27,18 @@ Path ParentOf(const Path& path) {
 
 struct Place {
   bool is_there = false;
-  bool is_mount = false;
+  bool is_mount = false;  // or a symbolic link; neither can be renamed with its data
 };
+
+// The user who can replace the link must own its target, or the link could lead root anywhere.
+bool IsLinkToOwnDirectory(Files& files, const Path& path) {
+  const Result<DirectoryEntry> target = files.Stat(FollowLinks(files, path));
+  const Result<FileOwner> owner = files.Owner(path);
+  const Result<FileOwner> around = files.Owner(ParentOf(path));
+  return target.ok() && target->is_directory && owner.ok() && around.ok() &&
+         (around->user == 0 || around->user == owner->user);
+}
+
 Result<Place> LookFor(Files& files, const Path& path) {
   const Result<DirectoryEntry> found = files.Stat(path);
   if (!found.ok()) {
@@ -36,10 +46,12 @@ Result<Place> LookFor(Files& files, const Path& path) {
     return found.error();
   }
   if (!found->is_directory) {
-    return Status(
-        Code::kInvalidArgument,
-        path.string() +
-            " is not a directory; if it is a symbolic link, give the directory that it points to");
+    if (IsLinkToOwnDirectory(files, path)) return Place{.is_there = true, .is_mount = true};
+    return Status(Code::kInvalidArgument,
+                  path.string() +
+                      " is not a directory; if it is a symbolic link, its target must exist and "
+                      "belong to the owner of " +
+                      ParentOf(path).string());
   }
   WARDEN_ASSIGN_OR_RETURN(const bool is_mount, files.IsMountPoint(path));
   return Place{.is_there = true, .is_mount = is_mount};
