@@ -209,6 +209,24 @@ Status CheckIsNotOfTheSource(Files& files, const Plan& plan, const std::string& 
               "replace; give the new cluster another directory with --data-dir"};
 }
 
+// Refuses the directory that the etcd of another member of the plan reads.
+Status CheckIsNotOfOtherMember(const Plan& plan, const std::string& member, const Path& data_dir,
+                               const std::vector<InstalledEtcd>& installed) {
+  for (const InstalledEtcd& etcd : installed) {
+    if (etcd.is_hint || etcd.data_dir != data_dir || etcd.name == member ||
+        Advertises(etcd, PeerUrlsOf(plan, member)))
+      continue;
+    for (const datadir::NewMember& other : plan.cluster.members) {
+      if (!Advertises(etcd, other.peer_urls)) continue;
+      return {Code::kFailedPrecondition,
+              "data directory " + data_dir.string() + ": " + etcd.source +
+                  " uses it for the member " + other.name + ", and not for " + member +
+                  "; give --member " + other.name + ", or correct the settings of etcd first"};
+    }
+  }
+  return {};
+}
+
 // Says that the etcd of the member may not read the directory that the user has named.
 std::string DescribeOtherReader(const std::vector<InstalledEtcd>& readers, const Plan& plan,
                                 const std::string& member) {
@@ -240,6 +258,7 @@ Result<PlaceFound> FindPlace(Files& files, const Plan& plan, const std::string& 
   } else {
     WARDEN_RETURN_IF_ERROR(CheckNothingIsReadBelow(files, *planned, readers));
   }
+  WARDEN_RETURN_IF_ERROR(CheckIsNotOfOtherMember(plan, member, found.place.data_dir, installed));
   const auto reader = std::ranges::find(readers, found.place.data_dir, &InstalledEtcd::data_dir);
   if (reader != readers.end() && !found.place.wal_dir) found.place.wal_dir = reader->wal_dir;
   if (reader == readers.end()) found.doubt = DescribeOtherReader(readers, plan, member);

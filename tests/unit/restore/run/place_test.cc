@@ -84,6 +84,13 @@ TEST_F(PlaceTest, IsFoundAgainByTheJournal) {
   EXPECT_EQ(FindRestored(disk_, kUsual, {}), std::vector<Path>{kDebian});
 }
 
+TEST_F(PlaceTest, IsNotThatOfAnotherMemberOfThePlan) {
+  InstalledEtcd other = UnitAt(kUsual, "a");
+  other.peer_urls = {"http://a:2380"};
+  AddData(kUsual);
+  EXPECT_NE(Find({other}).find("uses it for the member a, and not for b"), std::string::npos);
+}
+
 TEST_F(PlaceTest, IsTheMembersOwnWhereAMachineHasSeveral) {
   const InstalledEtcd a = UnitAt("/srv/a", "a");
   const InstalledEtcd b = UnitAt("/srv/b", "b");
