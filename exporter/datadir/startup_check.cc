@@ -86,6 +86,13 @@ Result<LogState> ReadLog(Files& files, const Files::Path& directory) {
   return ReadParts(files, parts);
 }
 
+bool HasV2KeysInSnapFile(Files& files, const Files::Path& data_dir) {
+  const auto snaps = ListNumbered(files, data_dir / "member" / "snap", ".snap");
+  if (!snaps.ok() || snaps->empty()) return false;
+  const Result<std::string> bytes = files.ReadAll(snaps->back().path, kMemberFileBytesMax);
+  return bytes.ok() && bytes->find(R"("Path":"/1/)") != std::string::npos;
+}
+
 Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
   const Files::Path directory = member.wal_dir.value_or(member.data_dir / "member" / "wal");
   const auto parts = ListNumbered(files, directory, ".wal");

@@ -138,6 +138,18 @@ bool CanChangeKeys(std::string_view request) {
   return false;
 }
 
+// A request of the API v2 has a method and a path. The keys of clients are below /1.
+bool IsV2Write(std::string_view request) {
+  std::string_view method;
+  mvcc::WireReader fields(request);
+  while (fields.Next() && fields.number() <= 3) {
+    if (fields.number() == 2) method = fields.bytes();
+    if (fields.number() == 3)
+      return (method == "PUT" || method == "POST") && fields.bytes().starts_with("/1/");
+  }
+  return false;
+}
+
 void AddEntry(std::string_view bytes, LogState& log) {
   LogEntry entry;
   bool is_request = true;
@@ -151,6 +163,7 @@ void AddEntry(std::string_view bytes, LogState& log) {
   }
   entry.crc = Crc32c().Add(data).value();
   entry.is_write = is_request && CanChangeKeys(data);
+  log.has_v2_writes = log.has_v2_writes || (is_request && IsV2Write(data));
   while (!log.entries.empty() && log.entries.back().index >= entry.index) log.entries.pop_back();
   log.entries.push_back(entry);
   log.last_entry = entry.index;

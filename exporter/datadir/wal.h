@@ -72,6 +72,7 @@ struct LogState {
   std::size_t end = 0;                   // of the whole records in the last file
   std::vector<std::uint64_t> snapshots;  // their raft indexes
   std::vector<LogEntry> entries;         // without those that a later leader has replaced
+  bool has_v2_writes = false;
 
   std::uint64_t last_index() const { return std::max(last_entry, commit); }
 };

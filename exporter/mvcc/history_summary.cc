@@ -66,6 +66,11 @@ void LogSummary::ListFields(RecordFields& fields) {
   fields("confirmed", confirmed);
 }
 
+void AuthSummary::ListFields(RecordFields& fields) {
+  fields("revision", revision);
+  fields("is_enabled", is_enabled);
+}
+
 void Samples::Add(const Samples& more) {
   records.insert(records.end(), more.records.begin(), more.records.end());
   std::ranges::stable_sort(records, {}, &RecordDigest::revision);
@@ -108,6 +113,8 @@ void HistorySummary::ListFields(RecordFields& fields) {
   fields("applied_index", applied_index);
   fields("log", log);
   fields("samples", samples);
+  fields("auth", auth);
+  fields("has_v2_keys", has_v2_keys);
 }
 
 Result<Samples> SampleRecords(const KeySpace& keys, const std::vector<std::int64_t>& revisions,
@@ -119,6 +126,17 @@ Result<Samples> SampleRecords(const KeySpace& keys, const std::vector<std::int64
     samples.Add({.records = {sample.begin(), sample.end()}, .entries = {}});
   }
   return samples;
+}
+
+Result<std::vector<RecordDigest>> DigestAllRecords(const KeySpace& keys,
+                                                   const std::stop_token& stop) {
+  std::vector<RecordDigest> records;
+  const auto add = [&](const Entry& entry) {
+    records.push_back(RecordDigest::Of(entry.record));
+    return true;
+  };
+  WARDEN_RETURN_IF_ERROR(keys.ForEach(add, stop));
+  return records;
 }
 
 }  // namespace warden::mvcc

@@ -5,6 +5,7 @@
 // places where other copies end. The caller collects them in rounds: see FindSamplePoints.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -58,6 +59,18 @@ struct RevisionJump {
   std::int64_t to = 0;
 };
 
+// The state of the users and roles, whose changes make no revision of the keys.
+struct AuthSummary {
+  std::uint64_t revision = 0;
+  bool is_enabled = false;  // switching it on does not raise the revision
+
+  static AuthSummary Of(const Contents& contents) {
+    return {contents.auth_revision, contents.auth_enabled};
+  }
+  auto operator<=>(const AuthSummary&) const = default;
+  void ListFields(RecordFields& fields);
+};
+
 struct Samples {
   std::vector<RecordDigest> records;  // ascending
   std::vector<EntryDigest> entries;
@@ -85,6 +98,8 @@ struct HistorySummary {
   std::optional<LogSummary> log = {};
   std::optional<RevisionJump> jump = {};  // from the record of the restore; it does not travel
   Samples samples = {};
+  std::optional<AuthSummary> auth = {};
+  bool has_v2_keys = false;  // its log or a .snap file has keys of the API v2
 
   std::int64_t pending() const { return log ? log->all.pending : 0; }
   // The highest revision that the copy can have with its log.
@@ -102,5 +117,9 @@ struct HistorySummary {
 // Reads the last records up to each of the revisions. Fails as KeySpace::ForEach.
 Result<Samples> SampleRecords(const KeySpace& keys, const std::vector<std::int64_t>& revisions,
                               const std::stop_token& stop);
+
+// Reads the digests of all records, ascending. Fails as KeySpace::ForEach.
+Result<std::vector<RecordDigest>> DigestAllRecords(const KeySpace& keys,
+                                                   const std::stop_token& stop);
 
 }  // namespace warden::mvcc

@@ -16,6 +16,7 @@
 #include "exporter/recover/readiness.h"
 #include "exporter/recover/salvage.h"
 #include "exporter/remote/link.h"
+#include "exporter/restore/run/preflight.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/member_change.h"
 #include "exporter/upkeep/replace_member.h"
@@ -264,6 +265,8 @@ class Agent {
   Readiness CheckAllWays(const Members& members) {
     Readiness readiness = inspector_->CheckRepair(members, credentials_);
     Status salvage = ClearWork();
+    if (salvage.ok())
+      salvage = restore::FindOldData(files_, {"", etcd_.data_dir, etcd_.wal_dir}).status();
     if (salvage.ok()) salvage = CheckSalvage(etcd_, Work(), timeout_, Preflight());
     if (!salvage.ok()) readiness.rebuild = {salvage.message()};
     return readiness;

@@ -98,7 +98,7 @@ class Assigner {
       return HasAny(gone.member.peer_urls, each.view.listening);
     };
     if (std::ranges::none_of(all_, hears)) return;
-    Refuse(gone.Label() + " is declared gone, but a server listens at " +
+    Refuse(gone.Label() + " would not be in the new cluster, but a server listens at " +
            Join(gone.member.peer_urls, ",") + "; stop this etcd, or switch its machine off");
   }
 

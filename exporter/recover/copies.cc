@@ -5,6 +5,7 @@
 
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
+#include "exporter/datadir/wal.h"
 
 namespace warden::recover {
 namespace {
@@ -74,6 +75,13 @@ const backup::RestoredCluster* FindRestore(const Situation& situation, const Cop
   return nullptr;
 }
 
+// A restore writes only entries of the first term, and a leader begins a later one.
+bool HasServed(const Copy& copy, const backup::RestoredCluster& made) {
+  if (copy.works || copy.state) return true;
+  if (copy.history.log) return copy.history.log->last_term > datadir::kFirstTerm;
+  return made.revision != 0 && copy.history.revision > made.revision;
+}
+
 }  // namespace
 
 std::string Copy::DescribeState(const Situation& situation) const {
@@ -109,6 +117,7 @@ bool IsSuccessor(const Situation& situation, const Copy& later, const Copy& earl
   const backup::RestoredCluster* made = FindRestore(situation, later);
   const std::optional<std::uint64_t>& old_id = earlier.history.cluster_id;
   if (made == nullptr || !old_id || *old_id == made->cluster_id) return false;
+  if (!HasServed(later, *made)) return false;
   const backup::RestoredCluster* made_earlier = FindRestore(situation, earlier);
   return situation.lineage.AreRelated(made->cluster_id, *old_id) &&
          (made_earlier == nullptr || made_earlier->at < made->at);

@@ -30,7 +30,8 @@ struct Copy {
 // the states of the backups.
 std::vector<Copy> ListCopies(const Situation& situation);
 
-// Whether a recorded restore has made the cluster of `later` in place of that of `earlier`.
+// Whether a recorded restore has made the cluster of `later` in place of that of `earlier`, and
+// the new cluster has had a quorum.
 bool IsSuccessor(const Situation& situation, const Copy& later, const Copy& earlier);
 
 // The flags with which `recover` restores this state, the most exact one first.

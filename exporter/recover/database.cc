@@ -77,7 +77,8 @@ Status Database::CheckLogin(const Credentials& credentials, const std::stop_toke
   const auto refuse = [](const std::string& cause) {
     return Status(Code::kUnauthenticated,
                   "the data has authentication on, and " + cause +
-                      "; give a user of this data with the role root, with --user NAME");
+                      "; give a user of this data with the role root in the configuration, or with "
+                      "--user NAME in place of --config.file");
   };
   if (credentials.user.empty()) return refuse("no user is given");
   const std::string name = ToSingleLine(credentials.user, 64);

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/recover/assignment.h"
 
@@ -204,6 +205,13 @@ class Decider {
           "take --all-members` and `snapshot diff`, then choose one with --from-member NAME");
     }
     PlanRepair(situation_, wishes_, group, decision_);
+    for (const std::size_t i : decision_.With({Condition::kOutside})) {
+      if (!all_[i].is_configured || !all_[i].machine || !situation_.Works(all_[i])) continue;
+      Refuse(all_[i].Label() +
+             " still accepts writes in another cluster; stop its etcd, or replace its data with "
+             "--host " +
+             ShellWord(all_[i].Label()) + "=SSH-TARGET");
+    }
     if (!group.works && decision_.way == Way::kNone) return;
     decision_.kept.kind = group.works ? KeptData::Kind::kWorking : KeptData::Kind::kElection;
     for (const Copy* holder : group.works ? group.voters : group.PossibleLeaders())

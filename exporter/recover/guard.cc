@@ -37,6 +37,7 @@ class Guard {
       if (answers[i] == mvcc::Answer::kNo) NameLost(copy);
       if (answers[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) NameUnconfirmed(copy);
     }
+    if (kept_.kind == KeptData::Kind::kSnapshot) NameDataWithoutRevisions();
     NameUnread();
     return std::move(losses_);
   }
@@ -88,12 +89,18 @@ class Guard {
   void NameUncompared(const Copy& copy) {
     std::int64_t reach = newest_.history.reach();
     if (mvcc::IsSameCluster(newest_.history, copy.history) == mvcc::Answer::kNo) reach = 0;
+    // A log without its database has no revision, but its entries show that it has gone further.
+    const bool may_be_newer =
+        copy.history.revision
+            ? copy.history.revision > reach
+            : !newest_.history.log &&
+                  copy.history.log.value().confirmed.last_index > newest_.history.applied_index;
     losses_.push_back({.copy = copy.name,
                        .text = "It is unknown whether " + copy.name +
                                " has writes that the cluster will lack, because its last writes "
                                "cannot be compared. This copy has " +
                                copy.DescribeState(situation_) + ".",
-                       .needs_choice = copy.history.revision > reach && !IsGivenUp(copy)});
+                       .needs_choice = may_be_newer && !IsGivenUp(copy)});
   }
 
   static std::int64_t CountUnconfirmed(const mvcc::HistorySummary& history) {
@@ -116,6 +123,31 @@ class Guard {
                                       Count(static_cast<std::uint64_t>(count), "write") +
                                       " in the log of " + copy.name +
                                       " that no quorum is known to have confirmed."});
+  }
+
+  // The comparison of histories sees only the keys of the API v3.
+  void NameDataWithoutRevisions() {
+    std::vector<std::string> with_v2;
+    std::vector<std::string> with_users;
+    for (const Copy& copy : copies_) {
+      if (IsGivenUp(copy)) continue;
+      if (copy.history.has_v2_keys) with_v2.push_back(copy.name);
+      const auto& kept = newest_.history.auth;
+      if (kept && copy.history.auth > kept) with_users.push_back(copy.name);
+    }
+    if (const std::string names = Join(with_v2, ", "); !names.empty()) {
+      losses_.push_back({names,
+                         "The keys of the API v2 on " + names +
+                             " are given up, because no snapshot has such keys. Only `etcd "
+                             "--force-new-cluster` keeps them.",
+                         true, true});
+    }
+    if (const std::string names = Join(with_users, ", "); !names.empty()) {
+      losses_.push_back({names,
+                         "The last changes of users, roles or authentication on " + names +
+                             " are given up, because they came after the snapshot.",
+                         true, true});
+    }
   }
 
   void NameUnread() {

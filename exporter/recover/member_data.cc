@@ -91,6 +91,7 @@ void MemberDataReader::ReadHead() {
   }
   logs.push_back(datadir::DatabaseIn(etcd_.data_dir));
   data_.age = AgeOfNewest(logs);
+  data_.history.has_v2_keys = datadir::HasV2KeysInSnapFile(tools_.files, etcd_.data_dir);
 }
 
 void MemberDataReader::Verify(const std::string& version) {
@@ -132,6 +133,7 @@ void MemberDataReader::SetContents(const mvcc::Contents& contents) {
   data_.history.member_ids = IdsOf(MembersOf(contents.members));
   data_.history.compacted = contents.compaction().revision;
   data_.history.applied_index = contents.consistent_index;
+  data_.history.auth = mvcc::AuthSummary::Of(contents);
 }
 
 void MemberDataReader::SetLog(datadir::LogState log) {
@@ -141,6 +143,7 @@ void MemberDataReader::SetLog(datadir::LogState log) {
                  .last_index = std::max(log.last_index(), applied),
                  .all = FindWrites(log.entries, applied, log.last_index()),
                  .confirmed = FindWrites(log.entries, applied, std::max(log.commit, applied))};
+  history.has_v2_keys = history.has_v2_keys || log.has_v2_writes;
   entries_ = std::move(log.entries);
 }
 

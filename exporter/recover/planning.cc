@@ -55,6 +55,7 @@ Planner::Planner(Fleet& fleet, const StoredStates& stored, const Options& option
                  const Tools& tools)
     : fleet_(fleet),
       situation_(fleet.situation()),
+      stored_(stored),
       options_(options),
       tools_(tools),
       sampler_(fleet, stored, tools.stop) {}
@@ -84,6 +85,11 @@ Result<bool> Planner::TryRepair() {
   return false;
 }
 
+Status Planner::CheckUsers(const Database& snapshot) {
+  decision_.kept.holders.front().history.auth = mvcc::AuthSummary::Of(snapshot.keys().contents());
+  return snapshot.CheckLogin(fleet_.credentials(), tools_.stop);
+}
+
 Status Planner::SalvageSource(const Files::Path& file) {
   MemberFacts& member = situation_.members[decision_.source];
   const Step step = decision_.uses_log ? Step::kSalvage : Step::kSalvageDatabase;
@@ -97,6 +103,20 @@ Status Planner::SalvageSource(const Files::Path& file) {
   applied.revision = revision;
   if (applied.log) applied.log->all.pending = applied.log->confirmed.pending = 0;
   return sampler_.Add(std::move(database), applied);
+}
+
+// A database has no checksums, and a rebuild would give a wrong value to all members.
+Result<std::string> Planner::FindWrongRecord(const Copy& source, const Database& snapshot) const {
+  WARDEN_ASSIGN_OR_RETURN(const auto records, mvcc::DigestAllRecords(snapshot.keys(), tools_.stop));
+  for (const StoredState& state : situation_.states) {
+    const bool is_same_history =
+        mvcc::IsSameCluster(source.history, state.history) == mvcc::Answer::kYes &&
+        mvcc::Contains(source.history, state.history) != mvcc::Answer::kNo;
+    if (!is_same_history || !state.failure.empty()) continue;
+    if (const auto revision = stored_.FindDifference(state, records))
+      return "its record of revision " + std::to_string(*revision) + " differs from the backups";
+  }
+  return std::string();
 }
 
 Result<bool> Planner::TryRebuild() {
@@ -132,7 +152,16 @@ Result<bool> Planner::TryRebuild() {
   plan.snapshot.members = source.members;
   // The data comes from the member itself, so it needs no proof of its origin.
   std::erase_if(plan.remarks, [](const Finding& each) { return each.subject == "origin"; });
-  WARDEN_RETURN_IF_ERROR(snapshot->CheckLogin(fleet_.credentials(), tools_.stop));
+  WARDEN_ASSIGN_OR_RETURN(const std::string wrong, FindWrongRecord(source, *snapshot));
+  if (!wrong.empty() && options_.from_member.empty()) {
+    attempts.database_failure =
+        source.name + ": " + wrong + "; to use it anyway, add `" + source.choice + "`";
+    return false;
+  }
+  if (!wrong.empty())
+    plan.remarks.push_back(
+        {.severity = Severity::kWarning, .subject = source.name, .found = wrong});
+  WARDEN_RETURN_IF_ERROR(CheckUsers(*snapshot));
   return true;
 }
 
@@ -155,7 +184,7 @@ Result<bool> Planner::TryStoredState() {
     if (restored.cluster_id != state.history.cluster_id.value_or(0)) continue;
     // The archive of a cluster that still has a leader can have grown since it was listed.
     if (restored.revision >= wanted_revision) {
-      WARDEN_RETURN_IF_ERROR(snapshot->CheckLogin(fleet_.credentials(), tools_.stop));
+      WARDEN_RETURN_IF_ERROR(CheckUsers(*snapshot));
       return true;
     }
     reached = std::max(reached, std::optional(restored.revision));
@@ -192,7 +221,8 @@ Status Planner::TryNamedState() {
   if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation_, plan));
   WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), tools_.stop));
   named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
-                  .revision = plan.RestoredFacts().revision};
+                  .revision = plan.RestoredFacts().revision,
+                  .auth = mvcc::AuthSummary::Of(snapshot.keys().contents())};
   if (plan.snapshot.cluster_id != 0) named_state_.cluster_id = plan.snapshot.cluster_id;
   WARDEN_RETURN_IF_ERROR(sampler_.Add(std::move(snapshot), named_state_));
   decision_.kept.holders = {

@@ -29,6 +29,10 @@ class Planner {
   Result<bool> TryStoredState();
   Status TryNamedState();
 
+  // Checks the login, and tells the guard the users of the snapshot.
+  Status CheckUsers(const Database& snapshot);
+  // Empty if each record that the local backups also have is the same there.
+  Result<std::string> FindWrongRecord(const Copy& source, const Database& snapshot) const;
   Status SalvageSource(const Files::Path& file);
   restore::PlanOptions MakePlanOptions() const;
   // Sets the plan, and returns its snapshot.
@@ -37,6 +41,7 @@ class Planner {
 
   Fleet& fleet_;
   Situation& situation_;
+  const StoredStates& stored_;
   const Options& options_;
   const Tools& tools_;
   Sampler sampler_;

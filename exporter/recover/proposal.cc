@@ -176,6 +176,7 @@ std::string DescribeKeptState(const Situation& situation, const Decision& decisi
 void ApplyGuard(const Situation& situation, const Decision& decision, const Wishes& wishes,
                 Proposal& proposal) {
   std::vector<std::string> newer;
+  bool goes_back = false;
   for (const Loss& loss : FindLosses(situation, decision.kept)) {
     const auto is_loss = [&](std::size_t i) {
       return situation.members[i].Label() == loss.copy && !situation.members[i].machine;
@@ -185,6 +186,12 @@ void ApplyGuard(const Situation& situation, const Decision& decision, const Wish
     (decision.way == Way::kNone && !loss.is_certain ? proposal.findings : proposal.losses)
         .push_back(loss.text);
     if (loss.needs_choice && !wishes.has_chosen()) newer.push_back(loss.copy);
+    goes_back = goes_back || loss.needs_choice;
+  }
+  if (goes_back && decision.to_restore.empty()) {
+    proposal.risks.emplace_back(
+        "revision: only a restore can raise it, so restart all clients that have seen the lost "
+        "writes, or their watches and caches miss changes");
   }
   if (newer.empty()) return;
   proposal.Refuse("the best plan gives up newer data of " + Join(newer, ", ") +

@@ -9,6 +9,8 @@
 #include "exporter/recover/repair.h"
 #include "exporter/recover/stages.h"
 #include "exporter/recover/survey.h"
+#include "exporter/restore/run/apart.h"
+#include "exporter/restore/run/preflight.h"
 
 namespace warden::recover {
 namespace {
@@ -45,6 +47,34 @@ std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan
              : "";
   return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
          situation.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
+}
+
+// The stages stop only the members of the plan, and swap no data while an old member listens.
+Status CheckNoOldMemberStays(const Situation& situation, const restore::Plan& plan) {
+  const Members planned = ParseMembers(plan.InitialCluster());
+  for (const Member& old : plan.snapshot.members) {
+    const auto hears = [&](const MemberFacts& each) {
+      return std::ranges::find_first_of(old.peer_urls, each.view.listening) != old.peer_urls.end();
+    };
+    if (FindIn(planned, old) != nullptr || std::ranges::none_of(situation.members, hears)) continue;
+    return {Code::kFailedPrecondition,
+            "a server listens at " + Join(old.peer_urls, ",") +
+                ", where the snapshot had a member that is not in the new cluster; stop it, or add "
+                "--ignore peers-down if it belongs to another cluster"};
+  }
+  return {};
+}
+
+// A member that has joined since the restore has no old data, and would keep the restored cluster.
+Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
+                         std::uint64_t cluster_id) {
+  Indexes later;
+  for (const Copy& copy : ListCopies(situation)) {
+    if (copy.member && copy.history.cluster_id == cluster_id &&
+        std::ranges::count(undone, copy.member) == 0)
+      later.push_back(*copy.member);
+  }
+  return later;
 }
 
 Status WithWaysOn(const Status& status) {
@@ -168,6 +198,8 @@ Status Recovery::ProposeContinuation() {
 
 Status Recovery::PreviewRestore() {
   const restore::Plan& plan = plan_.value();
+  if (!restore::StandsApart(plan) && std::ranges::count(options_.ignored, restore::kPeersDown) == 0)
+    WARDEN_RETURN_IF_ERROR(CheckNoOldMemberStays(fleet_->situation(), plan));
   participants_ = decision_.to_restore;
   journal_ = {.id = plan.id,
               .updated = journal_.updated + Milliseconds(1),
@@ -223,11 +255,28 @@ void Recovery::ProposeUndo() {
         "run `etcd-warden restore undo` on its machine");
   }
   if (const Status checked = CheckUndo(); !checked.ok()) return proposal_.Refuse(checked.message());
+  const Situation& situation = fleet_->situation();
+  const Indexes later = FindLaterMembers(situation, participants_, plan_.value().cluster.id);
+  const auto runs = [&](std::size_t i) {
+    const MemberFacts& member = situation.members[i];
+    return situation.Works(member) || (member.machine && member.machine->is_running);
+  };
+  if (std::ranges::any_of(later, runs)) {
+    return proposal_.Refuse(
+        "the restored cluster would continue on " + situation.LabelsOf(later) +
+        ", where no old data is known; stop etcd there, and run the command again");
+  }
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
   if (journal_.stage >= Stage::kStarting)
-    proposal_.losses = {DescribeUndoneWrites(fleet_->situation(), plan_.value())};
-  proposal_.risks = {"The members get the faults back that they had before the restore."};
+    proposal_.losses = {DescribeUndoneWrites(situation, plan_.value())};
+  proposal_.risks = {"The members get the faults back that they had before the restore.",
+                     "Locks and the keys of leaders come back as they were before the restore. If "
+                     "Patroni has failed over since, stop it on all nodes but the primary first, "
+                     "or the old primary leads again."};
+  if (!later.empty())
+    proposal_.risks.push_back("Keep etcd stopped on " + situation.LabelsOf(later) +
+                              ", which has the restored data.");
   proposal_.next_steps = {
       "The revision has gone back, so restart every client that keeps a watch or a cache: the API "
       "servers, controllers and kubelets of Kubernetes, Patroni, and programs that hold a lock."};
@@ -242,7 +291,10 @@ Status Recovery::Remaining() const {
 Status Recovery::CheckNothingHasChanged() {
   WARDEN_RETURN_IF_ERROR(recovery_point::ConfirmLeaders(plan_.value().kept_leaders,
                                                         etcd::OptionsOf(options_.cluster), tools_));
-  if (options_.wishes().has_chosen()) return {};
+  // Then the plan has said that each write until the stop is lost.
+  const bool has_worked = std::ranges::any_of(
+      participants_, [&](std::size_t i) { return fleet_->situation().Works(fleet_->member(i)); });
+  if (has_worked && options_.wishes().has_chosen()) return {};
   WARDEN_RETURN_IF_ERROR(
       Fleet::ForAll(participants_, [&](std::size_t i) { return Refresh(*fleet_, i); }));
   for (const std::size_t i : participants_) {

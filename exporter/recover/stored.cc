@@ -137,25 +137,66 @@ void StoredStates::List(Situation& situation) {
   }
 }
 
-void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) const {
-  const auto source = std::ranges::find_if(sources_, [&](const Source& each) {
+const StoredStates::Source& StoredStates::SourceOf(const StoredState& state) const {
+  return *std::ranges::find_if(sources_, [&](const Source& each) {
     return each.destination == state.destination && each.backup_id == state.backup_id;
   });
+}
+
+std::optional<std::int64_t> StoredStates::FindDifference(
+    const StoredState& state, const std::vector<mvcc::RecordDigest>& records) const {
+  const Source& source = SourceOf(state);
   const auto acting =
       recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
-  if (source == sources_.end() || !acting.ok()) return;
+  const auto base = Database::Open(tools_.files, source.file);
+  if (!acting.ok() || !base.ok()) return std::nullopt;
+  std::optional<std::int64_t> difference;
+  std::int64_t last = 0;
+  const auto compare = [&](const mvcc::Record& record) {
+    last = record.revision.main;
+    const auto same =
+        std::ranges::lower_bound(records, record.revision, {}, &mvcc::RecordDigest::revision);
+    if (same != records.end() && same->revision == record.revision &&
+        same->digest != mvcc::RecordDigest::Of(record).digest)
+      difference = last;
+    return !difference;
+  };
+  base->keys()
+      .ForEach([&](const mvcc::Entry& each) { return compare(each.record); }, tools_.stop)
+      .ok();
+  if (source.reader == nullptr) return difference;
+  for (const archive::History::Part& part : archive::History(*source.reader, source.era).Parts()) {
+    if (difference || part.last <= last || tools_.stop.stop_requested()) continue;
+    const Result<archive::Segment> segment = source.reader->Read(*part.file);
+    if (!segment.ok()) continue;
+    segment->ForEach([&](const archive::ArchivedRevision& each) {
+      const auto visit = [&](const archive::ArchivedRecord& one) {
+        compare(one.Parse(each.revision));
+      };
+      if (each.revision >= part.first) archive::ForEachRecord(each.content, visit).ok();
+      return each.revision < part.last;
+    });
+  }
+  return difference;
+}
+
+void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) const {
+  const Source& source = SourceOf(state);
+  const auto acting =
+      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
+  if (!acting.ok()) return;
   std::vector<std::int64_t> revisions = points.revisions;
   std::erase_if(revisions, [&](std::int64_t each) { return each > state.revision(); });
-  if (const auto base = Database::Open(tools_.files, source->file); base.ok()) {
+  if (const auto base = Database::Open(tools_.files, source.file); base.ok()) {
     const auto records = mvcc::SampleRecords(base->keys(), revisions, tools_.stop);
     if (records.ok()) state.history.samples.Add(*records);
+    state.history.auth = mvcc::AuthSummary::Of(base->keys().contents());
   }
-  if (source->reader == nullptr) return;
-  for (const archive::History::Part& part :
-       archive::History(*source->reader, source->era).Parts()) {
+  if (source.reader == nullptr) return;
+  for (const archive::History::Part& part : archive::History(*source.reader, source.era).Parts()) {
     for (const std::int64_t revision : revisions) {
       if (revision < part.first || revision > part.last) continue;
-      const Result<archive::Segment> segment = source->reader->Read(*part.file);
+      const Result<archive::Segment> segment = source.reader->Read(*part.file);
       if (segment.ok()) state.history.samples.Add(SampleSegment(*segment, part.first, revision));
     }
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,10 @@ class StoredStates {
   void List(Situation& situation);
   // Adds the samples to the state. An unreadable sample is left out, and so is unknown.
   void Sample(const mvcc::SamplePoints& points, StoredState& state) const;
+  // Returns a revision of which the state has another record than these. Compares only the
+  // files of the backup directory.
+  std::optional<std::int64_t> FindDifference(const StoredState& state,
+                                             const std::vector<mvcc::RecordDigest>& records) const;
 
  private:
   struct Place {
@@ -35,6 +40,7 @@ class StoredStates {
     Files::Path file;  // empty: only a destination has the backup
   };
 
+  const Source& SourceOf(const StoredState& state) const;
   Result<std::vector<StoredState>> ListPlace(const std::string& destination);
   std::vector<StoredState> ListHistories(const std::string& destination,
                                          const recovery_point::ArchivedStates& archive,

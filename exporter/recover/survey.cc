@@ -1,6 +1,7 @@
 #include "exporter/recover/survey.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "exporter/base/text.h"
@@ -48,7 +49,12 @@ class Surveyor {
       AddFirstMembers();
     }
     WARDEN_RETURN_IF_ERROR(OpenAll());
-    if (!options_.plan && options_.is_cluster_named) WARDEN_RETURN_IF_ERROR(VisitEndpoints());
+    if (options_.plan) {
+      AddUnplanned(*options_.plan);
+      WARDEN_RETURN_IF_ERROR(OpenAll());
+    } else if (options_.is_cluster_named) {
+      WARDEN_RETURN_IF_ERROR(VisitEndpoints());
+    }
     if (all_.empty()) {
       return {Code::kNotFound,
               "no member of the cluster is known; run the command on the machine of a member, or "
@@ -56,6 +62,7 @@ class Surveyor {
     }
     WARDEN_RETURN_IF_ERROR(CheckGone());
     ReadJournals();
+    if (!options_.plan && options_.is_cluster_named) ForgetForeignMachines();
     return only_.empty() ? AskAll() : Status();
   }
 
@@ -83,8 +90,16 @@ class Surveyor {
       all_.push_back(
           {.member = {.name = each.name, .peer_urls = each.peer_urls}, .is_named = true});
     }
+  }
+
+  // The cluster can have had other members at the time of the snapshot, and can have more today.
+  void AddUnplanned(const restore::Plan& plan) {
     const std::size_t planned = all_.size();
     if (!restore::StandsApart(plan)) Add(plan.snapshot.members);
+    for (const std::size_t i : fleet_.Reached()) {
+      const Members today = all_[i].machine.value().data.members;
+      if (FindIn(today, all_[i].member) != nullptr) Add(today);
+    }
     for (std::size_t i = planned; i < all_.size(); ++i) all_[i].is_gone = true;
   }
 
@@ -179,6 +194,38 @@ class Surveyor {
     });
     situation_.lineage = backup::Lineage(std::move(restores));
     DropPastStates(situation_, undone);
+  }
+
+  // The machine of a member that an old backup names can run another cluster today.
+  void ForgetForeignMachines() {
+    std::set<std::uint64_t> own_ids;
+    for (const StoredState& state : situation_.states)
+      own_ids.insert(state.history.cluster_id.value_or(0));
+    for (const MemberFacts& each : all_) {
+      if (each.machine && (each.is_configured || each.is_named))
+        own_ids.insert(each.machine->data.history.cluster_id.value_or(0));
+    }
+    const auto has_foreign_id = [&](const MemberFacts& each) {
+      const std::optional<std::uint64_t>& id = each.machine.value().data.history.cluster_id;
+      return id && std::ranges::none_of(own_ids, [&](std::uint64_t own) {
+               return own == *id || situation_.lineage.AreRelated(own, *id);
+             });
+    };
+    Members listed = situation_.own_view.Listed();
+    for (const std::size_t i : fleet_.Reached()) {
+      if (!has_foreign_id(all_[i]))
+        std::ranges::copy(all_[i].machine.value().data.members, std::back_inserter(listed));
+    }
+    for (const std::size_t i : fleet_.Reached()) {
+      MemberFacts& each = all_[i];
+      const mvcc::HistorySummary& history = each.machine.value().data.history;
+      if (!has_foreign_id(each) || !history.has_writes() || each.is_awaited ||
+          FindIn(listed, each.member) != nullptr)
+        continue;
+      each.failure = "its machine has the data of another cluster, " +
+                     FormatId(history.cluster_id.value_or(0));
+      each.machine.reset();
+    }
   }
 
   void SetJump(std::uint64_t cluster_id, const mvcc::RevisionJump& jump) {

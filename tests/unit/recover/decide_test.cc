@@ -75,6 +75,7 @@ TEST_F(DecideTest, AClusterThatWasSetBackIsNeitherCalledHealthyNorRestoredUnaske
   EXPECT_EQ(Choose({.from_member = "a"}), "none");
   EXPECT_TRUE(outcome_.proposal.obstacles.empty());
   EXPECT_TRUE(Says("40 writes of the archive are given up"));
+  EXPECT_TRUE(Says("restart all clients"));
 }
 
 TEST_F(DecideTest, AStoppedMemberAheadOfAWorkingQuorumIsNotStarted) {
@@ -212,6 +213,38 @@ TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
   EXPECT_EQ(Choose(), "replace");
   EXPECT_EQ(decision().to_replace, Indexes{0});
   EXPECT_TRUE(Says("50 writes of a are not in the cluster since an earlier restore"));
+}
+
+TEST_F(DecideTest, ARestoreThatHasNeverServedReplacesNoData) {
+  At(0) = {.log = Continue({}, 1, 5, 1), .cluster_id = 0xB};
+  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  EXPECT_EQ(Choose(), "replace");
+  EXPECT_EQ(decision().to_start, (Indexes{1, 2}));
+  EXPECT_TRUE(Says("No write is lost."));
+}
+
+TEST_F(DecideTest, ALogThatIsAheadOfTheBackupNeedsAChoice) {
+  world_ = {.members = {{.log = all_, .damage = Damage::kDatabaseDamaged}},
+            .states = {{First(all_, 5)}}};
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("gives up newer data of a"));
+}
+
+TEST_F(DecideTest, UsersAndKeysOfTheOldApiAreNotGivenUpUnasked) {
+  Archive(100);
+  SetBack({2}, 90);
+  Harm({0, 1}, Damage::kErased);
+  Situation& facts = Look();
+  mvcc::HistorySummary& survivor = MachineOf(facts, 2).data.history;
+  facts.states[0].history.auth = survivor.auth = {.revision = 5};
+  EXPECT_EQ(Choose(), "restore");
+  survivor.auth = {.revision = 5, .is_enabled = true};
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Says("users, roles or authentication on c are given up"));
+  survivor.auth.reset();
+  survivor.has_v2_keys = true;
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Says("API v2 on c are given up"));
 }
 
 TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {

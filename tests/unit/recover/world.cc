@@ -8,7 +8,9 @@ Member MemberAt(const World& world, std::size_t index) {
   return {index + 1, name, {"http://" + name}, {}, world.members[index].is_learner};
 }
 
-Members ListOfWorld(const World& world, std::optional<std::size_t> own = {}) {
+}  // namespace
+
+Members ListOfWorld(const World& world, std::optional<std::size_t> own) {
   Members list;
   for (std::size_t i = 0; i < world.members.size(); ++i) {
     if (!world.members[i].is_retired || own == i) list.push_back(MemberAt(world, i));
@@ -17,8 +19,7 @@ Members ListOfWorld(const World& world, std::optional<std::size_t> own = {}) {
 }
 
 // The log begins with an entry that is no write, so write n has the index and the revision n + 1.
-mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id,
-                                      bool is_compacted) {
+mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id, bool is_compacted) {
   const auto revision = static_cast<std::int64_t>(writes.size() + 1);
   mvcc::HistorySummary history{.cluster_id = cluster_id,
                                .revision = revision,
@@ -42,6 +43,8 @@ void AddLog(const ModelMember& member, mvcc::HistorySummary& history) {
   for (std::size_t i = 0; i < size; ++i)
     history.samples.entries.push_back({i + 2, member.log[i].term, member.log[i].id});
 }
+
+namespace {
 
 MemberData DataOf(const World& world, std::size_t index) {
   const ModelMember& member = world.members[index];

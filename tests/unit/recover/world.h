@@ -73,6 +73,10 @@ inline std::string NameAt(std::size_t index) {
   return {static_cast<char>('a' + index)};
 }
 
+// A retired member is only in its own list.
+Members ListOfWorld(const World& world, std::optional<std::size_t> own = {});
+mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id, bool is_compacted);
+void AddLog(const ModelMember& member, mvcc::HistorySummary& history);
 Situation Observe(const World& world);
 
 struct Outcome {
