@@ -14,14 +14,16 @@ warden_campaign_test(installers)
 warden_campaign_test(seeds)
 warden_campaign_test(disasters)
 warden_campaign_test(undo)
-set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters campaign.undo PROPERTIES
+warden_campaign_test(evidence)
+set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters campaign.undo
+  campaign.evidence PROPERTIES
   LABELS slow
   TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
   ENVIRONMENT WARDEN_BINARY=${warden_program})
 # The checks allow the program a few seconds of delay, which other tests could use up.
 set_tests_properties(campaign.installers campaign.seeds campaign.disasters PROPERTIES RUN_SERIAL TRUE)
 warden_skips(campaign.liar "only root can make namespaces")
-foreach(name installers disasters undo)
+foreach(name installers disasters undo evidence)
   warden_skips(campaign.${name} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
 endforeach()
 warden_skips(campaign.seeds
