@@ -19,7 +19,7 @@ struct ClientOptions {
   Milliseconds restart_timeout{5'000};
   // A daemon looks for requests every second. It is stuck if it has not accepted one in this time.
   Milliseconds accept_timeout{15'000};
-  Milliseconds poll{100};  // between two looks at the job
+  Milliseconds poll{100};     // between two looks at the job
   std::stop_token stop = {};  // ends the wait with kCancelled
 };
 

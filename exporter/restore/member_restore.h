@@ -39,7 +39,7 @@ struct PlacementOptions {
   Files::Path manifests = "/etc/kubernetes/manifests";  // where static pods of etcd are found
   // Save the plan next to the data directory and note its risks, because no user has read it.
   bool saves_plan = false;
-  bool is_preview = false;  // nothing is created or saved
+  bool is_preview = false;   // nothing is created or saved
   bool notes_choice = true;  // a note says which data directory was chosen, and why
 };
 

@@ -16,7 +16,7 @@ from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT, Result
 from lab.report import Report
 from lab.service import format_time
-from lab.terminal import AS_OPERATOR, Terminal
+from lab.terminal import Terminal
 from lab.waiting import wait_until
 from lab.world import World
 from long.campaign import disaster_claims
