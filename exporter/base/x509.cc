@@ -96,6 +96,15 @@ Result<KeyPtr> ParsePrivateKey(std::string_view pem, std::string_view subject) {
   return Malformed(subject, "holds no valid PEM private key");
 }
 
+std::string CommonNameOf(const X509Ptr& certificate) {
+  std::string name(256, '\0');
+  const int length =
+      X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()), NID_commonName,
+                                name.data(), static_cast<int>(name.size()));
+  name.resize(length < 0 ? 0 : static_cast<std::size_t>(length));
+  return name;
+}
+
 bool IsKeyOf(const KeyPtr& key, const X509Ptr& certificate) {
   const bool match = X509_check_private_key(certificate.get(), key.get()) == 1;
   ERR_clear_error();

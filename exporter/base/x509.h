@@ -44,6 +44,8 @@ struct Validity {
 // Fails for dates that cannot be read. One beyond what nanoseconds can count (year 2262) is the
 // last that they can.
 Result<Validity> ValidityOf(const X509* certificate);
+// Empty if the subject has none.
+std::string CommonNameOf(const X509Ptr& certificate);
 // Whether the certificate is about this key.
 bool IsKeyOf(const KeyPtr& key, const X509Ptr& certificate);
 // Whether the certificate has this name or address among its alternative names, as Go demands it.

@@ -176,10 +176,14 @@ class Agent {
     directory_ = Files::Path(kStateDirectory) / name;
     WARDEN_RETURN_IF_ERROR(TakeLock(Files::Path(kLockDirectory) / name));
     WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));  // an earlier agent can have changed it
-    for (const auto& each : machine::FindClientAccess(files_, {etcd_}, HostName())) {
+    credentials_ = request.credentials.value_or(Credentials());
+    machine::InstalledEtcd asked = etcd_;
+    // At a plain address, a certificate does not name a user.
+    if (!credentials_.certificate.empty() && !asked.client_urls.empty())
+      asked.listen_client_urls.clear();
+    for (const auto& each : machine::FindClientAccess(files_, {asked}, HostName())) {
       if (each.source == etcd_.source) own_ = {.endpoints = {each.endpoint}, .tls = each.tls};
     }
-    credentials_ = request.credentials.value_or(Credentials());
     WARDEN_ASSIGN_OR_RETURN(copies_, credentials_.Apply(own_));
     credentials_.has_certificate = !own_.tls.cert_file.empty();
     inspector_ = std::make_unique<Inspector>(

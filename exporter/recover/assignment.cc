@@ -182,6 +182,17 @@ class Assigner {
       Refuse(all_[i].Label() + " " + fault);
   }
 
+  // An etcd keeps working on files that were deleted.
+  void RefuseIfFilesAreLost(const MemberFacts& member) {
+    if (!member.machine || member.machine->data.state == DataState::kWhole ||
+        member.machine->data.state == DataState::kUnknown)
+      return;
+    Refuse(member.Label() + " works, but would lose its data at a restart, because " +
+           member.machine->data.fault +
+           "; save the data now with `etcd-warden backup take`, then stop this etcd and run the "
+           "command again");
+  }
+
   // A member that only waits for a quorum needs no explanation.
   void ExplainRunning(bool should_work) {
     for (const std::size_t i : decision_.With({Condition::kRuns})) {
@@ -189,6 +200,7 @@ class Assigner {
     }
     for (const std::size_t i : decision_.With({Condition::kWorks})) {
       if (!HasMismatch()) RefuseFault(i);
+      RefuseIfFilesAreLost(all_[i]);
       AddObstaclesOf(i);
     }
   }

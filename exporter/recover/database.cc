@@ -6,6 +6,8 @@
 
 #include "exporter/archive/history.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/base/x509.h"
 #include "exporter/bbolt/page_set.h"
 #include "exporter/mvcc/wire.h"
 
@@ -54,6 +56,17 @@ bool IsPasswordOf(const EtcdUser& user, const std::string& password) {
   return hash != nullptr && hash == user.password_hash;
 }
 
+// Empty without a client certificate.
+Result<std::string> ReadCertifiedUser(const Credentials& credentials, WallTime now) {
+  if (credentials.certificate.empty()) return std::string();
+  WARDEN_ASSIGN_OR_RETURN(const auto chain,
+                          ParseCertificates(credentials.certificate, "the client certificate"));
+  WARDEN_ASSIGN_OR_RETURN(const Validity validity, ValidityOf(chain.front().get()));
+  if (validity.not_after >= now) return CommonNameOf(chain.front());
+  return Status(Code::kUnauthenticated, "the client certificate has expired at " +
+                                            Absolute(validity.not_after) + " UTC; renew it");
+}
+
 }  // namespace
 
 Result<Database> Database::Open(Files& files, const Files::Path& path) {
@@ -71,20 +84,25 @@ Result<std::int64_t> Database::ReadRevision(const std::stop_token& stop) const {
   return end.revision;
 }
 
-Status Database::CheckLogin(const Credentials& credentials, const std::stop_token& stop) const {
-  const bool has_only_certificate = credentials.user.empty() && credentials.has_certificate;
-  if (!keys_.contents().auth_enabled || has_only_certificate) return {};
+Status Database::CheckLogin(const Credentials& credentials, WallTime now,
+                            const std::stop_token& stop) const {
+  WARDEN_ASSIGN_OR_RETURN(const std::string certified, ReadCertifiedUser(credentials, now));
+  const bool has_password = !credentials.user.empty();
+  const std::string& wanted = has_password ? credentials.user : certified;
+  const bool uses_machines_certificate =
+      !has_password && credentials.certificate.empty() && credentials.has_certificate;
+  if (!keys_.contents().auth_enabled || uses_machines_certificate) return {};
   const auto refuse = [](const std::string& cause) {
     return Status(Code::kUnauthenticated,
                   "the data has authentication on, and " + cause +
                       "; give a user of this data with the role root in the configuration, or with "
                       "--user NAME in place of --config.file");
   };
-  if (credentials.user.empty()) return refuse("no user is given");
-  const std::string name = ToSingleLine(credentials.user, 64);
-  WARDEN_ASSIGN_OR_RETURN(const auto user, FindUser(keys_.database(), credentials.user, stop));
+  if (wanted.empty()) return refuse("no user is given");
+  const std::string name = ToSingleLine(wanted, 64);
+  WARDEN_ASSIGN_OR_RETURN(const auto user, FindUser(keys_.database(), wanted, stop));
   if (!user) return refuse("it has no user " + name);
-  if (!IsPasswordOf(*user, credentials.password))
+  if (has_password && !IsPasswordOf(*user, credentials.password))
     return refuse("it has another password for " + name);
   return user->is_root ? Status() : refuse(name + " lacks the role root");
 }

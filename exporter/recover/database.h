@@ -19,10 +19,12 @@ class Database {
   // The revision at which etcd would go on.
   Result<std::int64_t> ReadRevision(const std::stop_token& stop) const;
 
-  // Checks the user and the password against the users in the database, so that a cluster which is
-  // down tells whether it will accept them. A client certificate passes, because only etcd can
-  // judge it.
-  Status CheckLogin(const Credentials& credentials, const std::stop_token& stop) const;
+  // Checks the password, or the name in the client certificate, against the users in the database,
+  // so that a cluster which is down tells whether it will accept them. Also checks that this
+  // certificate has not expired. Only etcd can judge its authority, and a certificate that a
+  // machine has.
+  Status CheckLogin(const Credentials& credentials, WallTime now,
+                    const std::stop_token& stop) const;
 
  private:
   Database(std::unique_ptr<ReadableFile> file, mvcc::KeySpace keys)

@@ -65,7 +65,14 @@ Readiness Inspector::CheckRepair(const Members& members, const Credentials& cred
   });
   if (!opened.ok()) readiness.start = readiness.replace = {opened.message()};
   const auto database = Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir));
-  const Status login = database.ok() ? database->CheckLogin(credentials, tools_.stop) : Status();
+  const Status login =
+      database.ok() ? database->CheckLogin(credentials, tools_.clock.Now(), tools_.stop) : Status();
+  const Result<std::string> version = machine::FindProgramVersion(etcd_, tools_);
+  if (database.ok() && version.ok() && IsTooOld(*version, database->keys().contents())) {
+    readiness.start.push_back("etcd " + *version + " cannot start on data of etcd " +
+                              database->keys().contents().cluster_version +
+                              "; install that version again");
+  }
   if (login.code() == Code::kUnauthenticated) readiness.login = {login.message()};
   return readiness;
 }

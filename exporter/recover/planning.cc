@@ -87,7 +87,7 @@ Result<bool> Planner::TryRepair() {
 
 Status Planner::CheckUsers(const Database& snapshot) {
   decision_.kept.holders.front().history.auth = mvcc::AuthSummary::Of(snapshot.keys().contents());
-  return snapshot.CheckLogin(fleet_.credentials(), tools_.stop);
+  return snapshot.CheckLogin(fleet_.credentials(), situation_.now, tools_.stop);
 }
 
 Status Planner::SalvageSource(const Files::Path& file) {
@@ -219,7 +219,7 @@ Status Planner::TryNamedState() {
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
   const restore::Plan& plan = plan_.value();
   if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation_, plan));
-  WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), tools_.stop));
+  WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), situation_.now, tools_.stop));
   named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
                   .revision = plan.RestoredFacts().revision,
                   .auth = mvcc::AuthSummary::Of(snapshot.keys().contents())};

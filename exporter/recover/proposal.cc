@@ -93,6 +93,12 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
     if (state.restorable)
       add(backups + "only revision " + std::to_string(*state.restorable) + " can be restored");
   }
+  for (const StoredState& state : situation.undone_states) {
+    if (decision.to_restore.empty()) break;
+    add("backups at " + PlaceName(state.destination) + ": revision " +
+        std::to_string(state.revision()) +
+        " is of a restore that was undone; its newest backup is " + state.backup_id);
+  }
   for (const EmptyPlace& place : situation.empty_places) {
     add("backups at " + PlaceName(place.destination) + ": " +
         (place.failure.empty() ? "no backup" : place.failure));

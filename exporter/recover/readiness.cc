@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/writable.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/datadir/target.h"
 #include "exporter/recover/look.h"
 
 namespace warden::recover {
@@ -65,6 +66,12 @@ std::vector<std::string> FindFaultsOfJoin(const machine::InstalledEtcd& etcd,
       faults.push_back(each.found);
   }
   return faults;
+}
+
+bool IsTooOld(const std::string& version, const mvcc::Contents& contents) {
+  const auto program = datadir::ParseTarget(version);
+  const auto cluster = datadir::ParseTarget(contents.cluster_version);
+  return program.ok() && cluster.ok() && *program < *cluster && !contents.downgrade;
 }
 
 }  // namespace warden::recover

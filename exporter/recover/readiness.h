@@ -21,4 +21,7 @@ std::vector<std::string> FindFaultsOfJoin(const machine::InstalledEtcd& etcd,
                                           const Members& members, machine::MemberNode& node,
                                           Files& files);
 
+// Whether an etcd of this version ends at its start, because the cluster has a later one.
+bool IsTooOld(const std::string& version, const mvcc::Contents& contents);
+
 }  // namespace warden::recover

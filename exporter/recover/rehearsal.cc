@@ -28,7 +28,10 @@ void PreviewReplacement(Fleet& fleet, std::size_t index, Indexes others, const O
           .Ask(index, ReplaceRequest(Step::kPreviewReplace, fleet.MembersAt(others),
                                      fleet.member(index).member, options.ignored))
           .status();
-  if (!previewed.ok()) readiness->replace.push_back(previewed.message());
+  if (previewed.ok()) return;
+  const std::string label = fleet.member(index).Label() + ": ";
+  const std::string& fault = previewed.message();
+  readiness->replace.push_back(fault.starts_with(label) ? fault.substr(label.size()) : fault);
 }
 
 }  // namespace

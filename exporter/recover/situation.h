@@ -65,7 +65,8 @@ struct Situation {
   std::vector<MemberFacts> members;
   LiveView own_view = {};  // from the machine of the operator
   std::optional<HashVerdict> hashes = {};
-  std::vector<StoredState> states = {};  // of each place the newest history first
+  std::vector<StoredState> states = {};         // of each place the newest history first
+  std::vector<StoredState> undone_states = {};  // of clusters whose restore was undone
   std::vector<EmptyPlace> empty_places = {};
   backup::Lineage lineage = {};  // the restores that the backup directory and the journals record
   WallTime now{};

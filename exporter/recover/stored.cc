@@ -86,9 +86,8 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
     }
     state.is_highest = std::ranges::all_of(
         found, [&](const StoredState& later) { return later.revision() < state.revision(); });
-    sources_.push_back(
-        {destination, whole.id, is_apart ? nullptr : &reader, era,
-         destination.empty() ? options_.cluster.backup->directory / whole.file : Files::Path()});
+    sources_.push_back({destination, whole.id, is_apart ? nullptr : &reader, era,
+                        options_.cluster.backup->directory / Files::Path(whole.file).filename()});
     found.push_back(std::move(state));
   }
   return found;
@@ -149,7 +148,7 @@ std::optional<std::int64_t> StoredStates::FindDifference(
   const auto acting =
       recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
   const auto base = Database::Open(tools_.files, source.file);
-  if (!acting.ok() || !base.ok()) return std::nullopt;
+  if (!state.destination.empty() || !acting.ok() || !base.ok()) return std::nullopt;
   std::optional<std::int64_t> difference;
   std::int64_t last = 0;
   const auto compare = [&](const mvcc::Record& record) {
@@ -205,7 +204,10 @@ void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) 
 void DropPastStates(Situation& situation, const std::vector<std::uint64_t>& undone_clusters) {
   std::vector<StoredState> kept;
   for (StoredState& state : situation.states) {
-    if (std::ranges::count(undone_clusters, state.history.cluster_id) > 0) continue;
+    if (std::ranges::count(undone_clusters, state.history.cluster_id) > 0) {
+      situation.undone_states.push_back(std::move(state));
+      continue;
+    }
     const std::uint64_t id = state.history.cluster_id.value_or(0);
     const bool is_past = std::ranges::any_of(kept, [&](const StoredState& later) {
       if (later.destination != state.destination) return false;

@@ -37,7 +37,7 @@ class StoredStates {
     std::string backup_id;
     const archive::ArchiveReader* reader = nullptr;  // nullptr: the archive has another history
     archive::Era era;
-    Files::Path file;  // empty: only a destination has the backup
+    Files::Path file;  // in the backup directory; is missing if only a destination has the backup
   };
 
   const Source& SourceOf(const StoredState& state) const;

@@ -247,6 +247,13 @@ TEST_F(DecideTest, UsersAndKeysOfTheOldApiAreNotGivenUpUnasked) {
   EXPECT_TRUE(Says("API v2 on c are given up"));
 }
 
+TEST_F(DecideTest, AMemberThatWorksOnDeletedFilesIsAFault) {
+  Work({0, 1, 2});
+  Harm({1}, Damage::kErased);
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("b works, but would lose its data at a restart"));
+}
+
 TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
   At(0).cluster_id = 0xB;
   Work({1, 2});
