@@ -77,6 +77,33 @@ Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
   return later;
 }
 
+// Names the old members that are ahead of the plan. The old cluster can have worked since the
+// interruption, also if it is stopped again.
+std::vector<std::string> DescribeWritesAhead(const Situation& situation,
+                                             const restore::Plan& plan) {
+  std::vector<std::string> losses;
+  for (const Copy& copy : ListCopies(situation)) {
+    const std::int64_t ahead = copy.history.revision.value_or(0) - plan.RestoredFacts().revision;
+    if (!copy.member || copy.history.cluster_id != plan.snapshot.cluster_id || ahead <= 0) continue;
+    losses.push_back("The restore gives up " + Count(static_cast<std::uint64_t>(ahead), "write") +
+                     " of " + copy.name + ". This copy has " + copy.DescribeState(situation) + ".");
+  }
+  return losses;
+}
+
+// Whether a member has lost the data that the restore had put in place. Another start cannot help.
+bool HasLostRestoredData(const Situation& situation, const Journal& journal) {
+  return journal.stage >= Stage::kStarting && journal.stage != Stage::kUndoing &&
+         std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
+           if (!each.machine || !each.machine->journal || each.machine->journal->id != journal.id)
+             return false;
+           const MemberData& data = each.machine->data;
+           return data.state != DataState::kUnknown &&
+                  (data.state != DataState::kWhole ||
+                   data.history.cluster_id != journal.cluster_id);
+         });
+}
+
 Status WithWaysOn(const Status& status) {
   if (status.ok()) return status;
   return {status.code(), status.message() +
@@ -181,19 +208,22 @@ Status Recovery::ProposeContinuation() {
                        std::string(StageName(journal_.stage)) + "\"."};
   proposal_.action = "Continue " + restore + ".";
   AddPlan(*plan_, proposal_);
-  proposal_.losses = {"The cluster goes back to revision " +
-                      std::to_string(plan_->RestoredFacts().revision) +
-                      ", as the first run has said."};
-  if (!old_works) return {};
-  // Clients have written to the old cluster since the operator has accepted the loss.
-  proposal_.losses.emplace_back(
-      "The old cluster works, and each of its writes until the members stop is lost.");
-  if (!choice.empty() || !journal_.choice.empty()) return {};
-  return {
-      Code::kFailedPrecondition,
-      restore +
-          " is not finished, and the old cluster has begun to work since; end this restore with " +
-          undo};
+  const bool is_swapped = journal_.stage >= Stage::kStarting;
+  proposal_.losses = {
+      (is_swapped ? "The restore has begun with revision " : "The cluster goes back to revision ") +
+      std::to_string(plan_->RestoredFacts().revision) + ", as the first run has said."};
+  const std::vector<std::string> ahead = DescribeWritesAhead(situation, *plan_);
+  std::ranges::copy(ahead, std::back_inserter(proposal_.losses));
+  if (old_works) {
+    proposal_.losses.emplace_back(
+        "The old cluster works, and each of its writes until the members stop is lost.");
+  }
+  const bool has_chosen = !choice.empty() || !journal_.choice.empty();
+  if (has_chosen || (!old_works && ahead.empty())) return {};
+  return {Code::kFailedPrecondition,
+          restore +
+              " is not finished, and the old cluster has worked since; end this restore with " +
+              undo};
 }
 
 Status Recovery::PreviewRestore() {
@@ -232,14 +262,19 @@ Status Recovery::ProposeNewWay() {
 void Recovery::ProposeRecovery() {
   const bool is_stuck = IsUndoStuck();
   const std::string last_id = journal_.id;
-  const bool continues = (journal_.is_unfinished() && !is_stuck) ||
-                         (journal_.stage == Stage::kDone && is_journal_behind_);
+  const bool is_open = (journal_.is_unfinished() && !is_stuck) ||
+                       (journal_.stage == Stage::kDone && is_journal_behind_);
+  const bool continues = is_open && !HasLostRestoredData(fleet_->situation(), journal_);
   proposal_ = ListFacts(fleet_->situation(), decision_);
   const Status proposed = continues ? ProposeContinuation() : ProposeNewWay();
   if (is_stuck && (proposal_.changes() || !proposal_.obstacles.empty())) {
     proposal_.findings.push_back("The undo of restore " + last_id +
                                  " cannot be finished, because old data is missing. Data that it "
                                  "has moved to *.restore-* is kept there, and is not used.");
+  }
+  if (is_open && !continues && participants_.empty()) {
+    proposal_.next_steps.push_back("Run `etcd-warden recover` again to finish restore " + last_id +
+                                   ".");
   }
   if (proposed.ok()) return;
   if (!proposal_.changes()) proposal_.losses.clear();

@@ -68,6 +68,16 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
 }
 
 Status Stages::Compare(const Indexes& members, const Journal& journal) {
+  WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
+  for (const std::size_t i : members) {
+    const MemberData& data = fleet_.member(i).machine.value().data;
+    if (data.history.cluster_id != journal.cluster_id || !data.member_id ||
+        std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0)
+      continue;
+    fleet_.Say("RISK the cluster is not compared with the plan, because " +
+               fleet_.member(i).Label() + " has been replaced since the restore");
+    return {};
+  }
   return fleet_.RunOnAll(
       "Compare the cluster with the plan", {members.front()}, [&](std::size_t i) {
         return fleet_
