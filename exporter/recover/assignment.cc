@@ -141,7 +141,8 @@ class Assigner {
     } else if (const std::string& mount = member.machine->missing_mount; !mount.empty()) {
       Refuse("the disk of " + member.Label() + " is not mounted at " + mount +
              "; stop its etcd, and run `mount " + ShellWord(mount) +
-             "` there. If the disk is lost, mount a new one, or remove its line from /etc/fstab");
+             "` there. If the disk is lost, mount a new one, or remove its line in /etc/fstab or "
+             "its mount unit");
     } else {
       Refuse("the data of " + member.Label() + " cannot be judged: " + decision_.members[i].why +
              "; stop its etcd, and run the command again");

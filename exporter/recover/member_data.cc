@@ -42,6 +42,34 @@ mvcc::LogWrites FindWrites(const std::vector<datadir::LogEntry>& entries, std::u
   return writes;
 }
 
+// The places at which /etc/fstab and the operator's mount units of systemd want a disk.
+std::vector<std::string> ListMountPoints(Files& files) {
+  std::vector<std::string> points;
+  const auto read = [&](const Files::Path& path) {
+    const Result<std::string> text = files.ReadAll(path, std::size_t{1} << 20);
+    return std::istringstream(text.ok() ? *text : "");
+  };
+  std::istringstream table = read("/etc/fstab");
+  for (std::string line; std::getline(table, line);) {
+    std::string device;
+    std::string point;
+    std::istringstream(line) >> device >> point;
+    if (!device.starts_with('#')) points.push_back(point);
+  }
+  const Files::Path directory = "/etc/systemd/system";
+  const auto units = files.ListNames(directory);
+  if (!units.ok()) return points;
+  for (const DirectoryEntry& entry : *units) {
+    if (!entry.name.ends_with(".mount")) continue;
+    constexpr std::string_view kWhere = "Where=";
+    std::istringstream unit = read(directory / entry.name);
+    for (std::string word; unit >> word;) {
+      if (word.starts_with(kWhere)) points.push_back(word.substr(kWhere.size()));
+    }
+  }
+  return points;
+}
+
 }  // namespace
 
 Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
@@ -49,14 +77,8 @@ Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
 }
 
 std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
-  const Result<std::string> table = files.ReadAll("/etc/fstab", std::size_t{1} << 20);
-  if (!table.ok()) return "";
-  for (const std::string_view line : Split(*table, '\n')) {
-    std::istringstream fields{std::string(line)};
-    std::string device;
-    std::string point;
-    fields >> device >> point;
-    if (device.starts_with('#') || !point.starts_with('/') || point == "/") continue;
+  for (const std::string& point : ListMountPoints(files)) {
+    if (!point.starts_with('/') || point == "/") continue;
     const Files::Path mount = datadir::Shortest(point);
     if (!datadir::IsWithin(etcd.data_dir / "member", mount) &&
         !datadir::IsWithin(LogDirectoryOf(etcd), mount))

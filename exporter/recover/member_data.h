@@ -12,7 +12,8 @@ namespace warden::recover {
 
 Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd);
 
-// The mount point in /etc/fstab that would hold the data or the log, if nothing is mounted there.
+// The mount point of /etc/fstab or of a mount unit that would hold the data or the log, if nothing
+// is mounted there.
 std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd);
 
 // The arguments outlive the reader.

@@ -148,10 +148,6 @@ void AddRisks(const Situation& situation, const Decision& decision, const restor
         "revision: it is not raised, so watches and caches miss changes until their clients "
         "restart");
   }
-  for (const std::size_t i : decision.to_restore) {
-    if (decision.members[i].is_learner)
-      proposal.risks.push_back("The learner " + situation.members[i].Label() + " becomes a voter.");
-  }
   for (const std::size_t i : decision.With({Condition::kGone})) {
     const std::string name = situation.members[i].Label();
     proposal.risks.push_back(name +
@@ -281,6 +277,10 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
     AddPlan(*plan, proposal);
     AddRisks(situation, decision, *plan, proposal);
     proposal.losses = {DescribeKeptState(situation, decision, *plan)};
+  }
+  for (const std::size_t i : plan ? decision.to_restore : decision.to_replace) {
+    if (decision.members[i].is_learner)
+      proposal.risks.push_back("The learner " + situation.members[i].Label() + " becomes a voter.");
   }
   if (!decision.to_replace.empty()) {
     proposal.next_steps = {"When all is well, delete the files *.replaced-* of " +

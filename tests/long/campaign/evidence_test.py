@@ -45,6 +45,10 @@ class HiddenData(Scenario):
         first.erase()
         third.erase()
         change_byte(survivor.database)
+        unit = "/etc/systemd/system/var-lib-etcd.mount"
+        first.machine.write(unit, "[Mount]\nWhere=/var/lib/etcd\n")
+        expect(report, warden.run("recover", "--yes"), 1, "is not mounted at /var/lib/etcd")
+        first.machine.must("rm", unit)
         expect(report, warden.run("recover", "--yes"), 0, "differs from the backups")
         for member in cluster.members:
             [pair] = member.connect().call("kv/range", key=encode(LEDGER.key))["kvs"]

@@ -254,6 +254,14 @@ TEST_F(DecideTest, AMemberThatWorksOnDeletedFilesIsAFault) {
   EXPECT_TRUE(Refuses("b works, but would lose its data at a restart"));
 }
 
+TEST_F(DecideTest, ThePlanSaysThatAReplacedLearnerVotes) {
+  At(2).is_learner = true;
+  Work({0, 1});
+  Harm({2}, Damage::kErased);
+  EXPECT_EQ(Choose(), "replace");
+  EXPECT_TRUE(Says("The learner c becomes a voter."));
+}
+
 TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
   At(0).cluster_id = 0xB;
   Work({1, 2});
