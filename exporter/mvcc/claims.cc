@@ -78,8 +78,8 @@ Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revisio
     const bool is_of_patroni = scopes.contains(FolderOfClaim(key)) && ToValidUtf8(key) == key;
     if (is_of_patroni || claim.kind == Claim::Kind::kLock) claims.push_back(std::move(claim));
   }
-  std::ranges::stable_partition(claims,
-                                [](const Claim& each) { return each.kind != Claim::Kind::kLock; });
+  std::stable_partition(claims.begin(), claims.end(),
+                        [](const Claim& each) { return each.kind != Claim::Kind::kLock; });
   return claims;
 }
 

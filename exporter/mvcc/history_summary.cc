@@ -74,7 +74,10 @@ void AuthSummary::ListFields(RecordFields& fields) {
 void Samples::Add(const Samples& more) {
   records.insert(records.end(), more.records.begin(), more.records.end());
   std::ranges::stable_sort(records, {}, &RecordDigest::revision);
-  records.erase(std::ranges::unique(records, {}, &RecordDigest::revision).begin(), records.end());
+  const auto is_same = [](const RecordDigest& one, const RecordDigest& other) {
+    return one.revision == other.revision;
+  };
+  records.erase(std::unique(records.begin(), records.end(), is_same), records.end());
   entries.insert(entries.end(), more.entries.begin(), more.entries.end());
 }
 
