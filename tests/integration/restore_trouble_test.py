@@ -31,8 +31,13 @@ class Places(MisuseTest):
         self.data.write_text("a file")
         self.assert_run_refused(f"{self.data} is not a directory")
         self.data.unlink()
+        self.data.symlink_to(self.directory / "missing")
+        self.assert_run_refused(f"{self.data} is not a directory", "its target must exist")
+        self.data.unlink()
         self.data.symlink_to(aside)
-        self.assert_run_refused(f"{self.data} is not a directory", "the directory that it points to")
+        self.assertEqual(0, self.run_first().returncode)
+        self.assertTrue(self.data.is_symlink())
+        self.assertEqual(1, len(list(aside.glob("member.pre-restore-*"))))
 
     def test_nothing_around_it(self) -> None:
         far = self.directory / "not" / "there" / "etcd-1"
