@@ -100,7 +100,7 @@ def install_program(machine: Machine, name: str, path: str = "") -> None:
     machine.must("mount", "--bind", BIN / name, path)
 
 
-def _write_accounts(machine: Machine) -> None:
+def write_accounts(machine: Machine) -> None:
     def lines(pattern: str) -> str:
         return "".join(pattern.format(name=k, id=v) + "\n" for k, v in ACCOUNTS.items())
 
@@ -108,7 +108,6 @@ def _write_accounts(machine: Machine) -> None:
     machine.write("/etc/passwd", passwd)
     machine.write("/etc/group", lines("{name}:x:{id}:"))
     machine.write("/etc/shadow", lines("{name}:*:1::::::"), 0o600)
-    machine.write("/etc/hosts", f"127.0.0.1 localhost\n{machine.address} {machine.name}\n")
     machine.write(
         "/etc/sudoers",
         f'Defaults secure_path="{machine.environment["PATH"]}"\n'
@@ -137,7 +136,8 @@ def boot(name: str, host_number: int, disk: Path | None = None) -> Machine:
         ip address add {machine.address}/24 dev eth0
         ip link set eth0 up
         {OWN_FILES}""")
-    _write_accounts(machine)
+    machine.write("/etc/hosts", f"127.0.0.1 localhost\n{machine.address} {machine.name}\n")
+    write_accounts(machine)
     for name in ("systemctl", "journalctl"):
         install_program(machine, name)
     return machine

@@ -29,19 +29,24 @@ def write_files(directory: Path, path: str, user: str = "root") -> None:
     )
 
 
+def give_keys(machine: Machine, directory: Path) -> None:
+    """Gives the operator on this machine the keys that `write_files` has made."""
+    key = CONFIG.with_name("id_ed25519")
+    machine.write(key, (directory / "user_key").read_text(), 0o600)
+    machine.write(KNOWN_HOSTS, (directory / "known_hosts").read_text())
+    machine.write(
+        CONFIG, f"User {OPERATOR}\nIdentityFile {key}\nUserKnownHostsFile {KNOWN_HOSTS}\n"
+    )
+    machine.must("chown", "-R", f"{OPERATOR}:", CONFIG.parent)
+
+
 def serve(machine: Machine) -> None:
     """Starts sshd, and lets the operator log in from here to the other machines. Root cannot."""
     if not DIRECTORY.exists():
         write_files(DIRECTORY, PATH)
         with (DIRECTORY / "sshd_config").open("a") as config:
             config.write("PermitRootLogin no\n")
-    key = CONFIG.with_name("id_ed25519")
-    machine.write(key, (DIRECTORY / "user_key").read_text(), 0o600)
-    machine.write(KNOWN_HOSTS, (DIRECTORY / "known_hosts").read_text())
-    machine.write(
-        CONFIG, f"User {OPERATOR}\nIdentityFile {key}\nUserKnownHostsFile {KNOWN_HOSTS}\n"
-    )
-    machine.must("chown", "-R", f"{OPERATOR}:", CONFIG.parent)
+    give_keys(machine, DIRECTORY)
     log = LOGS / f"{machine.name}-sshd.log"
     machine.spawn(log, "/usr/sbin/sshd", "-D", "-e", "-f", DIRECTORY / "sshd_config")
     wait_until(lambda: "listening" in log.read_text(), START_LIMIT, "sshd listens")

@@ -15,6 +15,8 @@ from lab import ssh
 from lab.kubeadm import Cluster
 from lab.machine import Machine
 from lab.process import Process
+from lab.sandbox import ACCOUNTS, HOME, OPERATOR, write_accounts
+from lab.terminal import as_user
 from lab.waiting import LabError, wait_until
 
 METRICS = "127.0.0.1:19876"
@@ -35,6 +37,17 @@ def damage_log(machine: Machine) -> None:
         file.write(b"damage")
 
 
+def add_operator(machine: Machine, keys: Path) -> None:
+    """The operator has sudo and files for ssh. Mounts keep them from the machine around."""
+    for name in ("passwd", "group", "shadow", "sudoers"):
+        copy = machine.logs / name
+        copy.touch()
+        machine.must("mount", "--bind", copy, f"/etc/{name}")
+    machine.must("mount", "-t", "tmpfs", "-o", "mode=755", "own", HOME.parent)
+    write_accounts(machine)
+    ssh.give_keys(machine, keys)
+
+
 class Disasters:
     """The configuration of `init` is in shared/own, and its destination is shared/far."""
 
@@ -42,8 +55,11 @@ class Disasters:
         self.cluster, self.shared = cluster, shared
         self.config = f"--config.file={shared}/own/etcd-warden.yaml"
         self.written: set[str] = set()
-        ssh.write_files(shared / "ssh", path)
+        ssh.write_files(shared / "ssh", path, OPERATOR)
+        with (shared / "ssh" / "sshd_config").open("a") as config:
+            config.write("PermitRootLogin no\n")
         for machine in cluster.machines:
+            add_operator(machine, shared / "ssh")
             machine.must("mkdir", "/run/sshd")
             log = machine.logs / "sshd.log"
             machine.spawn(log, "/usr/sbin/sshd", "-De", "-f", f"{shared}/ssh/sshd_config")
@@ -93,8 +109,9 @@ class Disasters:
     def recover(self, title: str, way: str, machines: list[Machine], *flags: str) -> None:
         began = time.monotonic()
         said = machines[0].must(
-            *("etcd-warden", "recover", "--yes", "-w=json", self.config, *flags),
-            *(f"--ssh-config={self.shared}/ssh/config", f"--report={self.shared / title}"),
+            *as_user(ACCOUNTS[OPERATOR]),
+            *("sudo", "etcd-warden", "recover", "--yes", "-w=json", self.config, *flags),
+            f"--report={self.shared / title}",
             limit=900,
         )
         if json.loads(said)["way"] != way:
