@@ -84,9 +84,12 @@ class Failover(ArchiveTest, RestoreTest):
         plan = json.loads(self.plan.read_text())
         self.assertEqual([SCOPE + "leader", SCOPE + "sync"], plan["left_out"])
         self.run_plan(self.plan, self.cluster.members[0].name)
+        # etcd has no hash of the restored revision once a client has written.
+        self.third.pause()
         self.cluster.start()
         flags = [f"--plan={self.plan}", f"--snapshot={plan['snapshot']['file']}", "-w", "json"]
         done = self.restore("check", *flags, *self.cluster.client_flags())
+        self.third.resume()
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         results = {each["name"]: each["result"] for each in json.loads(done.stdout)}
         self.assertEqual(("ok", "ok"), (results["snapshot-hash"], results["keys"]), done.stdout)
