@@ -33,7 +33,8 @@ struct Claim {
 Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revision,
                                       const std::stop_token& stop);
 
-// Returns HashAlive as it is after the deletion of the keys `deleted`, which are sorted.
+// Returns the hash of the keys alive at `revision`, without the keys `deleted`, which are sorted. A
+// member that was restored with a raised revision has this hash, and adds the new record.
 Result<std::uint32_t> HashAliveWithout(const KeySpace& keys, std::int64_t revision,
                                        std::span<const std::string> deleted,
                                        const std::stop_token& stop);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "exporter/base/crc32c.h"
-#include "exporter/mvcc/claims.h"
 #include "exporter/mvcc/visible.h"
 
 namespace warden::mvcc {
@@ -73,11 +72,6 @@ Result<std::uint32_t> HashKv(const KeySpace& key_space, std::int64_t revision,
       stop);
   WARDEN_RETURN_IF_ERROR(read);
   return crc.value();
-}
-
-Result<std::uint32_t> HashAlive(const KeySpace& key_space, std::int64_t revision,
-                                const std::stop_token& stop) {
-  return HashAliveWithout(key_space, revision, {}, stop);
 }
 
 }  // namespace warden::mvcc

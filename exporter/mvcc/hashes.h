@@ -28,11 +28,6 @@ Result<StatusHash> HashForStatus(const bbolt::Database& database, const std::sto
 Result<std::uint32_t> HashKv(const KeySpace& key_space, std::int64_t revision,
                              std::int64_t compact_revision, const std::stop_token& stop);
 
-// The hash of only the keys alive at `revision`. A member that was restored from the file with a
-// raised revision, which compacts all before, has this hash and adds the new record.
-Result<std::uint32_t> HashAlive(const KeySpace& key_space, std::int64_t revision,
-                                const std::stop_token& stop);
-
 // The hashes of one file for the compactions that members name. Each is a reading of the file, so
 // it is computed once.
 class HashesByCompaction {

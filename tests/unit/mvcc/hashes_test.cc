@@ -7,6 +7,7 @@
 #include <string>
 
 #include "exporter/base/crc32c.h"
+#include "exporter/mvcc/claims.h"
 #include "tests/unit/mvcc/history.h"
 #include "tests/unit/support/memory_file.h"
 
@@ -184,7 +185,7 @@ TEST(HashAlive, IsWhereARaisedRevisionBegins) {
     raised.Raise(1'000, true);
     const MemoryFile memory(BoltFile(file.Buckets(), {.page_size = 1024}).bytes());
     const auto keys = KeySpace::Open(memory, memory.size());
-    const auto alive = HashAlive(*keys, file.last(), {});
+    const auto alive = HashAliveWithout(*keys, file.last(), {}, {});
     ASSERT_TRUE(alive.ok()) << alive.error().message();
     EXPECT_EQ(Crc32c(*alive).Add(RevisionKey(raised.last())).value(),
               SlowHashKv(raised, raised.last(), raised.last()));

@@ -25,6 +25,9 @@ class History {
     return static_cast<std::uint32_t>(random_()) % below;
   }
 
+  // Later transactions differ from those of a copy of this history.
+  void Reseed(std::uint32_t seed) { random_.seed(seed); }
+
   // Transactions of one to three puts and deletions of different keys each.
   void Play(int transactions) {
     for (; transactions > 0; --transactions) {
