@@ -19,6 +19,7 @@
 #include "exporter/restore/run/preflight.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/member_change.h"
+#include "exporter/upkeep/member_guard.h"
 #include "exporter/upkeep/replace_member.h"
 
 namespace warden::recover {
@@ -243,7 +244,10 @@ class Agent {
     WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(tools).LookNow());
     const etcd::Member* listed = look.FindAt(own.peer_urls);
     if (listed == nullptr) return {};
-    const upkeep::MemberChange change{.member = FormatId(listed->id)};
+    // A member that has begun empty can catch up once the quorum is back. The plan replaces it all
+    // the same, and the guard still keeps the quorum.
+    const upkeep::MemberChange change{.member = FormatId(listed->id),
+                                      .ignored = {std::string(upkeep::kToleranceCheck)}};
     WARDEN_ASSIGN_OR_RETURN(const upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
     const auto lock = upkeep::MakeMemberLock(access, clock_);
     return upkeep::ExecuteChange(change, plan, tools, *lock, progress_).status();

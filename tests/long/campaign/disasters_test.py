@@ -21,6 +21,13 @@ DISASTERS = {
         "restore",
     ),
     "one lost, one stopped": (Disaster(("stopped", "none", "erased"), NEW), "replace"),
+    "one catches up before its turn": (
+        Disaster(
+            ("log-damaged", "stopped", "stopped", "set-back", "restarted-empty"),
+            Installation(members=5),
+        ),
+        "replace",
+    ),
 }
 
 
