@@ -59,6 +59,12 @@ class Guard {
   }
 
   mvcc::Answer IsKept(const Copy& copy) const {
+    // A backup that only a destination has is not sampled, but it is the restored state itself.
+    const auto is_restored = [&](const Copy& holder) {
+      return !holder.member && holder.name == copy.name && holder.choice == copy.choice &&
+             holder.history.revision == copy.history.revision;
+    };
+    if (!copy.member && std::ranges::any_of(kept_.holders, is_restored)) return mvcc::Answer::kYes;
     const bool is_holder =
         copy.member && std::ranges::count(kept_.holders, copy.member, &Copy::member) > 0;
     return kept_.kind == KeptData::Kind::kWorking && is_holder ? mvcc::Answer::kYes
