@@ -127,6 +127,7 @@ void StoredForm::ListFields(RecordFields& fields) {
   fields("size_bytes", size_bytes);
   fields("sha256", sha256);
   fields("proof", proof, Presence::kOptional);
+  fields("recipients", recipients, Presence::kOptional);
 }
 
 // A hold that cannot be read holds for ever: nothing is deleted for a typo.

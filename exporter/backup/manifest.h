@@ -62,6 +62,7 @@ struct StoredForm {
   std::uint64_t size_bytes = 0;
   std::string sha256;  // of the bytes that are stored
   std::string proof;   // how it was proven to be there: "hash", "full", or "" if it was not
+  std::vector<std::string> recipients = {};  // of age; empty: none, or unknown
 
   void ListFields(RecordFields& fields);
 };

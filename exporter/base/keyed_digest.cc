@@ -38,8 +38,11 @@ Result<DigestKeys> DigestKeys::Read(const std::filesystem::path& file) {
   DigestKeys keys;
   if (file.empty()) return keys;
   WARDEN_ASSIGN_OR_RETURN(const std::string text, PosixFiles().ReadAll(file, kKeyFileBytesMax));
+  const bool has_labels = text.find(kKeyLabel) != std::string::npos;
   for (const std::string_view line : Split(text, '\n')) {
-    const std::string_view key = Trim(line);
+    const std::size_t label = line.find(kKeyLabel);
+    if (has_labels && label == std::string_view::npos) continue;
+    const std::string_view key = Trim(line.substr(has_labels ? label + kKeyLabel.size() : 0));
     if (key.empty()) continue;
     if (key.size() < kKeyBytesMin) {
       return Status(
@@ -52,6 +55,12 @@ Result<DigestKeys> DigestKeys::Read(const std::filesystem::path& file) {
   if (!keys.empty()) return keys;
   return Status(Code::kInvalidArgument,
                 file.string() + ": the file has no key; make a key with `openssl rand -hex 32`");
+}
+
+DigestKeys DigestKeys::First() const {
+  DigestKeys first;
+  if (!empty()) first.keys_ = {keys_.front()};
+  return first;
 }
 
 std::string DigestKeys::Make(std::string_view text) const {

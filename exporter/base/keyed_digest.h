@@ -10,16 +10,25 @@
 
 namespace warden {
 
+// For age, a line with this label is a comment.
+inline constexpr std::string_view kKeyLabel = "# manifest key:";
+
 class DigestKeys {
  public:
   // Contains no keys: no digest matches.
   DigestKeys() = default;
   // Reads one key from each line, without white space around it; a key has at least 16 characters.
   // The first key makes digests, every key can match, so keys can be replaced. An empty path gives
-  // no keys. An error names the file and never contains a key.
+  // no keys. An error names the file and never contains a key. If lines begin with kKeyLabel, as in
+  // the key file of `init`, only these lines have keys.
   static Result<DigestKeys> Read(const std::filesystem::path& file);
 
+  // Only the key that makes digests.
+  DigestKeys First() const;
+  friend bool operator==(const DigestKeys&, const DigestKeys&) = default;
+
   bool empty() const { return keys_.empty(); }
+  const std::vector<std::string>& keys() const { return keys_; }
   // Returns the digest in hex. Needs a key.
   std::string Make(std::string_view text) const;
   bool Match(std::string_view text, std::string_view digest) const;

@@ -19,6 +19,7 @@ constexpr Seconds kRetryLast{3600};
 // Until another process is done with the destination: the copier of before a reload, or the command
 // line.
 constexpr Seconds kOtherProcessPause{2};
+constexpr Seconds kLockPatience{60};
 
 // The time that a copy may take: some minutes, and a floor under the rate.
 Nanoseconds CopyTimeLimit(std::uint64_t bytes, std::uint64_t bandwidth_limit) {
@@ -76,15 +77,18 @@ Nanoseconds DestinationCopier::Run(const std::stop_token& stop) {
 }
 
 std::vector<std::string> DestinationCopier::Pending(const backup::Summary& local,
-                                                    const backup::Summary& there) const {
+                                                    const backup::Summary& there,
+                                                    const Ledger& ledger) const {
   std::vector<const backup::Brief*> missing;
   for (const backup::Brief& backup : local.backups) {
-    if (backup.verified() && there.Find(backup.id) == nullptr) missing.push_back(&backup);
+    if (backup.verified() && there.Find(backup.id) == nullptr &&
+        !ledger.skipped.contains(backup.id))
+      missing.push_back(&backup);
   }
   std::vector<std::string> pending;
   if (missing.empty()) return pending;
   // What the destination would let go at once is not sent there.
-  const std::set<std::string> doomed = Doomed(local, there, missing);
+  const std::set<std::string> doomed = Doomed(local, there, ledger, missing);
   for (const backup::Brief* backup : missing) {
     if (!doomed.contains(backup->id)) pending.push_back(backup->id);
   }
@@ -100,14 +104,14 @@ std::size_t DestinationCopier::CountPending(const backup::SummaryPtr& local,
     const bool is_same = counted_.local.lock() == local && counted_.there.lock() == there;
     if (is_same && now - counted_.at < backup::kFilesInterval) return counted_.pending;
   }
-  const std::size_t pending = Pending(*local, *there).size();
+  const std::size_t pending = Pending(*local, *there, store_.ReadLedger()).size();
   const MutexLock lock(mutex_);
   counted_ = {.local = local, .there = there, .at = now, .pending = pending};
   return pending;
 }
 
-// Holds are set on the local manifest, and may be newer than the copy's. It is asked even where its
-// snapshot is damaged: then the copy is all there is.
+// A pin counts if the destination or the local manifest has it. This manifest is asked even where
+// its snapshot is damaged: then the copy is all there is.
 bool DestinationCopier::IsHeld(const backup::Brief& copy, const backup::Summary& local,
                                WallTime now) const {
   // The archive of another machine may continue the copy, but its holds are not known here. That
@@ -115,26 +119,35 @@ bool DestinationCopier::IsHeld(const backup::Brief& copy, const backup::Summary&
   const bool may_be_base = source_.archive_keep_within > Seconds(0) &&
                            now < copy.created + source_.archive_keep_within / 4 * 9;
   if (may_be_base && store_.WasFound(copy.id)) return true;
+  if (Marks::Of(copy.holds, "").IsPinned(now)) return true;
   if (const backup::Brief* here = local.Find(copy.id)) return here->pinned(now);
   const auto here = backup::ReadManifest(tools_.files, source_.directory, copy.id);
   if (here.ok()) return here->pinned(now);
   return here.error().code() != Code::kNotFound || copy.pinned(now);
 }
 
-std::set<std::string> DestinationCopier::Doomed(
-    const backup::Summary& local, const backup::Summary& there,
+std::vector<backup::RetentionDecision> DestinationCopier::Decide(
+    const backup::Summary& local, const backup::Summary& there, const Ledger& ledger,
     const std::vector<const backup::Brief*>& more) const {
-  std::set<std::string> doomed;
-  if (!destination_.retention) return doomed;
+  if (!destination_.retention) return {};
   const WallTime now = tools_.clock.Now();
   std::vector<backup::Candidate> candidates;
-  for (const backup::Brief& copy : there.backups) {
+  for (const backup::Brief& stored : there.backups) {
+    backup::Brief copy = ledger.WithMarks(stored);
+    // A damaged copy must not take the place of a good copy.
+    if (ledger.lost.contains(copy.id)) copy.quarantined = "the copy is damaged";
     candidates.push_back(backup::ToCandidate(copy, now));
     candidates.back().pinned = IsHeld(copy, local, now);
   }
   for (const backup::Brief* each : more) candidates.push_back(backup::ToCandidate(*each, now));
-  for (const backup::RetentionDecision& decision :
-       backup::DecideRetention(std::move(candidates), *destination_.retention, now)) {
+  return backup::DecideRetention(std::move(candidates), *destination_.retention, now);
+}
+
+std::set<std::string> DestinationCopier::Doomed(
+    const backup::Summary& local, const backup::Summary& there, const Ledger& ledger,
+    const std::vector<const backup::Brief*>& more) const {
+  std::set<std::string> doomed;
+  for (const backup::RetentionDecision& decision : Decide(local, there, ledger, more)) {
     if (!decision.keep) doomed.insert(decision.id);
   }
   return doomed;
@@ -144,7 +157,7 @@ Result<std::size_t> DestinationCopier::CountPending() const {
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kNames));
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
                           store_.summary().Read(backup::Freshness::kNames));
-  return Pending(*local, *there).size();
+  return Pending(*local, *there, store_.ReadLedger()).size();
 }
 
 Status DestinationCopier::CopyPending(const Deadline& deadline) {
@@ -152,14 +165,20 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   CopyState state = store_.State();
   const bool moved = !state.remote.empty() && state.remote != destination_.remote;
   const auto there = store_.summary().Read(backup::Freshness::kNames);
-  const bool idle = there.ok() && Pending(*local, **there).empty() &&
-                    (destination_.put_only || Doomed(*local, **there).empty());
+  const Ledger ledger = store_.ReadLedger();
+  const bool idle = there.ok() && Pending(*local, **there, ledger).empty() &&
+                    (destination_.put_only || Doomed(*local, **there, ledger).empty()) &&
+                    !AreRecordsDue(*local, **there, ledger);
   if (idle && !moved && state.failures == 0) return {};
   const Result<std::unique_ptr<FileLock>> lock = store_.Lock();
   if (!lock.ok() && lock.error().code() == Code::kFailedPrecondition) return lock.error();
   state = store_.State();
   state.last_attempt = tools_.clock.Now();
-  Status failure = lock.ok() ? Work(*local, state, deadline) : lock.error();
+  Round round = BeginRound(deadline);
+  Status failure = lock.ok() ? Work(*local, state, round) : lock.error();
+  // Without the file, the next round only does more work.
+  if (lock.ok()) store_.SaveLedger(round.ledger).ok();
+  if (failure.ok() && !state.last_success) state.last_success = state.last_attempt;
   // Shut down, not failed.
   if (!failure.ok() && deadline.stop.stop_requested()) return failure;
   state.failures = failure.ok() ? 0 : state.failures + 1;
@@ -171,39 +190,105 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
     tools_.log.Log(LogLevel::kWarn, "cannot store the state of a destination",
                    {{"destination", destination_.name}, {"error", saved}});
   }
+  // This code means that another process has the lock.
+  return failure.code() == Code::kFailedPrecondition ? Status(Code::kAborted, failure.message())
+                                                     : failure;
+}
+
+Result<std::unique_ptr<FileLock>> DestinationCopier::AwaitLock(const Deadline& deadline) {
+  const SteadyTime end = std::min(deadline.at, SystemClock().Steady() + kLockPatience);
+  while (true) {
+    Result<std::unique_ptr<FileLock>> lock = store_.Lock();
+    if (lock.status().code() != Code::kFailedPrecondition || SystemClock().Steady() >= end ||
+        deadline.stop.stop_requested())
+      return lock;
+    Pause(Milliseconds(200), deadline.stop);
+  }
+}
+
+DestinationCopier::Round DestinationCopier::BeginRound(const Deadline& deadline) const {
+  return {.deadline = deadline,
+          .destination = {source_, destination_, tools_.files},
+          .ledger = store_.ReadLedger()};
+}
+
+Deadline DestinationCopier::Limit(const Round& round, std::uint64_t bytes) const {
+  constexpr std::uint64_t kBytesMax = std::uint64_t{1} << 40;
+  const Nanoseconds limit = CopyTimeLimit(std::min(bytes, kBytesMax), destination_.bandwidth_limit);
+  return {.at = std::min(tools_.clock.Steady() + limit, round.deadline.at),
+          .stop = round.deadline.stop};
+}
+
+Status DestinationCopier::Admit(const backup::Summary& local, Round& round) const {
+  WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination_, store_, tools_.files));
+  WARDEN_RETURN_IF_ERROR(round.destination.Look(Limit(round, 0)));
+  if (!local.newest_good) return {};
+  round.cluster_id = local.newest_good->cluster_id;
+  return round.destination.CheckOwner(*round.cluster_id, Limit(round, 0));
+}
+
+Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, Round& round) {
+  WARDEN_RETURN_IF_ERROR(ForgetAnotherPlace(state, round.ledger));
+  if (Status admitted = Admit(local, round); !admitted.ok()) {
+    // The copies may be gone, so they are unknown until the next check.
+    round.ledger.can_read = false;
+    round.ledger.inspected.reset();
+    return admitted;
+  }
+  RememberPlace(destination_, tools_.files, state);
+  WARDEN_RETURN_IF_ERROR(ClearSpool(source_, destination_, tools_.files).status());
+  Status failure = CopyAll(local, state, round);
+  const auto goes_on = [&](Status step) {
+    if (failure.ok()) failure = std::move(step);
+    return !IsAboutDestination(failure.code());
+  };
+  if (!goes_on({})) return failure;
+  if (IsInspectionDue(round.ledger)) {
+    if (!goes_on(InspectInTurn(round))) return failure;
+    if (failure.ok() && !goes_on(CopyAll(local, state, round))) return failure;
+  }
+  if (!goes_on(UpdateRecords(round))) return failure;
+  // A full destination takes no copy, but the copies that are there can make others obsolete.
+  goes_on(ApplyRetention(round));
   return failure;
 }
 
-Status DestinationCopier::Work(const backup::Summary& local, CopyState& state,
-                               const Deadline& deadline) {
-  WARDEN_RETURN_IF_ERROR(ForgetAnotherPlace(state));
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination_, store_, tools_.files));
-  RememberPlace(destination_, tools_.files, state);
-  WARDEN_RETURN_IF_ERROR(ClearSpool(source_, destination_, tools_.files).status());
+Status DestinationCopier::CopyAll(const backup::Summary& local, CopyState& state, Round& round) {
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
                           store_.summary().Read(backup::Freshness::kFiles));
+  bool has_copied = false;
   Status damaged;
-  for (const std::string& id : Pending(local, *there)) {
-    Status copied = Copy(id, state, deadline);
-    if (copied.ok()) continue;
+  for (const std::string& id : Pending(local, *there, round.ledger)) {
+    Status copied = Copy(id, state, round);
+    if (copied.ok()) {
+      round.ledger.lost.erase(id);
+      has_copied = true;
+      continue;
+    }
     // Gone by now, by retention or by hand.
     if (!tools_.files.Stat(source_.directory / backup::ManifestName(id)).ok()) continue;
+    // A store that only creates objects refuses for ever the name of an upload that was cut off.
+    if (destination_.put_only && has_copied &&
+        (copied.code() == Code::kPermissionDenied || copied.code() == Code::kUnknown)) {
+      round.ledger.skipped[id] = ToSingleLine(copied.message());
+      if (Marks::Of(local.Find(id)->holds, "").IsPinned(tools_.clock.Now()))
+        round.ledger.lost[id] = "was refused";
+      tools_.log.Log(LogLevel::kWarn, "the destination has refused a backup, and has a newer one",
+                     {{"etcd_cluster", source_.cluster}, {"backup", id}, {"error", copied}});
+      continue;
+    }
     if (copied.code() != Code::kDataLoss) return copied;
     if (damaged.ok()) damaged = std::move(copied);
   }
-  WARDEN_RETURN_IF_ERROR(ApplyRetention(deadline));
   return damaged;
 }
 
-Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Deadline& deadline) {
+Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Round& round) {
   WARDEN_ASSIGN_OR_RETURN(const backup::Manifest backup,
                           backup::ReadManifest(tools_.files, source_.directory, id));
   if (!backup.verified()) return {};  // it has gone into quarantine meanwhile
-  const Nanoseconds limit = CopyTimeLimit(backup.size_bytes, destination_.bandwidth_limit);
-  const SteadyTime end =
-      tools_.clock.Steady() + std::chrono::duration_cast<SteadyTime::duration>(limit);
-  const auto copy = CopyBackup(source_, backup, destination_, store_, tools_,
-                               {.at = std::min(end, deadline.at), .stop = deadline.stop});
+  const auto copy =
+      CopyBackup(source_, backup, destination_, store_, tools_, Limit(round, backup.size_bytes));
   if (!copy.ok()) return copy.error().WithContext("copy backup " + backup.id);
   state.last_success = tools_.clock.Now();
   state.failures = 0;
@@ -216,15 +301,23 @@ Status DestinationCopier::Copy(const std::string& id, CopyState& state, const De
   return {};
 }
 
-Status DestinationCopier::ApplyRetention(const Deadline& deadline) {
+Status DestinationCopier::ApplyRetention(Round& round) {
   if (!destination_.retention || destination_.put_only) return {};
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kFiles));
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
                           store_.summary().Read(backup::Freshness::kFiles));
-  for (const std::string& id : Doomed(*local, *there)) {
+  round.ledger.Learn(round.destination.records(), *there);
+  for (const std::string& id : Doomed(*local, *there, round.ledger)) {
+    if (!round.destination.can_read()) {
+      return {Code::kPermissionDenied,
+              "no copy is deleted, because the pins in the directory meta cannot be read; allow "
+              "the credentials to list and read " +
+                  destination_.remote};
+    }
     WARDEN_ASSIGN_OR_RETURN(const backup::Manifest copy, store_.Find(id));
-    WARDEN_RETURN_IF_ERROR(RemoveCopy(copy, destination_, store_, deadline)
+    WARDEN_RETURN_IF_ERROR(RemoveCopy(copy, destination_, store_, Limit(round, 0))
                                .WithContext("delete the copy of backup " + copy.id));
+    WARDEN_RETURN_IF_ERROR(round.destination.RemoveMarks(id, Limit(round, 0)));
     tools_.log.Log(LogLevel::kInfo, "deleted a copy that no retention rule keeps",
                    {{"etcd_cluster", source_.cluster},
                     {"destination", destination_.name},
@@ -233,9 +326,10 @@ Status DestinationCopier::ApplyRetention(const Deadline& deadline) {
   return {};
 }
 
-Status DestinationCopier::ForgetAnotherPlace(CopyState& state) {
+Status DestinationCopier::ForgetAnotherPlace(const CopyState& state, Ledger& ledger) {
   const std::string before = state.remote;
   if (before.empty() || before == destination_.remote) return {};
+  ledger = {};
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           store_.summary().Read(backup::Freshness::kNames));
   for (const backup::Brief& copy : copies->backups) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));

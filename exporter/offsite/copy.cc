@@ -10,6 +10,7 @@
 #include "exporter/backup/events.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
+#include "exporter/base/text_file.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/snapshot/report.h"
 #include "exporter/snapshot/verify.h"
@@ -88,10 +89,6 @@ Status Contradiction(const std::string& name, const std::string& what) {
                 name + " at the destination differs from the uploaded file: " + what);
 }
 
-bool IsRefused(const Status& status) {
-  return status.code() == Code::kPermissionDenied || status.code() == Code::kUnauthenticated;
-}
-
 // How the copy was proven: "hash", "full", or "" where the credentials may only write.
 Result<std::string> ProveCopy(const Rclone& rclone, const std::string& name, const Packed& packed,
                               const config::DestinationConfig& destination,
@@ -143,7 +140,32 @@ CopySource CopySourceOf(const config::ClusterConfig& cluster) {
   return {.cluster = cluster.name,
           .directory = backup.directory,
           .manifest_key_file = backup.manifest_key_file,
-          .archive_keep_within = backup.archive ? backup.archive->keep_within : Seconds(0)};
+          .archive_keep_within = backup.archive ? backup.archive->keep_within : Seconds(0),
+          .endpoints = cluster.endpoints,
+          .tls = cluster.tls};
+}
+
+SavedSettings CopySource::SettingsFor(const config::DestinationConfig& destination) const {
+  SavedSettings settings{
+      .cluster_name = cluster,
+      .ca_file = tls.ca_file,
+      .cert_file = tls.cert_file,
+      .key_file = tls.key_file,
+      .age_recipients = ListRecipients(destination),
+      .is_encrypted = destination.encrypts(),
+      .is_put_only = destination.put_only,
+      .retention = destination.retention ? FormatRetention(*destination.retention) : "null"};
+  for (const config::Endpoint& each : endpoints) settings.endpoints.push_back(each.url);
+  return settings;
+}
+
+bool IsRefused(const Status& status) {
+  return status.code() == Code::kPermissionDenied || status.code() == Code::kUnauthenticated;
+}
+
+bool IsAboutDestination(Code code) {
+  return code == Code::kCancelled || code == Code::kDeadlineExceeded ||
+         code == Code::kUnavailable || code == Code::kUnauthenticated;
 }
 
 Result<Files::Path> ClearSpool(const CopySource& source,
@@ -163,6 +185,21 @@ Rclone MakeRclone(const config::DestinationConfig& destination) {
                  .bandwidth_limit = destination.bandwidth_limit == 0
                                         ? std::string()
                                         : std::to_string(destination.bandwidth_limit)});
+}
+
+std::vector<std::string> ListRecipients(const config::DestinationConfig& destination) {
+  constexpr std::size_t kFileBytesMax = 1 << 20;
+  std::set<std::string> keys(destination.age_recipients.begin(), destination.age_recipients.end());
+  if (!destination.age_recipients_file.empty()) {
+    PosixFiles files;
+    const auto text = ReadTextFile(files, destination.age_recipients_file, kFileBytesMax);
+    if (!text.ok()) return {};
+    for (const std::string_view line : Split(*text, '\n')) {
+      const std::string_view key = Trim(line);
+      if (key.starts_with("age1") || key.starts_with("ssh-")) keys.emplace(key);
+    }
+  }
+  return {keys.begin(), keys.end()};
 }
 
 PackOptions PackOptionsOf(const config::DestinationConfig& destination) {
@@ -207,7 +244,8 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                  .encryption = destination.encrypts() ? "age" : "none",
                  .size_bytes = packed.size_bytes,
                  .sha256 = packed.digests.sha256,
-                 .proof = {}};
+                 .proof = {},
+                 .recipients = ListRecipients(destination)};
   const Rclone rclone = MakeRclone(destination);
   const SteadyTime start = tools.clock.Steady();
   WARDEN_RETURN_IF_ERROR(rclone.Upload(package.path(), copy.stored->file, deadline));

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/clock.h"
@@ -11,6 +12,7 @@
 #include "exporter/base/result.h"
 #include "exporter/config/config.h"
 #include "exporter/metrics/instruments.h"
+#include "exporter/offsite/description.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/rclone.h"
 #include "exporter/offsite/store.h"
@@ -24,6 +26,10 @@ struct CopySource {
   // File with the keys that prove manifests (backup/manifest_proof.h); empty: no proof.
   Files::Path manifest_key_file = {};
   Seconds archive_keep_within{};  // of the continuous archive; 0: there is none
+  std::vector<config::Endpoint> endpoints = {};
+  config::TlsConfig tls = {};
+
+  SavedSettings SettingsFor(const config::DestinationConfig& destination) const;
 };
 
 // The cluster must have a section `backup`.
@@ -39,6 +45,12 @@ struct CopyTools {
 };
 
 Rclone MakeRclone(const config::DestinationConfig& destination);
+
+// Whether the credentials do not allow the call.
+bool IsRefused(const Status& status);
+// Whether the error is about the whole destination. Other errors are about one copy: an object
+// store may have archived its manifest, or forbid reading it.
+bool IsAboutDestination(Code code);
 
 // "1 copy", "2 copies".
 std::string CountCopies(std::size_t count);
@@ -58,6 +70,9 @@ Result<Files::Path> ClearSpool(const CopySource& source,
 Result<std::string> UploadFile(const Files::Path& from, const std::string& name,
                                const config::DestinationConfig& destination, Files& files,
                                const Deadline& deadline);
+
+// The public keys for which copies are encrypted today, in order.
+std::vector<std::string> ListRecipients(const config::DestinationConfig& destination);
 
 // What a destination wants of a packed file.
 PackOptions PackOptionsOf(const config::DestinationConfig& destination);

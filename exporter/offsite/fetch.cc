@@ -12,6 +12,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/trust.h"
 #include "exporter/snapshot/report.h"
@@ -261,6 +262,9 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   const TemporaryFile unpacked(tools.files, spool / copy.file);
   WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked.path(), tools, deadline)
                              .WithContext("fetch backup " + id + " from " + destination.name));
+  Destination there(source, destination, tools.files);
+  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+  there.records().ApplyMarks(copy);
   backup::Manifest manifest = AsFetched(copy, destination.name, tools.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());

@@ -5,6 +5,7 @@
 
 #include "exporter/backup/changes.h"
 #include "exporter/offsite/copy.h"
+#include "exporter/offsite/share.h"
 
 namespace warden::offsite {
 namespace {
@@ -23,12 +24,14 @@ bool HasCopy(const std::vector<DirectoryEntry>& entries, const backup::Summary& 
 
 bool IsAbsent(const config::DestinationConfig& destination, Files& files) {
   const Files::Path place = destination.remote;
-  return place.is_absolute() && files.ListNames(place).status().code() == Code::kNotFound;
+  return place.is_absolute() && PingShare(place).ok() &&
+         files.ListNames(place).status().code() == Code::kNotFound;
 }
 
 Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files) {
   Files::Path point = Files::Path(destination.remote).lexically_normal();
   if (!point.is_absolute()) return std::string();
+  WARDEN_RETURN_IF_ERROR(PingShare(destination.remote));
   if (!point.has_filename()) point = point.parent_path();  // "/backups/"
   Result<std::uint64_t> device = files.Device(point);
   while (device.status().code() == Code::kNotFound && point.has_relative_path()) {
@@ -76,6 +79,7 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
                       Files& files) {
   const Files::Path place = destination.remote;
   if (!place.is_absolute()) return {};
+  WARDEN_RETURN_IF_ERROR(PingShare(place));
   const CopyState known = store.State();
   if (!known.remote.empty() && known.remote != destination.remote) return {};
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,

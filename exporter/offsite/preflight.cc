@@ -11,6 +11,7 @@
 #include "exporter/offsite/copy.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/pack.h"
+#include "exporter/offsite/url.h"
 
 namespace warden::offsite {
 namespace {
@@ -23,7 +24,7 @@ constexpr std::uint64_t kBandwidthMin = 1024;
 std::string CheckRemoteIsKnown(const config::DestinationConfig& destination,
                                const Deadline& deadline) {
   const std::string name = RemoteName(destination.remote);
-  if (name.empty()) return "";
+  if (name.empty() || (IsUrl(destination.remote) && destination.rclone_config.empty())) return "";
   const auto known = Rclone::ListRemotes(destination.rclone_config, deadline);
   if (!known.ok()) return known.error().message();
   if (std::ranges::find(*known, name) != known->end()) return "";

@@ -11,6 +11,8 @@
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/rclone_errors.h"
+#include "exporter/offsite/share.h"
+#include "exporter/offsite/url.h"
 
 namespace warden::offsite {
 namespace {
@@ -72,7 +74,7 @@ std::vector<std::string> CommonArguments(const std::filesystem::path& config_fil
   return arguments;
 }
 
-Result<Ended> RunRclone(const std::string& program, const std::filesystem::path& config_file,
+Result<Ended> RunRclone(const std::string& program, const RemoteOptions& options,
                         std::vector<std::string> arguments, Sink sink, const Deadline& deadline,
                         std::string_view input = {}) {
   Command command{.argv = {program}, .environment = {}, .sink = std::move(sink)};
@@ -90,7 +92,9 @@ Result<Ended> RunRclone(const std::string& program, const std::filesystem::path&
     command.environment.push_back("RCLONE_" + std::string(spared) + "=true");
   }
   std::ranges::move(arguments, std::back_inserter(command.argv));
-  std::ranges::move(CommonArguments(config_file), std::back_inserter(command.argv));
+  if (IsUrl(options.remote) && options.config_file.empty())
+    std::ranges::move(SettingsForUrl(), std::back_inserter(command.environment));
+  std::ranges::move(CommonArguments(options.config_file), std::back_inserter(command.argv));
   return RunProgram(command, deadline);
 }
 
@@ -191,8 +195,8 @@ Result<Ended> Rclone::Call(std::vector<std::string> arguments, const Deadline& d
   if (!options_.bandwidth_limit.empty()) {
     arguments.push_back("--bwlimit=" + Bandwidth(options_.bandwidth_limit));
   }
-  return RunRclone(program_, options_.config_file, std::move(arguments), std::move(sink), deadline,
-                   input);
+  WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop));
+  return RunRclone(program_, options_, std::move(arguments), std::move(sink), deadline, input);
 }
 
 Result<std::string> Rclone::PathOf(const std::string& name) const {
@@ -206,7 +210,11 @@ Status Rclone::Upload(const std::filesystem::path& from, const std::string& name
   const std::string context = "upload " + name;
   const Result<std::string> to = PathOf(name);
   if (!to.ok()) return to.error().WithContext(context);
-  if (options_.remote.starts_with('/')) return Place(from, *to, deadline).WithContext(context);
+  if (options_.remote.starts_with('/')) {
+    WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop).WithContext(context));
+    const auto place = [*this, from, to, deadline] { return Place(from, *to, deadline); };
+    return AccessShare(options_.remote, place, deadline).WithContext(context);
+  }
   // Spares a look at what is there, which takes the right to read.
   const Result<Ended> ended = Call({"copyto", Resolved(from), *to, "--no-check-dest"}, deadline);
   if (!ended.ok()) return ended.error().WithContext(context);
@@ -421,7 +429,8 @@ Result<std::vector<std::string>> Rclone::ListRemotes(const std::filesystem::path
   const std::string context = "list the remotes of rclone's configuration";
   std::string text;
   const Result<Ended> ended =
-      RunRclone("rclone", config_file, {"listremotes"}, Collect(text, kAnswerBytesMax), deadline);
+      RunRclone("rclone", {.remote = {}, .config_file = config_file, .bandwidth_limit = {}},
+                {"listremotes"}, Collect(text, kAnswerBytesMax), deadline);
   if (!ended.ok()) return ended.error().WithContext(context);
   WARDEN_RETURN_IF_ERROR(StatusOf(*ended).WithContext(context));
   std::vector<std::string> names;

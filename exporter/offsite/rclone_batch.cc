@@ -4,6 +4,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/rclone.h"
+#include "exporter/offsite/share.h"
 
 namespace warden::offsite {
 namespace {
@@ -63,12 +64,15 @@ Status Rclone::UploadAll(const std::filesystem::path& directory,
                     deadline)
         .WithContext("upload " + (paths.size() == 1 ? paths[0] : Count(paths.size(), "file")));
   }
+  WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop));
   for (const std::string& path : paths) {
     if (deadline.stop.stop_requested()) return {Code::kCancelled, "cancelled"};
     const Files::Path to = Files::Path(options_.remote) / path;
-    const Status placed = NeedsProcess() ? Place(directory / path, to, deadline)
-                                         : PlaceAndCompare(directory / path, to);
-    WARDEN_RETURN_IF_ERROR(placed.WithContext("upload " + path));
+    const auto place = [*this, from = directory / path, to, deadline] {
+      return NeedsProcess() ? Place(from, to, deadline) : PlaceAndCompare(from, to);
+    };
+    WARDEN_RETURN_IF_ERROR(
+        AccessShare(options_.remote, place, deadline).WithContext("upload " + path));
   }
   return {};
 }

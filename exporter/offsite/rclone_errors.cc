@@ -74,6 +74,8 @@ Code CodeOf(int exit_code, std::string_view words) {
       {"remaining disk space", Code::kResourceExhausted},
       {"quota exceeded", Code::kResourceExhausted},
       {"insufficient storage", Code::kResourceExhausted},
+      {"status code: 507", Code::kResourceExhausted},
+      {"statuscode: 507", Code::kResourceExhausted},
       {"unauthorized", Code::kUnauthenticated},
       {"unable to authenticate", Code::kUnauthenticated},
       {"invalidaccesskeyid", Code::kUnauthenticated},

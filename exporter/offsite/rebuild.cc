@@ -9,37 +9,13 @@
 #include "exporter/backup/changes.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/store.h"
+#include "exporter/offsite/url.h"
 
 namespace warden::offsite {
 namespace {
-
-using SizesByName = std::map<std::string, std::uint64_t>;
-
-// A directory that is not there holds nothing; a remote that is not configured is an error.
-Result<SizesByName> ListDestination(const Rclone& rclone,
-                                    const config::DestinationConfig& destination,
-                                    const Deadline& deadline) {
-  SizesByName sizes;
-  const Result<std::vector<RemoteFile>> files = rclone.List(deadline);
-  if (!files.ok()) {
-    const std::string remote = RemoteName(destination.remote);
-    const auto known = Rclone::ListRemotes(destination.rclone_config, deadline);
-    const bool is_known =
-        remote.empty() || (known.ok() && std::ranges::find(*known, remote) != known->end());
-    // A directory of this machine that is gone may be a mount that is missing; a missing bucket, a
-    // name that is misspelt.
-    if (files.error().code() != Code::kNotFound || !is_known || remote.empty()) {
-      return files.error();
-    }
-    WARDEN_ASSIGN_OR_RETURN(const bool has_buckets, rclone.HasBuckets(deadline));
-    if (!has_buckets) return sizes;
-    return Status(Code::kNotFound, destination.remote + ": the bucket does not exist");
-  }
-  for (const RemoteFile& file : *files) sizes[file.name] = file.size_bytes;
-  return sizes;
-}
 
 Result<std::string> ReadText(const Rclone& rclone, const std::string& id,
                              const Deadline& deadline) {
@@ -68,13 +44,6 @@ Result<FoundCopy> ReadCopy(const Rclone& rclone, const std::string& id, const Si
                            const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(std::string text, ReadText(rclone, id, deadline));
   return ParseCopy(std::move(text), id, sizes);
-}
-
-// Whether the error is about the whole destination. Other errors are about one copy: an object
-// store may have archived its manifest, or forbid reading it.
-bool IsAboutDestination(Code code) {
-  return code == Code::kCancelled || code == Code::kDeadlineExceeded ||
-         code == Code::kUnavailable || code == Code::kUnauthenticated;
 }
 
 std::string NameOf(const std::string& id, const config::DestinationConfig& destination) {
@@ -113,7 +82,10 @@ class KnownCopies {
     // If the backup can be copied again, the record of a wrong copy is deleted. Otherwise only the
     // record can show that the copy is wrong.
     const auto here = backup::ReadManifest(files_, source_.directory, id);
-    return !here.ok() || !here->verified() || !IsIntact(source_, *here, files_, deadline);
+    // With a wrong key on this machine, a new copy would have no signature.
+    return !here.ok() || !here->verified() ||
+           backup::IsForged(files_, source_.directory, id, keys_) ||
+           !IsIntact(source_, *here, files_, deadline);
   }
   // Returns an error if this machine has the same file in quarantine: then FetchBackup refuses it.
   Status CheckQuarantine(const std::string& id, const Deadline& deadline) const {
@@ -150,6 +122,21 @@ class KnownCopies {
   std::string place_;  // where the recorded copies are; empty: unknown
 };
 
+// Learns the pins and quarantines. The operator has asked for the copies that are there, and so has
+// accepted the loss of the others.
+Status UpdateLedger(const CopySource& source, const config::DestinationConfig& destination,
+                    DestinationStore& store, Files& files, const Deadline& deadline) {
+  Destination there(source, destination, files);
+  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
+                          store.summary().Read(backup::Freshness::kNames));
+  Ledger ledger = store.ReadLedger();
+  ledger.skipped.clear();
+  ledger.Learn(there.records(), *copies);
+  std::erase_if(ledger.lost, [&](const auto& each) { return copies->Find(each.first) == nullptr; });
+  return store.SaveLedger(ledger);
+}
+
 // Returns the ids of the copies, the newest first.
 std::vector<std::string> IdsIn(const SizesByName& sizes) {
   std::vector<std::string> ids;
@@ -162,11 +149,35 @@ std::vector<std::string> IdsIn(const SizesByName& sizes) {
 
 }  // namespace
 
+// A directory that is not there holds nothing; a remote that is not configured is an error.
+Result<SizesByName> ListDestination(const config::DestinationConfig& destination,
+                                    const Deadline& deadline) {
+  const Rclone rclone = MakeRclone(destination);
+  SizesByName sizes;
+  const Result<std::vector<RemoteFile>> files = rclone.List(deadline);
+  if (!files.ok()) {
+    const std::string remote = RemoteName(destination.remote);
+    const auto known = Rclone::ListRemotes(destination.rclone_config, deadline);
+    const bool is_known = remote.empty() || IsUrl(destination.remote) ||
+                          (known.ok() && std::ranges::find(*known, remote) != known->end());
+    // A directory of this machine that is gone may be a mount that is missing; a missing bucket, a
+    // name that is misspelt.
+    if (files.error().code() != Code::kNotFound || !is_known || remote.empty()) {
+      return files.error();
+    }
+    WARDEN_ASSIGN_OR_RETURN(const bool has_buckets, rclone.HasBuckets(deadline));
+    if (!has_buckets) return sizes;
+    return Status(Code::kNotFound, destination.remote + ": the bucket does not exist");
+  }
+  for (const RemoteFile& file : *files) sizes[file.name] = file.size_bytes;
+  return sizes;
+}
+
 Result<CopiesThere> AskForCopies(const config::DestinationConfig& destination,
                                  const Deadline& deadline) {
   constexpr int kTriesMax = 10;
   const Rclone rclone = MakeRclone(destination);
-  WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(rclone, destination, deadline));
+  WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(destination, deadline));
   const std::vector<std::string> ids = IdsIn(sizes);
   CopiesThere there{.count = ids.size(), .newest = std::nullopt};
   int tries = 0;
@@ -182,8 +193,11 @@ Result<FoundCopy> AskForNewest(const CopySource& source,
                                Files& files, const Deadline& deadline,
                                std::vector<std::string>& refused) {
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known, KnownCopies::Read(source, destination, files));
+  Destination there(source, destination, files);
+  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+  WARDEN_ASSIGN_OR_RETURN(const ClusterIds strangers, there.FindStrangers());
   const Rclone rclone = MakeRclone(destination);
-  WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(rclone, destination, deadline));
+  WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(destination, deadline));
   constexpr std::size_t kRefusedMax = 50;
   const SystemClock clock;
   const WallTime now = clock.Now();
@@ -196,7 +210,11 @@ Result<FoundCopy> AskForNewest(const CopySource& source,
     Result<FoundCopy> copy =
         ReadCopy(rclone, id, sizes, {.at = deadline.at + reading, .stop = deadline.stop});
     Status fault = copy.status();
-    if (copy.ok() && !copy->manifest.quarantined.empty()) {
+    if (copy.ok()) there.records().ApplyMarks(copy->manifest);
+    if (copy.ok() && strangers.contains(copy->manifest.cluster_id)) {
+      fault = {Code::kFailedPrecondition,
+               "it belongs to another cluster, " + FormatId(copy->manifest.cluster_id)};
+    } else if (copy.ok() && !copy->manifest.quarantined.empty()) {
       fault = {Code::kFailedPrecondition,
                "it is in quarantine (" + copy->manifest.quarantined + ")"};
     } else if (copy.ok()) {
@@ -234,7 +252,7 @@ Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination, const
                              const Deadline& deadline) {
   const std::string name = NameOf(id, destination);
   const Rclone rclone = MakeRclone(destination);
-  const Result<SizesByName> sizes = ListDestination(rclone, destination, deadline);
+  const Result<SizesByName> sizes = ListDestination(destination, deadline);
   if (!sizes.ok()) return sizes.error().WithContext(name);
   if (!sizes->contains(backup::ManifestName(id))) {
     return Status(Code::kNotFound,
@@ -269,7 +287,7 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
   const Rclone rclone = MakeRclone(destination);
   SizesByName sizes;
   if (!options.forget_all || !IsAbsent(destination, tools.files)) {
-    WARDEN_ASSIGN_OR_RETURN(sizes, ListDestination(rclone, destination, deadline));
+    WARDEN_ASSIGN_OR_RETURN(sizes, ListDestination(destination, deadline));
   }
   if (!options.forget_all) {
     WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, tools.files));
@@ -316,6 +334,8 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     rebuilt.forgotten.push_back(record.id);
   }
   rebuilt.found = found.size();
+  if (options.updates_ledger)
+    WARDEN_RETURN_IF_ERROR(UpdateLedger(source, destination, store, tools.files, deadline));
   // It is known to be of this place now.
   CopyState state = store.State();
   RememberPlace(destination, tools.files, state);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,10 +17,17 @@
 
 namespace warden::offsite {
 
+using SizesByName = std::map<std::string, std::uint64_t>;
+// The files at the top of the destination.
+Result<SizesByName> ListDestination(const config::DestinationConfig& destination,
+                                    const Deadline& deadline);
+
 // A copy whose file is at the destination.
 struct FoundCopy {
   backup::Manifest manifest;
   std::string text;  // of the manifest, which a keyed digest may prove
+
+  bool is_encrypted() const { return manifest.stored && manifest.stored->encryption != "none"; }
 };
 
 // The copies that are at a destination, asked there: the catalogue that lists them may be lost.
@@ -61,6 +69,7 @@ struct RebuildOptions {
   // Reads only the manifests that may be needed for this state.
   std::optional<CopySearch> only = {};
   ProgressSink* progress = nullptr;  // may be null
+  bool updates_ledger = true;        // false for a caller that only wants to restore
 };
 
 // Reads the manifests at the destination and records the copies that are new. Existing records are

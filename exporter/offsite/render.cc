@@ -2,7 +2,14 @@
 
 #include "exporter/metrics/labels.h"
 
+#include <algorithm>
+
 namespace warden::offsite {
+
+std::optional<WallTime> DestinationSubject::RestorableUntil() const {
+  const std::optional<WallTime> copy = ledger.NewestCopyTime(*copies);
+  return copy ? std::max(copy, archived) : std::nullopt;
+}
 
 void Render(metrics::Page& page, const std::string& cluster,
             const std::vector<DestinationSubject>& destinations) {
@@ -25,6 +32,16 @@ void Render(metrics::Page& page, const std::string& cluster,
     page.Gauge("backup_copy_pending",
                "Number of verified backups that still have to be copied to the destination.",
                static_cast<double>(destination.pending), {here, there});
+    if (!destination.is_known()) continue;
+    const std::optional<WallTime> until = destination.RestorableUntil();
+    page.Gauge("destination_restorable_timestamp_seconds",
+               "Newest time that the destination alone can restore. 0 if it can restore nothing. "
+               "Absent if the destination cannot be listed.",
+               until ? ToUnixSeconds(*until) : 0, {here, there});
+    page.Gauge("backup_copy_lost",
+               "Number of copies that are missing or damaged at the destination, and cannot be "
+               "made again.",
+               static_cast<double>(destination.ledger.lost.size()), {here, there});
   }
 }
 

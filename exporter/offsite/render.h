@@ -17,6 +17,14 @@ struct DestinationSubject {
   CopyState state;
   backup::SummaryPtr copies = backup::Summarize({});
   std::size_t pending = 0;               // verified backups that are here and not there
+  Ledger ledger = {};
+  // The newest time that the copies of the archive can restore; nullopt: none is known.
+  std::optional<WallTime> archived = {};
+
+  // Whether the copies were compared with a listing of the destination.
+  bool is_known() const { return ledger.can_read; }
+  // The newest time that this destination alone can restore; nullopt: it can restore nothing.
+  std::optional<WallTime> RestorableUntil() const;
 };
 
 // Pure. What never happened is 0; whether the destination is up is absent until it was tried.

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kFoundName = "found";
 constexpr std::string_view kStateName = ".state";
+constexpr std::string_view kLedgerName = ".ledger";
 
 }  // namespace
 
@@ -94,6 +95,16 @@ CopyState DestinationStore::State() const {
 Status DestinationStore::SaveState(const CopyState& state) {
   WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_));
   return SaveRecord(*files_, directory_ / kStateName, state);
+}
+
+Ledger DestinationStore::ReadLedger() const {
+  Result<Ledger> ledger = LoadRecord<Ledger>(*files_, directory_ / kLedgerName);
+  return ledger.ok() ? *std::move(ledger) : Ledger();
+}
+
+Status DestinationStore::SaveLedger(const Ledger& ledger) {
+  WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_));
+  return SaveRecord(*files_, directory_ / kLedgerName, ledger);
 }
 
 Result<std::unique_ptr<FileLock>> DestinationStore::Lock() {

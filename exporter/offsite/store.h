@@ -4,6 +4,7 @@
 //   copies/<destination>/<id>.json    the copy's manifest, the same as at the destination
 //   copies/<destination>/found/<id>   empty; the copy was found there, and not made by this machine
 //   copies/<destination>/.state       how the last attempts went
+//   copies/<destination>/.ledger      what else is known of the destination (ledger.h)
 //   copies/<destination>/.lock        held while something is copied or deleted there
 #pragma once
 
@@ -19,6 +20,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/record.h"
 #include "exporter/base/result.h"
+#include "exporter/offsite/ledger.h"
 
 namespace warden::offsite {
 
@@ -59,6 +61,8 @@ class DestinationStore {
 
   CopyState State() const;
   Status SaveState(const CopyState& state);
+  Ledger ReadLedger() const;
+  Status SaveLedger(const Ledger& ledger);
 
   // One process at a time works on a destination; kFailedPrecondition while another one does.
   Result<std::unique_ptr<FileLock>> Lock();

@@ -102,7 +102,7 @@ class AtAServer:
             manifest = self.everywhere()
             for name, (suffix, _) in self.forms.items():
                 there = {each.name for each in (self.server.directory / name).iterdir()}
-                self.assertEqual({manifest["id"] + suffix, manifest["id"] + ".json"}, there)
+                self.assertEqual({manifest["id"] + suffix, manifest["id"] + ".json", "meta"}, there)
             spool = self.state / "backups" / "spool"
             self.assertEqual([], [each for each in spool.rglob("*") if each.is_file()])
 
@@ -163,7 +163,7 @@ class AtAServer:
             self.assertEqual(taken[:2], self.ids(self.copies(config, "near")))
             files = {each.name for each in (self.server.directory / "near").iterdir()}
             expected = {f"{each}.{end}" for each in taken[:2] for end in ("db", "json")}
-            self.assertEqual(expected, files)
+            self.assertEqual(expected | {"meta"}, files)
 
 
 class WebDav(AtAServer.Test):

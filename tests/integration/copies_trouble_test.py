@@ -63,7 +63,7 @@ class TroubleTest(CopiesTest):
 
     def far_files(self) -> set[str]:
         place = self.server.directory / self.folder
-        return {each.name for each in place.iterdir()} if place.exists() else set()
+        return {each.name for each in place.iterdir()} - {"meta"} if place.exists() else set()
 
     def no_leftovers(self) -> None:
         """Nothing half-made stays on this machine, but for a file that is being written just now."""
@@ -301,7 +301,8 @@ class PutOnly(TroubleTest):
         manifest = self.take(config)
         self.succeed("copy", config)
         path = f"/{self.folder}/{manifest['id']}"
-        self.assertEqual({f"{path}.db.zst", f"{path}.json"}, set(self.store.objects))
+        objects = {name for name in self.store.objects if "/meta/description." not in name}
+        self.assertEqual({f"{path}.db.zst", f"{path}.json"}, objects)
         [copy] = self.copies(config, "far")
         self.assertEqual(copy, json.loads(self.store.objects[f"{path}.json"]))
         self.assertNotIn("proof", copy["stored"])
@@ -439,7 +440,7 @@ class ThisMachine(TroubleTest):
         self.succeed("copy", config)
         elsewhere = self.directory / "elsewhere"
         self.succeed("copy", self.configure(self.near(remote=str(elsewhere))))
-        self.assertEqual(2, len(list(elsewhere.iterdir())))
+        self.assertEqual(2, len(list(elsewhere.glob("*.*"))))
 
 
 class Checked(TroubleTest):

@@ -45,6 +45,11 @@ class Destination:
         server.start()
         url = f"http://{HUB}:{S3_PORT}"
         wait_until(lambda: request(url), START_LIMIT, "the S3 server answers", [server])
+        # For `sudo`, if the destination is given as a URL.
+        self.variables = (
+            *("AWS_ACCESS_KEY_ID=lab", f"AWS_SECRET_ACCESS_KEY={secret}"),
+            f"AWS_ENDPOINT_URL={url}",
+        )
         remote = (
             f"type = s3\nprovider = Other\nregion = us-east-1\nendpoint = {url}\n"
             "no_check_bucket = true\naccess_key_id = lab\nsecret_access_key ="

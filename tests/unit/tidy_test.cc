@@ -123,8 +123,8 @@ const std::vector<Ban> kProgramBans = {
     {.what = "a detached thread",
      .pattern = R"(\bdetach\()",
      .example = "thread.detach();",
-     // A name look-up cannot be interrupted, and its thread owns all data that the thread uses.
-     .homes = {"exporter/base/resolver.cc"}},
+     // A name look-up and a hung share cannot be interrupted. Each thread owns all its data.
+     .homes = {"exporter/base/resolver.cc", "exporter/offsite/share.cc"}},
     {.what = "md4c",
      .pattern = R"(<md4c\.h>|\bMD_)",
      .example = "#include <md4c.h>",

@@ -90,7 +90,7 @@ TEST_F(CopierTest, SendsNothingThatTheDestinationWouldLetGoAtOnce) {
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(WholeCopies(), (Ids{next, ids[0]}));
   EXPECT_EQ(Known(), (Ids{next, ids[0]}));
-  EXPECT_EQ(NamesIn(dir_ / "far").size(), 4U) << "two files each";
+  EXPECT_EQ(NamesIn(dir_ / "far").size(), 5U) << "two files each, and the directory meta";
 }
 
 TEST_F(CopierTest, AHoldOfTheLocalManifestProtectsTheCopy) {
@@ -132,7 +132,7 @@ TEST_F(CopierTest, RemembersItsFailuresOverARestart) {
     const CopyState state = TheStore().State();
     EXPECT_EQ(state.failures, n);
     EXPECT_FALSE(state.up());
-    EXPECT_TRUE(state.error.starts_with("copy backup ")) << state.error;
+    EXPECT_TRUE(state.error.ends_with("Not a directory")) << state.error;
     EXPECT_EQ(state.last_success, std::nullopt);
   }
   std::filesystem::remove(dir_ / "far");

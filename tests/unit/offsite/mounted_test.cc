@@ -51,7 +51,7 @@ TEST_F(MountedTest, AcceptsAnEmptyDirectoryThatOthersEmpty) {
   const std::string first = Store(1).id;
   ASSERT_TRUE(Copy().ok());
   for (const std::string& name : NamesIn(dir_ / "far"))
-    std::filesystem::remove(dir_ / "far" / name);
+    std::filesystem::remove_all(dir_ / "far" / name);
   const std::string second = Store(2).id;
   const Status copied = Copy();
   ASSERT_TRUE(copied.ok()) << copied.message();

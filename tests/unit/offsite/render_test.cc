@@ -13,6 +13,7 @@ backup::Manifest Copy(int n, std::uint64_t bytes) {
   backup::Manifest copy = backup::MakeManifest(backup::IdOfBackup(n), backup::SnapshotFile());
   copy.created = backup::kNow + Seconds(n);
   copy.stored = backup::StoredForm{.file = copy.file, .size_bytes = bytes, .sha256 = copy.sha256};
+  copy.verification_level = 2;
   return copy;
 }
 
@@ -22,7 +23,9 @@ TEST(CopyPages, OneThatIsUpOneThatIsDownAndOneNeverTried) {
   Render(page, "prod",
          {{.name = "s3-eu",
            .state = {.last_attempt = now, .last_success = now},
-           .copies = backup::Summarize({.backups = {Copy(20, 700), Copy(10, 300)}})},
+           .copies = backup::Summarize({.backups = {Copy(20, 700), Copy(10, 300)}}),
+           .ledger = {.can_read = true, .lost = {{backup::IdOfBackup(5), "is missing"}}},
+           .archived = now},
           {.name = "tape",
            .state = {.last_attempt = now, .failures = 2, .error = "no route"},
            .pending = 2},

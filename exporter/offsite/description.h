@@ -1,0 +1,108 @@
+// The records with which a destination explains itself, in its directory `meta`:
+//
+//   description.<id>.json         whose destination it is, and the settings for a new machine
+//   marks.<backup>.<id>.json      the pins and the quarantine of a copy
+//
+// Each file is written once, and has a keyed digest. If several records are about one thing, the
+// highest sequence number counts, so no clock decides.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exporter/backup/brief.h"
+#include "exporter/backup/manifest_proof.h"
+#include "exporter/base/record.h"
+#include "exporter/config/retention_config.h"
+
+namespace warden::offsite {
+
+using ClusterIds = std::set<std::uint64_t>;
+
+// The settings that a new machine needs. They have no secret.
+struct SavedSettings {
+  std::string cluster_name = {};
+  std::vector<std::string> endpoints = {};
+  std::string ca_file = {};
+  std::string cert_file = {};
+  std::string key_file = {};
+  std::vector<std::string> age_recipients = {};
+  bool is_encrypted = false;  // also if the recipients are unknown
+  bool is_put_only = false;
+  std::string retention =
+      {};  // of the destination, as YAML on one line; null: none; empty: unknown
+
+  void ListFields(RecordFields& fields);
+  friend bool operator==(const SavedSettings&, const SavedSettings&) = default;
+};
+
+std::string FormatRetention(const config::RetentionConfig& retention);
+
+struct Description {
+  std::int64_t sequence = 0;
+  std::vector<std::string> cluster_ids = {};  // all ids that the cluster has had, in hex
+  SavedSettings settings = {};
+  // Is set by the reader. Only a record with the first key stays proven when old keys are removed.
+  backup::ManifestProof proof = backup::ManifestProof::kNoKey;
+  bool is_signed = false;
+  bool has_first_key = true;
+
+  ClusterIds Ids() const;
+  void ListFields(RecordFields& fields);
+};
+
+// The pins and the quarantine of a backup.
+struct Marks {
+  std::vector<backup::Hold> holds = {};
+  std::string quarantined = {};
+
+  // Leaves out what concerns only the file of one machine: the holds of its archive, of fetches and
+  // of repairs, and the quarantine after a drill.
+  static Marks Of(const std::vector<backup::Hold>& holds, const std::string& quarantined);
+  // These marks after the change that has made `after` of `before`.
+  Marks WithChange(const Marks& before, const Marks& after) const;
+  bool IsPinned(WallTime now) const;
+  void ListFields(RecordFields& fields);
+  friend bool operator==(const Marks&, const Marks&) = default;
+};
+
+struct MarksRecord {
+  std::int64_t sequence = 0;
+  std::string backup_id = {};
+  Marks marks = {};
+  bool is_trusted = true;  // is set by the reader; other records can only add to a manifest
+
+  void ListFields(RecordFields& fields);
+};
+
+struct DestinationRecords {
+  std::vector<Description> descriptions = {};     // the newest last
+  std::map<std::string, MarksRecord> marks = {};  // by the id of the backup
+  std::vector<std::string> files = {};            // the names in `meta`
+
+  // Takes the text of a file. A text that is not a record is left out.
+  void Add(const std::string& name, std::string_view text, const DigestKeys& keys);
+  // The ids of each described cluster. A restored cluster and its origin are one cluster.
+  std::vector<ClusterIds> ListClusters() const;
+  // The newest description of the cluster; nullptr: there is none.
+  const Description* FindDescription(const ClusterIds& cluster) const;
+  // The marks of a copy whose manifest has `stored`.
+  Marks MarksOf(const std::string& backup_id, const Marks& stored) const;
+  void ApplyMarks(backup::Manifest& copy) const;
+};
+
+inline constexpr std::string_view kMetaName = "meta";
+inline constexpr std::string_view kDescriptionPrefix = "description.";
+// The names of the records about a backup begin with this text.
+std::string MarksPrefix(const std::string& backup_id);
+// The text of the file with this name.
+std::string FormatSignedRecord(const std::string& name, Json record, const DigestKeys& keys);
+
+bool ShareAnId(const ClusterIds& one, const ClusterIds& other);
+// "5e2b0c0e6f4f7d11, cdf818194e3a8c32"
+std::string FormatIds(const ClusterIds& ids);
+
+}  // namespace warden::offsite

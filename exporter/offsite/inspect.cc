@@ -1,0 +1,92 @@
+#include "exporter/offsite/inspect.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/backup/changes.h"
+#include "exporter/offsite/mounted.h"
+#include "exporter/offsite/rebuild.h"
+
+namespace warden::offsite {
+namespace {
+
+// Each read of a copy starts programs, so a small copy counts with this size.
+constexpr std::uint64_t kReadBytesMin = std::uint64_t{16} << 20;
+
+// Empty if the listing has the manifest, and a file of the recorded size.
+std::string CompareWithListing(const backup::Brief& copy, const SizesByName& sizes) {
+  const std::string prefix = backup::SnapshotName(copy.id);
+  bool has_file = false;
+  bool has_size = false;
+  for (auto file = sizes.lower_bound(prefix);
+       file != sizes.end() && file->first.starts_with(prefix); ++file) {
+    has_file = true;
+    has_size = has_size || file->second == copy.stored_bytes;
+  }
+  if (!has_file || !sizes.contains(backup::ManifestName(copy.id))) return "is missing";
+  return has_size ? "" : "has another size";
+}
+
+}  // namespace
+
+// The comparison needs no key, so a wrong key on this machine never makes a good copy look damaged.
+Status CheckCopy(const backup::Manifest& record, const config::DestinationConfig& destination,
+                 bool reads_file, const Deadline& deadline) {
+  const Rclone rclone = MakeRclone(destination);
+  const Result<std::string> text =
+      rclone.Read(backup::ManifestName(record.id), backup::kManifestBytesMax, deadline);
+  if (text.status().code() == Code::kNotFound) return {Code::kDataLoss, "is missing"};
+  WARDEN_RETURN_IF_ERROR(text.status());
+  const Result<backup::Manifest> copy = backup::ParseManifest(*text);
+  if (!copy.ok() || DumpJson(backup::ToJson(*copy)) != DumpJson(backup::ToJson(record)))
+    return {Code::kDataLoss, "has a damaged manifest"};
+  if (!reads_file) return {};
+  const backup::StoredForm& stored = record.stored.value();
+  const Result<std::string> sha256 = rclone.HashWhole(stored.file, deadline);
+  if (sha256.status().code() == Code::kNotFound) return {Code::kDataLoss, "is missing"};
+  WARDEN_RETURN_IF_ERROR(sha256.status());
+  return *sha256 == stored.sha256 ? Status() : Status(Code::kDataLoss, "is damaged");
+}
+
+Result<CopyInspection> InspectCopies(const CopySource& source,
+                                     const config::DestinationConfig& destination,
+                                     const InspectOptions& options, Files& files,
+                                     const Deadline& deadline) {
+  const DestinationStore store(files, source.directory, destination.name);
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
+                          store.summary().Read(backup::Freshness::kNames));
+  CopyInspection inspection{.listed = copies->backups.size(), .last_read = options.after};
+  if (copies->backups.empty()) return inspection;
+  WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, files));
+  WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(destination, deadline));
+  std::vector<const backup::Brief*> present;
+  for (const backup::Brief& copy : copies->backups) {
+    std::string fault = CompareWithListing(copy, sizes);
+    const bool is_missing = fault == "is missing";
+    if (fault.empty()) {
+      present.push_back(&copy);
+    } else if (store.Find(copy.id).ok()) {  // otherwise retention has just deleted the copy
+      inspection.faults.push_back({copy.id, std::move(fault), is_missing});
+    }
+  }
+  std::ranges::sort(present, {}, [&](const backup::Brief* copy) {
+    return std::pair(copy->id <= options.after, copy->id);
+  });
+  for (const backup::Brief* copy : present) {
+    const std::uint64_t bytes = std::max(copy->stored_bytes.value_or(0), kReadBytesMin);
+    if (bytes > options.bytes_max - inspection.read_bytes) break;
+    inspection.read_bytes += bytes;
+    inspection.last_read = copy->id;
+    const Result<backup::Manifest> record = store.Find(copy->id);
+    if (!record.ok()) continue;
+    const Status checked = CheckCopy(*record, destination, true, deadline);
+    // An object store may have moved one copy into a class of storage that cannot be read at once.
+    if (IsAboutDestination(checked.code())) return checked;
+    if (checked.ok() || checked.code() == Code::kDataLoss) ++inspection.read;
+    if (checked.code() == Code::kDataLoss && store.Find(copy->id).ok())
+      inspection.faults.push_back({copy->id, checked.message(), checked.message() == "is missing"});
+  }
+  return inspection;
+}
+
+}  // namespace warden::offsite

@@ -1,0 +1,251 @@
+// A destination as a repository: whose it is, its pins, and the checks of its copies.
+#include "exporter/offsite/destination.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <string>
+
+#include "exporter/backup/lineage.h"
+#include "exporter/offsite/render.h"
+#include "exporter/offsite/share.h"
+#include "tests/unit/offsite/copies.h"
+
+namespace warden::offsite {
+namespace {
+
+constexpr std::uint64_t kStaging = 0x57a9;
+
+class DestinationTest : public CopiesTest {
+ protected:
+  DestinationTest() {
+    source_.manifest_key_file = dir_.Write("key", "a key that is long enough\n");
+  }
+
+  void MoveToMachine(const std::string& name) { source_.directory = dir_ / name; }
+  backup::Manifest StoreOf(std::uint64_t cluster_id, int n) {
+    backup::Manifest manifest = Store(n);
+    manifest.cluster_id = cluster_id;
+    EXPECT_TRUE(backup::WriteManifest(posix_, source_.directory, manifest).ok());
+    return manifest;
+  }
+  Destination Look() {
+    Destination there(source_, destination_, posix_);
+    EXPECT_EQ(there.Look(Patience()).message(), "");
+    return there;
+  }
+  void CopyAnHourLater() {
+    clock_.Advance(Seconds(3600));
+    EXPECT_EQ(Copy().message(), "");
+  }
+  Files::Path FileOf(const backup::Manifest& backup) const {
+    return dir_ / "far" / (backup.file + ".zst");
+  }
+};
+
+TEST_F(DestinationTest, IsDescribedOnceWithASignature) {
+  KeepLast(3);
+  const backup::Manifest first = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  Store(2);
+  CopyAnHourLater();
+  const DestinationRecords records = Look().records();
+  ASSERT_EQ(records.descriptions.size(), 1U);
+  EXPECT_EQ(records.descriptions[0].Ids(), ClusterIds{first.cluster_id});
+  EXPECT_EQ(records.descriptions[0].proof, backup::ManifestProof::kProven);
+  EXPECT_EQ(records.descriptions[0].settings, source_.SettingsFor(destination_));
+}
+
+TEST_F(DestinationTest, HasTheSettingsOfTodayAlsoIfTheyWereChangedBack) {
+  Store(1);
+  for (const int count : {3, 5, 3}) {
+    KeepLast(count);
+    ASSERT_TRUE(Copy().ok());
+  }
+  EXPECT_EQ(Look().records().descriptions.back().settings, source_.SettingsFor(destination_));
+}
+
+TEST_F(DestinationTest, APinOfOneMachineLeavesTheQuarantineOfAnother) {
+  const std::string id = Store(1).id;
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("second");
+  ASSERT_TRUE(Rebuild({.unproven = Unproven::kAccept}).ok());
+  ASSERT_TRUE(Fetch(id, {.unproven = Unproven::kAccept}).ok());
+  MoveToMachine("backups");
+  ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, id, [](backup::Manifest& each) {
+                each.quarantined = "the voters have other data";
+              }).ok());
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("second");
+  ASSERT_TRUE(backup::Pin(posix_, source_.directory, id, {.by = "manual"}).ok());
+  ASSERT_TRUE(Copy().ok());
+  const Marks marks = Look().records().MarksOf(id, {});
+  EXPECT_TRUE(marks.IsPinned(clock_.Now()));
+  EXPECT_NE(marks.quarantined, "");
+}
+
+TEST_F(DestinationTest, WhatAnEmptiedDestinationRestoresIsUnknown) {
+  Store(1);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_TRUE(TheStore().ReadLedger().can_read);
+  std::filesystem::remove_all(dir_ / "far");
+  clock_.Advance(Seconds(3600));
+  EXPECT_FALSE(Copy().ok());
+  EXPECT_FALSE(TheStore().ReadLedger().can_read);
+}
+
+TEST_F(DestinationTest, RefusesAnotherClusterUntilItIsAdopted) {
+  const backup::Manifest owner = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  for (const bool is_described : {true, false}) {
+    if (!is_described) std::filesystem::remove_all(dir_ / "far" / "meta");
+    MoveToMachine(is_described ? "staging" : "other");
+    StoreOf(kStaging, 2);
+    EXPECT_NE(Copy().message().find("backup adopt --destination far"), std::string::npos);
+    EXPECT_EQ(WholeCopies(), Ids{owner.id});
+  }
+  ASSERT_TRUE(Look().Adopt(kStaging, 0, Patience()).ok());
+  EXPECT_EQ(Copy().message(), "");
+  EXPECT_EQ(Look().records().ListClusters().size(), 1U);
+}
+
+TEST_F(DestinationTest, AcceptsARestoredCluster) {
+  const backup::Manifest first = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(backup::AddRestored(posix_, source_.directory,
+                                  {.cluster_id = kStaging, .from = first.cluster_id})
+                  .ok());
+  StoreOf(kStaging, 2);
+  EXPECT_EQ(Copy().message(), "");
+  EXPECT_EQ(Look().records().ListClusters().at(0), (ClusterIds{first.cluster_id, kStaging}));
+}
+
+TEST_F(DestinationTest, AReaderDoesNotChooseBetweenTwoClusters) {
+  const backup::Manifest owner = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  // Credentials that cannot read see nothing of the owner.
+  std::filesystem::rename(dir_ / "far", dir_ / "hidden");
+  MoveToMachine("staging");
+  StoreOf(kStaging, 2);
+  ASSERT_TRUE(Copy().ok());
+  std::filesystem::copy(dir_ / "hidden", dir_ / "far", std::filesystem::copy_options::recursive);
+  MoveToMachine("new");
+  std::vector<std::string> refused;
+  const auto newest = [&] {
+    return AskForNewest(source_, destination_, Unproven::kRefuse, posix_, Patience(), refused);
+  };
+  EXPECT_NE(newest().status().message().find("--cluster ID"), std::string::npos);
+  source_.cluster = FormatId(owner.cluster_id);
+  EXPECT_EQ(newest()->manifest.id, owner.id);
+}
+
+TEST_F(DestinationTest, APinCountsForTheRetentionOfAnotherMachine) {
+  KeepLast(1);
+  const std::string pinned = Store(1).id;
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(backup::Pin(posix_, source_.directory, pinned, {.by = "manual"}).ok());
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  ASSERT_TRUE(Rebuild().ok());
+  const std::string second = Store(2).id;
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(WholeCopies(), (Ids{second, pinned}));
+  MoveToMachine("backups");
+  ASSERT_TRUE(backup::Unpin(posix_, source_.directory, pinned).ok());
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  CopyAnHourLater();
+  EXPECT_EQ(WholeCopies(), Ids{second});
+}
+
+TEST_F(DestinationTest, AQuarantineKeepsAnotherMachineFromTheCopy) {
+  const std::string good = Store(1).id;
+  const std::string bad = Store(2).id;
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, bad, [](backup::Manifest& each) {
+                each.quarantined = "the voters have other data";
+              }).ok());
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  std::vector<std::string> refused;
+  EXPECT_EQ(AskForNewest(source_, destination_, Unproven::kRefuse, posix_, Patience(), refused)
+                ->manifest.id,
+            good);
+}
+
+TEST_F(DestinationTest, TheHourlyCheckCopiesAgainOrReportsTheLoss) {
+  KeepLast(9);
+  const backup::Manifest damaged = Store(1);
+  const backup::Manifest missing = Store(2);
+  const backup::Manifest lost = Send(3);
+  std::string bytes = *posix_.ReadAll(FileOf(damaged), 1 << 24);
+  bytes[bytes.size() / 2] ^= 1;
+  ASSERT_TRUE(WriteAtomically(posix_, FileOf(damaged), bytes).ok());
+  std::filesystem::remove(FileOf(missing));
+  std::filesystem::remove(FileOf(lost));
+  std::filesystem::remove(dir_ / "far" / backup::ManifestName(lost.id));
+  CopyAnHourLater();
+  EXPECT_EQ(WholeCopies(), (Ids{missing.id, damaged.id}));
+  EXPECT_EQ(Known(), WholeCopies());
+  const DestinationSubject subject{.name = "far",
+                                   .state = {},
+                                   .copies = *TheStore().summary().Read(backup::Freshness::kFiles),
+                                   .ledger = TheStore().ReadLedger()};
+  EXPECT_TRUE(subject.is_known());
+  EXPECT_EQ(subject.ledger.lost.count(lost.id), 1U);
+  EXPECT_EQ(subject.RestorableUntil(), subject.copies->Find(missing.id)->started);
+  ASSERT_TRUE(Rebuild().ok());
+  EXPECT_TRUE(TheStore().ReadLedger().lost.empty());
+}
+
+TEST_F(DestinationTest, AWrongKeyReplacesNoCopy) {
+  backup::Manifest manifest = Store(1);
+  backup::Sign(manifest, *DigestKeys::Read(source_.manifest_key_file));
+  ASSERT_TRUE(backup::WriteManifest(posix_, source_.directory, manifest).ok());
+  ASSERT_TRUE(Copy().ok());
+  const Files::Path file = dir_ / "far" / backup::ManifestName(manifest.id);
+  const std::string before = *posix_.ReadAll(file, 1 << 20);
+  source_.manifest_key_file = dir_.Write("wrong", "another key that is long\n");
+  ASSERT_TRUE(Rebuild().ok());
+  CopyAnHourLater();
+  EXPECT_EQ(*posix_.ReadAll(file, 1 << 20), before);
+}
+
+TEST_F(DestinationTest, IsPrunedAlthoughItTakesNoCopy) {
+  Store(1);
+  const std::string kept = Store(2).id;
+  ASSERT_TRUE(Copy().ok());
+  KeepLast(1);
+  std::filesystem::create_directories(FileOf(Store(3)) / "in the way");
+  EXPECT_FALSE(Copy().ok());
+  EXPECT_EQ(WholeCopies(), Ids{kept});
+}
+
+TEST_F(DestinationTest, ARefusedNameDoesNotHoldUpAStoreThatOnlyCreates) {
+  destination_.put_only = true;
+  const std::string oldest = Store(1).id;
+  std::filesystem::create_directories(FileOf(Store(2)) / "in the way");
+  EXPECT_FALSE(Copy().ok());
+  const std::string newest = Store(3).id;
+  EXPECT_EQ(Copy().message(), "");
+  EXPECT_EQ(WholeCopies(), (Ids{newest, oldest}));
+}
+
+TEST(Share, AnAccessThatHangsIsLeftBehindAndBlocksNoOther) {
+  std::promise<void> server;
+  const auto hang = [back = server.get_future().share()] {
+    back.wait();
+    return Status();
+  };
+  const Deadline now{.at = SystemClock().Steady(), .stop = {}};
+  EXPECT_EQ(AccessShare("/hung", hang, now).code(), Code::kUnavailable);
+  EXPECT_EQ(PingShare("/hung").code(), Code::kUnavailable);
+  EXPECT_TRUE(PingShare("/another").ok());
+  server.set_value();
+  while (!PingShare("/hung").ok()) std::this_thread::yield();
+}
+
+}  // namespace
+}  // namespace warden::offsite
