@@ -179,11 +179,12 @@ warden_module(offsite
 warden_module(archive
   LAYER stores
   USES backup base bbolt config datadir etcd kubernetes metrics mvcc offsite snapshot
-  SOURCES activity.cc archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_records.cc coverage.cc deleted.cc
+  SOURCES activity.cc archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_names.cc copy_records.cc
+          coverage.cc deleted.cc
           destination.cc destination_check.cc destination_merge.cc eras.cc folders.cc follower.cc history.cc
           incidents.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
-          moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc render.cc retention.cc
-          segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
+          moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
+          retention.cc segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
           write_moment.cc)
 
 warden_module(recovery_point

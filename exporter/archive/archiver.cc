@@ -1,5 +1,6 @@
 #include "exporter/archive/archiver.h"
 
+#include <random>
 #include <stop_token>
 #include <utility>
 
@@ -23,6 +24,27 @@ Seconds BaseAgeMax(const config::BackupConfig& backup) {
   return backup.lock ? backup.archive->keep_within / 4 : backup.archive->keep_within / 4 * 5;
 }
 
+// The same for all reloads of this process.
+const std::string& ThisWriter() {
+  static const std::string writer = backup::MakeId(SystemClock().Now(), std::random_device()());
+  return writer;
+}
+
+// Why the copies of the base do not open with today's keys of a destination; empty: they do.
+std::string FindOtherRecipients(const config::BackupConfig& backup, Files& files,
+                                const std::string& base) {
+  for (const config::DestinationConfig& destination : backup.destinations) {
+    const auto copy =
+        offsite::DestinationStore(files, backup.directory, destination.name).Find(base);
+    if (!copy.ok() || !destination.encrypts()) continue;
+    const std::vector<std::string>& before = copy->stored->recipients;
+    const std::vector<std::string> now = offsite::ListRecipients(destination);
+    if (copy->stored->encryption == "none" || (!before.empty() && !now.empty() && before != now))
+      return "the copy of backup " + base + " at " + destination.name + " has other recipients";
+  }
+  return "";
+}
+
 }  // namespace
 
 Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
@@ -36,7 +58,8 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
       follower_(
           MakeFollowerTools(), store_,
           {.segment_time = config.backup->destinations.empty() ? kSegmentTime : kCopiedSegmentTime,
-           .keys = [this] { return ReadKeys(); }}),
+           .keys = [this] { return ReadKeys(); },
+           .writer = config.backup->destinations.empty() ? "" : ThisWriter()}),
       keeper_({.cluster = config.name,
                .catalogue = config.backup->directory,
                .files = tools.files,
@@ -54,7 +77,11 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                .merge_after = config.backup->archive->merge_after,
                .on_judgement = [this] { following_.Wake(); },
                .activity = &activity_,
-               .mass_deletion = config.backup->archive->mass_deletion},
+               .mass_deletion = config.backup->archive->mass_deletion,
+               .find_key_change =
+                   [this](const std::string& base) {
+                     return FindOtherRecipients(*config_.backup, tools_.files, base);
+                   }},
               store_) {
   const auto& drill = config.backup->drill;
   const CopierTools copier_tools{.cluster = config.name,

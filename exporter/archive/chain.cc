@@ -16,12 +16,15 @@ WallTime Chain::id_time() const {
   return time.ok() ? *time : WallTime();
 }
 
-WallTime Chain::begun() const {
-  if (periods.empty()) return id_time();
+Seconds Chain::StepsBack() const {
   std::int64_t steps = 0;
   for (const Period& period : periods) steps += period.clock_step;
-  const Seconds back(std::clamp<std::int64_t>(steps, -kUnixSecondsMax.count(), 0));
-  return std::min(id_time(), periods.front().from) + back;
+  return Seconds(std::clamp<std::int64_t>(steps, -kUnixSecondsMax.count(), 0));
+}
+
+WallTime Chain::begun() const {
+  if (began_at) return *began_at + StepsBack();
+  return periods.empty() ? id_time() : std::min(id_time(), periods.front().from) + StepsBack();
 }
 
 std::int64_t Chain::RecordedAfter() const {

@@ -1,9 +1,14 @@
 // A chain has consecutive revisions of one history. It ends when a revision is missing, or when the
 // cluster has another history; the next chain then begins with a new backup.
+//
+// A chain that is copied has one writer: one process. A machine can be set back or cloned between
+// two starts, and nothing proves that it was not. So the next process begins a chain that follows
+// the earlier one, with its last revision, and no file at a destination gets a second content.
 #pragma once
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +41,11 @@ struct Chain {
   // leave out its deletions. So it only links the chain to a backup, and is never replayed.
   bool begins_with_link = false;
 
+  std::string writer = {};   // the id of the process; empty: there was no destination
+  std::string follows = {};  // the chain whose last revision is the link; empty: none
+  // Only with `follows`: when the chain began, by the clock before the steps in `periods`.
+  std::optional<WallTime> began_at = {};
+
   std::int64_t lowest_base() const { return begins_with_link ? after + 1 : after; }
   // The file of the chain is missing or damaged in the backup directory.
   bool is_unreadable() const { return cluster_id == 0 && !is_fetched(); }
@@ -48,6 +58,8 @@ struct Chain {
   WallTime id_time() const;
   // When the chain began. If the clock was set back since, the time is corrected by as much.
   WallTime begun() const;
+  // By how much the clock was set back during the chain: 0 or less.
+  Seconds StepsBack() const;
   // Every later revision must be in a segment. The first revision of a chain mostly existed before
   // the chain, and a compaction may have removed it.
   std::int64_t RecordedAfter() const;
@@ -67,6 +79,9 @@ struct Chain {
     fields("abandoned", is_abandoned, Presence::kAdded);
     fields("quota_bytes", quota_bytes, Presence::kAdded);
     fields("begins_with_link", begins_with_link, Presence::kAdded);
+    fields("writer", writer, Presence::kOptional);
+    fields("follows", follows, Presence::kOptional);
+    fields("began_at", began_at, Presence::kOptional);
   }
 };
 

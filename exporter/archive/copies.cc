@@ -6,6 +6,7 @@
 #include "exporter/archive/bases.h"
 #include "exporter/archive/deleted.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/offsite/store.h"
 
 namespace warden::archive {
@@ -81,6 +82,11 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
     const Status replaced = ReplaceParts(there, state, stop);
     merge_error_ = replaced.ok() ? "" : "merge the copies: " + ToSingleLine(replaced.message());
   }
+  // A full destination takes no segment, but old segments can make room.
+  if (!round.ok() && !offsite::IsAboutDestination(round.code()) && IsCheckDue()) {
+    there.RemoveOld(state, {tools_.clock.Steady() + kCopyTime, stop}).ok();
+    next_check_ = tools_.clock.Steady() + kCheckDelay;
+  }
   if (round.ok() && IsCheckDue()) {
     const Status checked = Check(there, state, {tools_.clock.Steady() + kCopyTime, stop});
     check_error_ = checked.ok() ? "" : "check the copies: " + ToSingleLine(checked.message());
@@ -134,10 +140,38 @@ std::vector<const SegmentFile*> SegmentCopier::ListPending(const CopiedArchive& 
   return pending;
 }
 
+Status SegmentCopier::DropStrangers(std::vector<const SegmentFile*>& pending,
+                                    const std::stop_token& stop) {
+  Status refusal;
+  for (const Chain& chain : listing_.chains) {
+    const auto is_own = [&](const SegmentFile* file) { return file->chain == chain.id; };
+    const std::uint64_t id = chain.cluster_id;
+    if (id == 0 || admitted_.contains(id) || std::ranges::none_of(pending, is_own)) continue;
+    auto& [verdict, until] = refused_[id];
+    const SteadyTime now = tools_.clock.Steady();
+    if (verdict.ok() || chain.is_open() || now >= until) {
+      offsite::Destination there({.cluster = tools_.cluster, .directory = tools_.catalogue},
+                                 destination_, store_.files());
+      verdict = there.Look({now + kCopyTime, stop});
+      if (verdict.ok()) verdict = there.CheckOwner(id, {now + kCopyTime, stop});
+      until = now + (verdict.code() == Code::kFailedPrecondition ? kCheckDelay : Seconds(0));
+    }
+    if (verdict.ok()) {
+      admitted_.insert(id);
+      continue;
+    }
+    std::erase_if(pending, is_own);
+    if (chain.is_open() || verdict.code() != Code::kFailedPrecondition) refusal = verdict;
+  }
+  return refusal;
+}
+
 Status SegmentCopier::CopyNew(const ArchiveDestination& there, CopiedArchive& state,
                               const std::stop_token& stop) {
   WARDEN_RETURN_IF_ERROR(UpdateListing(tools_.board.Get().recorded));
-  const std::vector<const SegmentFile*> pending = ListPending(state);
+  std::vector<const SegmentFile*> pending = ListPending(state);
+  state.pending = pending.size();
+  WARDEN_RETURN_IF_ERROR(DropStrangers(pending, stop));
   state.pending = pending.size();
   // The last batch has no segments, but the records that name the revisions of the others.
   for (bool is_last = false; !is_last;) {
@@ -153,7 +187,12 @@ Status SegmentCopier::CopyNew(const ArchiveDestination& there, CopiedArchive& st
   for (const Chain& chain : listing_.chains) {
     if (chain.is_fetched() || !chain.is_open() || !state.until.contains(chain.id)) continue;
     const std::optional<Chain>& uploaded = chains_[chain.id].uploaded;
-    if (uploaded && HasBase(*uploaded, state)) state.covered = uploaded->covered;
+    const bool had_base = based_ == chain.id;
+    if (uploaded && HasBase(*uploaded, state)) {
+      state.covered = uploaded->covered;
+    } else if (had_base && based_.empty()) {
+      state.covered.reset();
+    }
   }
   return {};
 }
@@ -193,13 +232,8 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
   const Recorded recorded = tools_.board.Get().recorded;
   const bool has_next_batch = count == 0 && recorded.received > recorded.completed &&
                               offsite::MakeRclone(destination_).NeedsProcess();
-  std::vector<Chain> records;
-  for (const Chain& chain : listing_.chains) {
-    std::optional<Chain> record = FindDueRecord(chain, state, has_next_batch);
-    if (!record) continue;
-    WARDEN_RETURN_IF_ERROR(batch.Add(*record));
-    records.push_back(*std::move(record));
-  }
+  WARDEN_ASSIGN_OR_RETURN(std::vector<Chain> records,
+                          AddRecords(batch, state, next, has_next_batch));
   WARDEN_RETURN_IF_ERROR(batch.Send(deadline));
   state = std::move(next);
   if (count > 0) state.last_success = tools_.clock.Now();
@@ -212,6 +246,29 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
     copy.uploaded = std::move(record);
   }
   return count;
+}
+
+Result<std::vector<Chain>> SegmentCopier::AddRecords(UploadBatch& batch, const CopiedArchive& state,
+                                                     CopiedArchive& next, bool can_wait) {
+  std::vector<Chain> records;
+  const std::string folder = next.folder ? next.folder->name : "";
+  for (const Chain& chain : listing_.chains) {
+    const bool has_folder = folder.find(chain.id) != std::string::npos;
+    // A reader lists only the last folder of a chain for its record.
+    if (has_folder && next.folder != state.folder) chains_[chain.id].uploaded.reset();
+    std::optional<Chain> record = FindDueRecord(chain, state, can_wait);
+    if (!record) continue;
+    if (!record->is_open()) {
+      const std::string digest = FormatHex(LinkTo(DumpJson(WriteRecord(*record))));
+      if (std::exchange(next.finals[chain.id], digest) == digest) {
+        chains_[chain.id].uploaded = std::move(record);
+        continue;
+      }
+    }
+    WARDEN_RETURN_IF_ERROR(batch.Add(*record, has_folder && record->is_open() ? folder : ""));
+    records.push_back(*std::move(record));
+  }
+  return records;
 }
 
 std::optional<Chain> SegmentCopier::FindDueRecord(const Chain& chain, const CopiedArchive& state,
@@ -252,24 +309,32 @@ Status SegmentCopier::ReplaceParts(const ArchiveDestination& there, const Copied
 
 // Whether the copy of a backup leads to the end of the record.
 bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
-  if (based_ == chain.id) return true;
   const offsite::DestinationStore store(store_.files(), tools_.catalogue, destination_.name);
   const Result<backup::SummaryPtr> summary = store.summary().Read(backup::Freshness::kRecent);
   if (!summary.ok()) return false;
+  if (based_ == chain.id && based_on_.lock() == *summary) return true;
+  based_.clear();
+  based_on_ = *summary;
+  const offsite::Ledger ledger = store.ReadLedger();
   std::int64_t lowest = ReadDeleted(store_).until[chain.id];
   for (const Hole& hole : holes_) {
     if (hole.chain == chain.id) lowest = std::max(lowest, hole.last);
   }
   const std::int64_t newest = state.until.at(chain.id);
+  // If the machine was set back, a backup from before the chain belongs to another history there.
+  const bool is_link_only = !chain.follows.empty() && newest == chain.lowest_base();
+  if (!chain.follows.empty() && !is_link_only) lowest = std::max(lowest, chain.lowest_base() + 1);
   const auto leads_there = [&](const backup::Brief& copy) {
+    if (ledger.lost.contains(copy.id) || !ledger.WithMarks(copy).verified()) return false;
     if (copy.revision < std::max(lowest, chain.lowest_base()) || copy.revision > newest)
       return false;
     const std::vector<backup::Manifest> one = {copy.Expand()};
     return !BackupsOn(chain, newest, one, {}).empty() &&
            FirstTimeAfter(one.front(), chain.periods.back());
   };
-  if (std::ranges::any_of((*summary)->backups, leads_there)) based_ = chain.id;
-  return based_ == chain.id;
+  const bool has_base = std::ranges::any_of((*summary)->backups, leads_there);
+  if (has_base && !is_link_only) based_ = chain.id;
+  return has_base;
 }
 
 bool SegmentCopier::IsCheckDue() {
@@ -284,11 +349,27 @@ bool SegmentCopier::IsCheckDue() {
   return now >= next_check_;
 }
 
+Status SegmentCopier::CheckListing(const ArchiveDestination& there, CopiedArchive& state,
+                                   const Deadline& deadline) {
+  const Chain* chain = listing_.Find(state.until.rbegin()->first);
+  if (chain == nullptr) return {};
+  Result<std::vector<Hole>> holes = there.ListHoles(*chain, state, deadline);
+  // If the credentials cannot list, the copier of the backups reports the destination as unknown.
+  if (!holes.ok()) return holes.error().code() == Code::kUnavailable ? holes.error() : Status();
+  holes_ = *std::move(holes);
+  state.holes.emplace();
+  for (const Hole& hole : holes_) state.holes->push_back(hole.Describe());
+  if (!holes_.empty()) state.covered.reset();
+  based_.clear();
+  return {};
+}
+
 Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& state,
                             const Deadline& deadline) {
   if (state.until.empty()) return {};
   WARDEN_RETURN_IF_ERROR(there.RemoveOld(state, deadline));
-  if (destination_.put_only) return {};
+  if (state.until.empty()) return {};
+  if (destination_.put_only) return CheckListing(there, state, deadline);
   std::vector<Hole> suspects = holes_;
   if (const std::optional<Kept> kept = tools_.board.Get().kept) {
     suspects.insert(suspects.end(), kept->lost.begin(), kept->lost.end());
@@ -316,7 +397,7 @@ Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& stat
   if (!report.faults.empty() || !report.awaited.empty()) state.covered.reset();
   state.holes = std::move(report.faults);
   based_.clear();
-  // The records are small, so they are copied again instead of being checked.
+  // The newest record of an open chain is small, so it is copied again instead of being checked.
   for (auto& [id, copy] : chains_) copy.uploaded.reset();
   return {};
 }

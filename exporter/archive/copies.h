@@ -6,10 +6,13 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "exporter/archive/destination.h"
@@ -62,6 +65,11 @@ class SegmentCopier {
                  const std::stop_token& stop);
   Status UpdateListing(const Recorded& recorded);
   std::vector<const SegmentFile*> ListPending(const CopiedArchive& state);
+  // Drops the segments of clusters that the destination does not belong to. Returns the refusal if
+  // it concerns the newest chain, or the failure to look.
+  Status DropStrangers(std::vector<const SegmentFile*>& pending, const std::stop_token& stop);
+  Result<std::vector<Chain>> AddRecords(UploadBatch& batch, const CopiedArchive& state,
+                                        CopiedArchive& next, bool can_wait);
   // Sends the first of the segments, and the records that are due. Returns how many were sent.
   Result<std::size_t> SendBatch(const ArchiveDestination& there,
                                 std::span<const SegmentFile* const> segments, CopiedArchive& state,
@@ -72,6 +80,9 @@ class SegmentCopier {
                       const std::stop_token& stop);
   bool HasBase(const Chain& chain, const CopiedArchive& state);
   bool IsCheckDue();
+  // For a destination that is put_only, where nothing is repaired.
+  Status CheckListing(const ArchiveDestination& there, CopiedArchive& state,
+                      const Deadline& deadline);
   Status Check(const ArchiveDestination& there, CopiedArchive& state, const Deadline& deadline);
 
   const CopierTools tools_;
@@ -80,6 +91,9 @@ class SegmentCopier {
   bool is_loaded_ = false;
   std::map<std::string, ChainCopy> chains_;
   std::string based_;  // the chain for which the destination is known to have a base
+  std::weak_ptr<const backup::Summary> based_on_;  // the copies among which this base is
+  std::set<std::uint64_t> admitted_;               // clusters
+  std::map<std::uint64_t, std::pair<Status, SteadyTime>> refused_;  // why, and until when
   std::vector<Hole> holes_;
   SteadyTime next_check_{};
   std::optional<SteadyTime> damage_seen_;

@@ -1,6 +1,7 @@
 #include "exporter/archive/coverage.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "exporter/archive/bases.h"
@@ -20,18 +21,37 @@ Condition ConditionOf(const SegmentFile& file, const Conditions& conditions) {
   return conditions ? conditions(file) : Condition::kGood;
 }
 
+// The base from which the chain that this chain follows leads to its link; nullptr: there is none.
+const backup::Manifest* FindInheritedBase(const ArchiveReader& archive, const Chain& chain,
+                                          const std::map<std::string, Run>& last_runs) {
+  const auto run = last_runs.find(chain.follows);
+  const std::int64_t link = chain.lowest_base();
+  if (run == last_runs.end() || run->second.last < link || archive.DeletedUntil(chain) > link ||
+      chain.usable_until() < link)
+    return nullptr;
+  const Chain& earlier = *archive.listing().Find(chain.follows);
+  if (archive.eras().Of(earlier) != archive.eras().Of(chain) || !archive.IsAdmitted(earlier))
+    return nullptr;
+  const backup::Manifest* found = nullptr;
+  for (const backup::Manifest* base : run->second.bases) {
+    if (*base->revision <= link) found = base;
+  }
+  return found;
+}
+
 std::vector<Run> FindRuns(const ArchiveReader& archive, const Chain& chain,
                           const std::vector<backup::Manifest>& backups,
-                          const Conditions& conditions) {
+                          const backup::Manifest* inherited, const Conditions& conditions) {
   std::vector<Run> runs;
   const std::span<const SegmentFile> files = archive.listing().SegmentsOf(chain);
   const std::int64_t newest = std::min(archive.listing().NewestOf(chain), chain.usable_until());
   auto file = files.begin();
-  for (const backup::Manifest* base : BackupsOn(chain, newest, backups, archive.eras())) {
-    if (*base->revision < archive.DeletedUntil(chain)) continue;
-    if (runs.empty() || runs.back().last < *base->revision) {
-      runs.push_back({.bases = {}, .last = *base->revision});
-    }
+  std::vector<const backup::Manifest*> bases = BackupsOn(chain, newest, backups, archive.eras());
+  if (inherited != nullptr) bases.insert(bases.begin(), inherited);
+  for (const backup::Manifest* base : bases) {
+    const std::int64_t begin = std::max(*base->revision, chain.lowest_base());
+    if (begin < archive.DeletedUntil(chain)) continue;
+    if (runs.empty() || runs.back().last < begin) runs.push_back({.bases = {}, .last = begin});
     Run& run = runs.back();
     run.bases.push_back(base);
     for (; file != files.end() && file->first <= run.last + 1; ++file) {
@@ -101,7 +121,7 @@ std::vector<Range> RangesOf(const ArchiveReader& archive, const Chain& chain, co
   const Range whole{.chain = chain.id,
                     .era = archive.eras().Of(chain),
                     .base = base.id,
-                    .first_revision = *base.revision,
+                    .first_revision = std::max(*base.revision, chain.lowest_base()),
                     .last_revision = run.last,
                     .from = base.created,
                     .to = base.created,
@@ -132,6 +152,24 @@ std::vector<Range> RangesOf(const ArchiveReader& archive, const Chain& chain, co
   return ranges;
 }
 
+// Without such a step, a chain that overlaps its predecessor is that of a clone.
+bool FollowsAfterStepBack(const Chain& chain, const Chain& earlier) {
+  return chain.follows == earlier.id && chain.StepsBack() < Seconds(0);
+}
+
+// Lets the first range after a restart continue the last range before it, if no time is missing.
+void JoinRanges(const Chain& chain, Range& range, std::vector<Range>& ranges) {
+  const auto last = std::find_if(ranges.rbegin(), ranges.rend(),
+                                 [&](const Range& each) { return each.chain == chain.follows; });
+  if (last == ranges.rend() || !last->has_times || !range.has_times || last->to != range.from)
+    return;
+  range.base = last->base;
+  range.first_revision = last->first_revision;
+  range.from = last->from;
+  range.gap = last->gap;
+  ranges.erase(std::next(last).base());
+}
+
 // Says why the chain has no range after the revision.
 std::string DescribeEnd(const Chain& chain, const std::vector<Hole>& holes, std::int64_t revision) {
   const auto hole = std::ranges::find_if(
@@ -145,8 +183,10 @@ std::string DescribeEnd(const Chain& chain, const std::vector<Hole>& holes, std:
 bool HaveSameTimes(const Chain& chain, const Period& period, const Chain& other_chain,
                    const Period& other) {
   // Chains at a destination can be from several machines, which follow at the same time.
-  const bool is_same_clock =
-      chain.id == other_chain.id || (!chain.is_fetched() && !other_chain.is_fetched());
+  const bool is_same_clock = chain.id == other_chain.id ||
+                             FollowsAfterStepBack(chain, other_chain) ||
+                             FollowsAfterStepBack(other_chain, chain) ||
+                             (!chain.is_fetched() && !other_chain.is_fetched());
   const bool is_same_state = chain.id == other_chain.id &&
                              period.first_revision == other.last_revision &&
                              period.last_revision == other.first_revision;
@@ -206,6 +246,7 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
                       const Conditions& conditions) {
   Coverage coverage;
   const ArchiveListing& listing = archive.listing();
+  std::map<std::string, Run> last_runs;
   for (const Chain& chain : listing.chains) {
     if (const auto files = listing.SegmentsOf(chain); chain.is_unreadable() && !files.empty()) {
       coverage.holes.push_back({chain.id, files.front().first, files.back().last});
@@ -214,12 +255,18 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
     const std::int64_t last = std::min(listing.NewestOf(chain), chain.usable_until());
     std::ranges::move(FindHoles(chain.id, listing.SegmentsOf(chain), after, last, conditions),
                       std::back_inserter(coverage.holes));
-    const std::vector<Run> runs = FindRuns(archive, chain, backups, conditions);
+    const backup::Manifest* inherited = FindInheritedBase(archive, chain, last_runs);
+    const std::vector<Run> runs = FindRuns(archive, chain, backups, inherited, conditions);
     for (const Run& run : runs) {
       std::vector<Range> ranges = RangesOf(archive, chain, run);
-      ranges.front().gap =
-          std::exchange(coverage.end, DescribeEnd(chain, coverage.holes, run.last));
+      std::string gap = std::exchange(coverage.end, DescribeEnd(chain, coverage.holes, run.last));
+      if (inherited != nullptr && &run == &runs.front()) {
+        JoinRanges(chain, ranges.front(), coverage.ranges);
+      } else {
+        ranges.front().gap = std::move(gap);
+      }
       std::ranges::move(ranges, std::back_inserter(coverage.ranges));
+      last_runs[chain.id] = run;
     }
     if (!runs.empty()) continue;
     coverage.end += coverage.end.empty() ? "" : "; ";

@@ -1,6 +1,7 @@
 #include "exporter/archive/destination.h"
 
 #include <algorithm>
+#include <set>
 
 #include "exporter/archive/deleted.h"
 #include "exporter/base/record_store.h"
@@ -65,9 +66,21 @@ Status ArchiveDestination::Upload(const Chain& chain, const Deadline& deadline) 
   return batch.Send(deadline);
 }
 
+Result<std::vector<Hole>> ArchiveDestination::ListHoles(const Chain& chain,
+                                                        const CopiedArchive& state,
+                                                        const Deadline& deadline) const {
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> there,
+                          RemoteArchive::Open(store_.files(), {.destination = destination_,
+                                                               .scratch = store_.spool(),
+                                                               .deadline = deadline,
+                                                               .lists_on_demand = true}));
+  const std::int64_t after = std::max(chain.RecordedAfter(), ReadDeleted(store_).until[chain.id]);
+  return FindHoles(chain.id, there->listing().SegmentsOf(chain), after, state.until.at(chain.id),
+                   nullptr);
+}
+
 Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadline) const {
   const DeletedSegments deleted = ReadDeleted(store_);
-  if (deleted.until.empty()) return {};
   const auto is_gone = [&](const std::string& chain) {
     return state.until.contains(chain) && deleted.Has(chain, state.until.at(chain)) &&
            store_.Load(chain).status().code() == Code::kNotFound;
@@ -75,21 +88,40 @@ Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadl
   // Files of other etcd-wardens stay.
   const auto is_old = [&](const std::string& name) {
     const Result<SegmentFile> segment = ParseCopyName(name);
-    if (!segment.ok()) return is_gone(offsite::IdOfManifest(name));
-    return state.until.contains(segment->chain) && deleted.Has(segment->chain, segment->last);
+    return segment.ok() && state.until.contains(segment->chain) &&
+           deleted.Has(segment->chain, segment->last);
   };
   if (!destination_.put_only) {
     const offsite::Rclone rclone = offsite::MakeRclone(ArchiveAt(destination_));
-    WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> there, rclone.List(deadline));
+    WARDEN_RETURN_IF_ERROR(CheckIsMounted());
+    const Result<std::vector<offsite::RemoteFile>> there = rclone.List(deadline);
+    if (!there.ok()) return there.error().code() == Code::kNotFound ? Status() : there.error();
     std::vector<std::string> old;
-    for (const offsite::RemoteFile& file : there) {
-      if (is_old(file.name)) old.push_back(file.name);
+    std::set<std::string> with_segments;
+    std::map<std::string, std::set<std::string, std::greater<>>> records;
+    for (const offsite::RemoteFile& file : *there) {
+      if (is_old(file.name)) {
+        old.push_back(file.name);
+      } else if (const Result<SegmentFile> segment = ParseCopyName(file.name); segment.ok()) {
+        with_segments.insert(segment->chain);
+      } else if (const auto record = ParseChainRecordName(file.name)) {
+        if (state.until.contains(record->chain)) records[record->chain].insert(file.name);
+      }
+    }
+    for (const auto& [chain, names] : records) {
+      const bool is_empty = is_gone(chain) && !with_segments.contains(chain);
+      std::size_t interim = 0;
+      for (const std::string& name : names) {
+        if (is_empty || (ParseChainRecordName(name)->is_interim && ++interim > kRecordsKept))
+          old.push_back(name);
+      }
     }
     if (!old.empty()) WARDEN_RETURN_IF_ERROR(rclone.RemoveAll(old, deadline));
     WARDEN_RETURN_IF_ERROR(CopyRecords::Read(store_.files(), catalogue_, destination_.name)
                                .Remove(store_.files(), is_old));
   }
   std::erase_if(state.until, [&](const auto& chain) { return is_gone(chain.first); });
+  std::erase_if(state.finals, [&](const auto& each) { return !state.until.contains(each.first); });
   return {};
 }
 

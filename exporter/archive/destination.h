@@ -32,6 +32,7 @@ struct CopiedArchive {
   // Faults that the last check has left, one line each; nullopt: there was no check.
   std::optional<std::vector<std::string>> holes = {};
   std::optional<UploadFolder> folder = {};  // only of a destination that is put_only
+  std::map<std::string, std::string> finals = {};  // digests of the records of ended chains
 
   void ListFields(RecordFields& fields) {
     fields("chains", until);
@@ -40,6 +41,9 @@ struct CopiedArchive {
     fields("covered_until", covered);
     fields("holes", holes);
     fields("folder", folder);
+    fields("pending", pending, Presence::kAdded);
+    fields("error", error, Presence::kAdded);
+    fields("final_records", finals, Presence::kAdded);
   }
   friend bool operator==(const CopiedArchive&, const CopiedArchive&) = default;
 };
@@ -84,8 +88,11 @@ class ArchiveDestination {
   // Uploads merged segments, reads them back, and then deletes the copies of their parts. Returns
   // whether more is to do.
   Result<bool> ReplaceParts(const CopiedArchive& state, const Deadline& deadline) const;
-  // Deletes there what retention has deleted here.
+  // Deletes there what retention has deleted here, and the records that newer ones have replaced.
   Status RemoveOld(CopiedArchive& state, const Deadline& deadline) const;
+  // Lists the newest segments of the chain, and returns the holes among them. Reads no segment.
+  Result<std::vector<Hole>> ListHoles(const Chain& chain, const CopiedArchive& state,
+                                      const Deadline& deadline) const;
   // Compares the copies of this machine's chains with the segments here, and repairs each side from
   // the other. Fails if the destination cannot be read.
   Result<CheckReport> Check(const CopiedArchive& state, const CheckOptions& options,
@@ -98,8 +105,9 @@ class ArchiveDestination {
   Status Upload(const SegmentFile& segment, const Deadline& deadline) const;
   Status Upload(const Chain& chain, const Deadline& deadline) const;
   // `source` is the good file here that has the revisions of `file`; nullptr: there is none.
-  Status CheckSegment(const SegmentFile& file, const SegmentFile* source, RemoteArchive& there,
-                      const Deadline& deadline, CheckReport& report) const;
+  Status CheckSegment(const SegmentFile& file, const SegmentFile* source,
+                      const ArchiveListing& listing, RemoteArchive& there, const Deadline& deadline,
+                      CheckReport& report) const;
   Status CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
                       const Deadline& deadline, CheckReport& report) const;
   Status CheckBases(const ArchiveReader& archive, const CheckOptions& options,

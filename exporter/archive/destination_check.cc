@@ -5,6 +5,7 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/backup/changes.h"
+#include "exporter/offsite/inspect.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
 
@@ -112,47 +113,53 @@ Chain CutRecord(Chain chain, std::int64_t last) {
   return chain;
 }
 
-Status CheckManifestOfCopy(const backup::Manifest& record,
-                           const config::DestinationConfig& destination, const DigestKeys& keys,
-                           const Deadline& deadline) {
-  const Result<offsite::FoundCopy> copy = offsite::AskForCopy(destination, record.id, deadline);
-  const Code code = copy.status().code();
-  if (!copy.ok() && code != Code::kDataLoss && code != Code::kInvalidArgument) return copy.error();
-  const bool is_same = copy.ok() && copy->manifest.sha256 == record.sha256 &&
-                       copy->manifest.stored->sha256 == record.stored->sha256 &&
-                       copy->manifest.revision == record.revision &&
-                       copy->manifest.cluster_id == record.cluster_id &&
-                       backup::Prove(copy->text, keys) != backup::ManifestProof::kForged;
-  return is_same ? Status() : Status(Code::kDataLoss, "has a damaged manifest");
+// Whether the destination has lost the record with the end of the chain.
+bool LacksEnd(const Chain& copy, const Chain& chain, const CopiedArchive& state) {
+  return state.finals.contains(chain.id) &&
+         (copy.is_open() || (copy.quarantined.empty() && !chain.quarantined.empty()));
+}
+
+// Whether a segment here has other content for a revision of the copy.
+bool Contradicts(const ArchiveStore& store, const ArchiveListing& listing, const SegmentFile& file,
+                 std::string_view bytes) {
+  const Result<Segment> copy = ParseSegmentFile(file, bytes);
+  return copy.ok() && std::ranges::any_of(listing.segments, [&](const SegmentFile& own) {
+           if (!own.is_here || own.chain != file.chain || own.last < file.first ||
+               file.last < own.first)
+             return false;
+           const Result<Segment> segment = store.Read(own);
+           return segment.ok() && !Agree(*copy, *segment);
+         });
 }
 
 Status CheckCopyOfBase(const backup::Manifest& copy, const config::DestinationConfig& destination,
-                       const DigestKeys& keys, bool reads, const Deadline& deadline) {
-  const offsite::Rclone rclone = offsite::MakeRclone(destination);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files, rclone.List(deadline));
-  const auto file = std::ranges::find(files, copy.stored->file, &offsite::RemoteFile::name);
-  const bool has_manifest =
-      std::ranges::count(files, backup::ManifestName(copy.id), &offsite::RemoteFile::name) > 0;
-  if (!has_manifest || file == files.end()) return {Code::kDataLoss, "is missing"};
-  if (file->size_bytes != copy.stored->size_bytes) return {Code::kDataLoss, "has another size"};
-  WARDEN_RETURN_IF_ERROR(CheckManifestOfCopy(copy, destination, keys, deadline));
-  if (!reads) return {};
-  WARDEN_ASSIGN_OR_RETURN(const std::string sha256, rclone.HashWhole(file->name, deadline));
-  return sha256 == copy.stored->sha256 ? Status() : Status(Code::kDataLoss, "is damaged");
+                       bool reads, const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::SizesByName sizes,
+                          offsite::ListDestination(destination, deadline));
+  const auto file = sizes.find(copy.stored->file);
+  if (file == sizes.end()) return {Code::kDataLoss, "is missing"};
+  if (file->second != copy.stored->size_bytes) return {Code::kDataLoss, "has another size"};
+  return offsite::CheckCopy(copy, destination, reads, deadline);
 }
 
 }  // namespace
 
 // Returns kDataLoss if the destination is left without a good copy.
 Status ArchiveDestination::CheckSegment(const SegmentFile& file, const SegmentFile* source,
-                                        RemoteArchive& there, const Deadline& deadline,
-                                        CheckReport& report) const {
+                                        const ArchiveListing& listing, RemoteArchive& there,
+                                        const Deadline& deadline, CheckReport& report) const {
   const bool is_good_here = source != nullptr;
   Status copy = file.is_there ? there.CompareWithRecord(file) : Status(Code::kDataLoss, "missing");
   const bool is_recorded = copy.ok();
   if (copy.code() == Code::kNotFound || (is_recorded && !is_good_here)) {
     const Result<std::string> bytes = there.ReadFile(file);
     if (!is_recorded) copy = bytes.status();
+    if (bytes.ok() && !is_recorded && Contradicts(store_, listing, file, *bytes)) {
+      report.faults.push_back(file.name +
+                              " has other changes than this machine has seen: a copy of this "
+                              "running machine has written it; restart the daemon");
+      return {};
+    }
     // Without a record or a signature, the copy would gain the trust of a file of this machine.
     if (bytes.ok() && !is_good_here && (is_recorded || !keys_.empty())) {
       WARDEN_RETURN_IF_ERROR(
@@ -194,7 +201,8 @@ Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const Remote
       if (record.is_open()) record.ended = "the file of the chain was lost";
       WARDEN_RETURN_IF_ERROR(store_.Save(record));
       report.repairs.push_back(name + " was fetched again from " + destination_.name);
-    } else if (!chain.is_unreadable() && !is_good_there && !chain.periods.empty()) {
+    } else if (!chain.is_unreadable() && !chain.periods.empty() &&
+               (!is_good_there || LacksEnd(*there.listing().Find(chain.id), chain, state))) {
       WARDEN_RETURN_IF_ERROR(Upload(CutRecord(chain, until->second), deadline));
       // Earlier versions copied no records.
       if (!state.remote.empty())
@@ -217,7 +225,7 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
     const Result<backup::Manifest> record = store.Find(listed.id);
     if (!record.ok()) continue;  // retention has just deleted the copy
     const backup::Manifest& copy = *record;
-    Status checked = CheckCopyOfBase(copy, destination_, keys_, options.reads_bases, deadline);
+    Status checked = CheckCopyOfBase(copy, destination_, options.reads_bases, deadline);
     if (checked.ok()) continue;
     if (checked.code() != Code::kDataLoss) return checked;
     const std::string fault =
@@ -255,7 +263,7 @@ Result<CheckReport> ArchiveDestination::Check(const CopiedArchive& state,
       is_good[source->name] = ReadSigned(store_, *source, keys_).ok();
     }
     const SegmentFile* good = source && is_good[source->name] ? &*source : nullptr;
-    const Status checked = CheckSegment(file, good, *there, deadline, report);
+    const Status checked = CheckSegment(file, good, archive.listing(), *there, deadline, report);
     if (!checked.ok() && checked.code() != Code::kDataLoss) return checked;
     if (!checked.ok()) lost.insert(file.name);
   }

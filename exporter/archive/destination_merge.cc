@@ -36,6 +36,40 @@ std::vector<Merge> FindCopiedParts(const ArchiveListing& here, const ArchiveList
   return merges;
 }
 
+bool HasWriter(const ArchiveListing& listing, const std::string& chain_id) {
+  const auto chain = std::ranges::find(listing.chains, chain_id, &Chain::id);
+  return chain != listing.chains.end() && !chain->writer.empty();
+}
+
+// A part that this machine has not uploaded is replaced only if its content agrees. The exception
+// is an encrypted part of a chain without a writer: 566283d kept no records of its uploads, and no
+// daemon adds to such a chain at a destination.
+Status KeepForeignParts(const ArchiveStore& store, const ArchiveListing& here,
+                        const CopyRecords& records, RemoteArchive& there,
+                        std::vector<Merge>& merges) {
+  for (Merge& merge : merges) {
+    std::vector<std::string> foreign;
+    for (const SegmentFile& part : merge.parts) {
+      if (!records.Has(part.name)) foreign.push_back(part.name);
+    }
+    if (foreign.empty()) continue;
+    WARDEN_RETURN_IF_ERROR(there.Prefetch(foreign));
+    const Result<Segment> merged = store.Read(merge.merged);
+    std::erase_if(merge.parts, [&](const SegmentFile& part) {
+      if (records.Has(part.name)) return false;
+      const Result<std::string> bytes = there.ReadFile(part);
+      if (!bytes.ok() && bytes.error().code() == Code::kInvalidArgument) {
+        return HasWriter(here, part.chain);
+      }
+      const Result<Segment> copy = bytes.ok() ? ParseSegmentFile(part, *bytes) : bytes.error();
+      return !merged.ok() || !copy.ok() || !Agree(*copy, *merged);
+    });
+    there.RemoveDownloads();
+  }
+  std::erase_if(merges, [](const Merge& merge) { return merge.parts.empty(); });
+  return {};
+}
+
 // Returns whether merges were left for a later round.
 bool ChooseForOneRound(const ArchiveStore& store, const DigestKeys& keys,
                        std::vector<Merge>& merges) {
@@ -65,11 +99,15 @@ Result<bool> ArchiveDestination::ReplaceParts(const CopiedArchive& state,
   WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<RemoteArchive> there, OpenRemote({}, deadline));
   std::vector<Merge> merges = FindCopiedParts(here, there->listing(), state);
   const bool has_more = ChooseForOneRound(store_, keys_, merges);
+  const CopyRecords records = CopyRecords::Read(store_.files(), catalogue_, destination_.name);
+  WARDEN_RETURN_IF_ERROR(KeepForeignParts(store_, here, records, *there, merges));
   if (merges.empty()) return false;
   UploadBatch batch = NewBatch();
   std::vector<std::string> names;
   for (const Merge& merge : merges) {
-    const Status added = batch.Add(merge.merged, "", deadline);
+    // An earlier round may have failed only to delete the parts.
+    const bool is_there = there->CompareWithRecord(merge.merged).ok();
+    const Status added = is_there ? Status() : batch.Add(merge.merged, "", deadline);
     if (added.code() == Code::kAborted || added.code() == Code::kNotFound) continue;
     WARDEN_RETURN_IF_ERROR(added);
     names.push_back(merge.merged.name);
@@ -85,10 +123,8 @@ Result<bool> ArchiveDestination::ReplaceParts(const CopiedArchive& state,
     for (const SegmentFile& part : merge.parts) replaced.insert(part.name);
   }
   WARDEN_RETURN_IF_ERROR(there->Remove(replaced, deadline));
-  WARDEN_RETURN_IF_ERROR(CopyRecords::Read(store_.files(), catalogue_, destination_.name)
-                             .Remove(store_.files(), [&](const std::string& name) {
-                               return replaced.contains(name);
-                             }));
+  WARDEN_RETURN_IF_ERROR(records.Remove(
+      store_.files(), [&](const std::string& name) { return replaced.contains(name); }));
   return has_more && !replaced.empty();
 }
 

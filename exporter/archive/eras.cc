@@ -30,8 +30,9 @@ std::optional<std::string> LinkIn(const Result<Segment>& segment, std::int64_t r
 // revisions up to the backup that was restored, so the newest common revision tells.
 bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& read,
                      const Chain& earlier, const Chain& later) {
-  // Revisions only rise. A fetched chain may lack its begin.
-  if (!earlier.is_fetched() && later.after < earlier.after) return true;
+  // Revisions only rise. A fetched chain may lack its begin, and a chain that follows another one
+  // begins in the past.
+  if (!earlier.is_fetched() && later.follows.empty() && later.after < earlier.after) return true;
   const std::int64_t common = std::min(listing.NewestOf(earlier), listing.NewestOf(later));
   const SegmentFile* one = SegmentWith(listing.SegmentsOf(earlier), common);
   const SegmentFile* other = SegmentWith(listing.SegmentsOf(later), common);

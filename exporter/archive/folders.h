@@ -3,7 +3,8 @@
 //
 //   <date>.<chain>.<first revision>/
 //
-// A folder has consecutive segments of one chain, up to the next folder of this chain.
+// A folder has consecutive segments of one chain, up to the next folder of this chain, and the
+// interim records of this time.
 #pragma once
 
 #include <optional>

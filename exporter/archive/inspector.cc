@@ -61,6 +61,7 @@ void Inspector::Distrust(const ArchiveListing& listing, std::int64_t after, std:
 Inspection Inspector::Inspect(const ArchiveReader& archive,
                               const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
                               const Deadline& deadline) {
+  if (keys != std::exchange(keys_, keys)) checks_.clear();
   Inspection inspection;
   std::set<std::string> existing;
   const std::vector<SegmentFile>& segments = archive.listing().segments;
@@ -108,8 +109,11 @@ Kept Summarize(const ArchiveListing& listing, const Inspection& inspection) {
   for (const Chain& chain : listing.chains) {
     kept.quarantined += chain.quarantined.empty() || chain.is_unreadable() ? 0 : 1;
     if (chain.is_fetched()) continue;
-    ++own;
-    kept.proven = chain.proven;
+    if (own == 0 || chain.follows.empty()) {
+      ++own;
+      kept.proven = 0;
+    }
+    kept.proven = std::max(kept.proven, chain.proven);
   }
   kept.gaps = own == 0 ? 0 : own - 1;
   for (const Hole& hole : inspection.coverage.holes) kept.holes.push_back(hole.Describe());

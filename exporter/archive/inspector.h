@@ -55,6 +55,7 @@ class Inspector {
   const Clock& clock_;
   const Files::Path catalogue_;
   std::map<std::string, Check> checks_;  // by the name of the segment, or the id of the backup
+  DigestKeys keys_;                      // with which the checks were made
 };
 
 // The archive for the status page and the metrics. Pure.

@@ -167,6 +167,15 @@ Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
   const std::string need = FindNeed(archive, chain, bases, inspection);
   awaits_range_ = need.empty() && !is_growing;
   WARDEN_RETURN_IF_ERROR(AskForBackup(need));
+  // The first backup after a restart also proves the end of the earlier chains.
+  for (const Chain* earlier : archive.listing().ListFollowed(chain)) {
+    if (chain.proven > 0 || bases.empty() || *bases.front()->revision == chain.lowest_base()) break;
+    const Bases before =
+        BackupsOn(*earlier, chain.lowest_base(), inspection.intact_backups, archive.eras());
+    if (before.empty()) continue;
+    bases.insert(bases.begin(), before.back());
+    break;
+  }
   return Prove(archive, chain, bases, stop);
 }
 
@@ -207,7 +216,18 @@ std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, c
   for (const Hole& hole : inspection.coverage.holes) {
     if (hole.chain == chain.id && hole.last > *newest.revision) return hole.Describe();
   }
-  if (!IsSignedFrom(archive, chain, newest, tools_.keys())) {
+  // If the machine was set back, a destination has another history after the link.
+  if (!chain.follows.empty() && *newest.revision == chain.lowest_base() &&
+      archive.listing().NewestOf(chain) > *newest.revision) {
+    return "chain " + chain.id + " has no backup of its own";
+  }
+  const DigestKeys keys = tools_.keys();
+  if (backup::IsForged(tools_.files, tools_.catalogue, newest.id, keys.First())) {
+    return "backup " + newest.id + " is signed with an earlier key";
+  }
+  std::string change = tools_.find_key_change ? tools_.find_key_change(newest.id) : "";
+  if (!change.empty()) return change;
+  if (!IsSignedFrom(archive, chain, newest, keys)) {
     return "backup " + newest.id + " or the changes after it are not signed";
   }
   const bool is_old = tools_.clock.Now() - newest.created > tools_.base_age_max &&
@@ -284,6 +304,11 @@ Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
   }
   tools_.board.Judge(
       {.chain = chain.id, .revision = *after.revision, .backup = after.id, .fault = *fault});
+  for (const Chain* earlier : archive.listing().ListFollowed(chain)) {
+    if (fault->empty() || archive.listing().NewestOf(*earlier) <= *before.revision) break;
+    tools_.board.Judge(
+        {.chain = earlier->id, .revision = *after.revision, .backup = after.id, .fault = *fault});
+  }
   tools_.on_judgement();
   return {};
 }

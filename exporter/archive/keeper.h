@@ -43,6 +43,8 @@ struct KeeperTools {
   std::function<void()> on_judgement = [] {};  // the board has a new judgement
   const Activity* activity = nullptr;
   std::uint64_t mass_deletion = 0;  // as in the configuration
+  // Why the copies of this backup need other keys than those of today; empty: they do not.
+  std::function<std::string(const std::string&)> find_key_change = {};
 };
 
 class Keeper {

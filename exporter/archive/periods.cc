@@ -27,6 +27,11 @@ PeriodTracker::PeriodTracker(const Clock& clock, std::vector<Period> periods, st
   // While no process runs, only a step backwards can be told from a pause.
   if (!periods_.empty() && periods_.back().to - next_.from > kClockStepMin) {
     next_.clock_step = std::chrono::round<Seconds>(next_.from - periods_.back().to).count();
+  } else if (!periods_.empty() && !periods_.back().is_inexact &&
+             periods_.back().last_revision == newest) {
+    // A restart is a pause of the watch: the period ends only if a revision is late.
+    is_open_ = true;
+    confirmed_ = next_since_ - (next_.from - periods_.back().to);
   }
 }
 
@@ -67,6 +72,7 @@ void PeriodTracker::ApplyPulses() {
     confirmed_ = pulse.steady;
     if (!is_open_ && pulse.steady < next_since_) continue;
     if (!is_open_) BeginPeriod();
+    begun_ = std::max<std::size_t>(begun_, 1);
     Period& period = periods_.back();
     period.to = std::max(period.to, pulse.at);
     period.last_revision = std::max(period.last_revision, pulse.revision);

@@ -66,7 +66,7 @@ class PeriodTracker {
   void ForgetUntil(std::int64_t revision);
 
   const std::vector<Period>& periods() const { return periods_; }
-  // How many periods this tracker has begun.
+  // How many periods this tracker has begun or continued.
   std::size_t begun() const { return begun_; }
 
  private:

@@ -13,6 +13,25 @@ constexpr std::size_t kCachedMax = 2;
 constexpr std::size_t kCachedBytesMin = std::size_t{256} << 10;
 constexpr std::size_t kCachedBytesMax = std::size_t{5} << 20;
 
+// A chain counts the pause before its begin as a time without a write. Another chain can show that
+// there were writes, which the cluster lost when its machine was set back.
+void CutFalsePauses(ArchiveListing& listing) {
+  for (Chain& chain : listing.chains) {
+    if (chain.follows.empty() || chain.periods.empty()) continue;
+    Period& first = chain.periods.front();
+    const WallTime begun = chain.begun();
+    const auto has_write = [&](const Period& period) {
+      return period.to > first.from && period.from < begun &&
+             period.last_revision > chain.lowest_base();
+    };
+    const bool is_false = std::ranges::any_of(listing.chains, [&](const Chain& other) {
+      return &other != &chain && other.cluster_id == chain.cluster_id &&
+             std::ranges::any_of(other.periods, has_write);
+    });
+    if (is_false) first.from = std::max(first.from, std::min(begun, first.to));
+  }
+}
+
 }  // namespace
 
 Result<Segment> ReadSigned(const ArchiveStore& store, const SegmentFile& file,
@@ -83,6 +102,12 @@ Status ArchiveReader::AddThere() {
     } else if (own->is_fetched() || own->periods.empty()) {
       *own = chain;  // the record here is a stand-in of an earlier version, or it is damaged
       chains_here_.erase(chain.id);
+    } else if (chain.covered_revision > own->covered_revision &&
+               there_->ProveChain(chain.id).ok()) {
+      // This machine was set back, and only the destination knows how far the chain had come.
+      own->periods = chain.periods;
+      own->covered = chain.covered;
+      own->covered_revision = chain.covered_revision;
     }
   }
   std::map<std::string, std::size_t> places;
@@ -106,6 +131,7 @@ Status ArchiveReader::AddThere() {
     listing_.chains.push_back(std::move(chain));
   }
   listing_.Sort();
+  CutFalsePauses(listing_);
   return {};
 }
 
@@ -117,6 +143,10 @@ std::int64_t ArchiveReader::DeletedUntil(const Chain& chain) const {
   }
   const auto until = deleted_.until.find(chain.id);
   return until == deleted_.until.end() ? 0 : until->second;
+}
+
+bool ArchiveReader::IsAdmitted(const Chain& chain) const {
+  return chains_here_.contains(chain.id) || there_->ProveChain(chain.id).ok();
 }
 
 Status ArchiveReader::Admit(const Chain& chain) const {

@@ -61,6 +61,8 @@ class ArchiveReader {
                                       const std::function<bool(std::string_view)>& is_wanted) const;
   // Applies the rule of trust to the record of the chain.
   Status Admit(const Chain& chain) const;
+  // Whether the chain has a record that passes this rule. Leaves the provenance as it is.
+  bool IsAdmitted(const Chain& chain) const;
   // Downloads the segments that only the destination has.
   Status Prefetch(const std::vector<SegmentFile>& files) const;
 

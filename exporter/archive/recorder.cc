@@ -18,6 +18,7 @@ constexpr std::size_t kLeasesMax = 100'000;
 constexpr Seconds kBusySaveInterval{2};
 constexpr Seconds kIdleSaveInterval{5};
 constexpr Seconds kLeasePatience{2};
+constexpr Seconds kRestartPauseMax{300};
 
 // The content of the revision without its deletions.
 std::string KeepPuts(std::int64_t revision, std::string_view content) {
@@ -60,6 +61,11 @@ Status Recorder::Resume() {
   for (Chain& chain : listing.chains) {
     if (!chain.is_fetched()) newest_id_ = std::max(newest_id_, chain.id_time());
     if (!chain.is_open() || chain.is_fetched()) continue;
+    if (newest != nullptr && chain.follows == newest->id &&
+        listing.NewestCompleteOf(chain) == nullptr) {
+      WARDEN_RETURN_IF_ERROR(store_.Remove(chain));  // a crash came before its link
+      continue;
+    }
     if (newest != nullptr) WARDEN_RETURN_IF_ERROR(Close(*newest, "another chain has begun"));
     newest = &chain;
   }
@@ -88,11 +94,50 @@ Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing
     return true;
   });
   UseChain(chain, segment->last(), segment->last());
+  is_inherited_ = !options_.writer.empty() && chain.writer != options_.writer;
+  if (!is_inherited_ || chain.periods.empty()) return {};
+  // The periods of the next chain begin where those of this chain end.
+  Period end = chain.periods.back();
+  // After a long pause, the machine may have been set back over a time with writes.
+  if (clock_.Now() - end.to > kRestartPauseMax) end.last_revision = 0;
+  end.from = end.to;
+  end.first_revision = end.last_revision;
+  end.clock_step = 0;
+  tracker_.emplace(clock_, std::vector{end}, last_);
   return {};
+}
+
+std::string Recorder::NewChainId() {
+  // The ids keep the order of the chains, even if the clock was set back.
+  newest_id_ = std::max<WallTime>(clock_.Now(), newest_id_ + Milliseconds(1));
+  return backup::MakeId(newest_id_, std::random_device()());
+}
+
+Status Recorder::TakeOver() {
+  if (!std::exchange(is_inherited_, false)) return {};
+  const Chain earlier = *chain_;
+  Chain next{.id = NewChainId(),
+             .cluster_id = earlier.cluster_id,
+             .after = last_ - 1,
+             .periods = tracker_->periods(),
+             .quota_bytes = earlier.quota_bytes,
+             .begins_with_link = true,
+             .writer = options_.writer,
+             .follows = earlier.id};
+  next.began_at = clock_.Now() - next.StepsBack();
+  next.periods.clear();
+  WARDEN_RETURN_IF_ERROR(store_.Save(next));
+  recorded_.chain = next.id;
+  recorded_.after = recorded_.completed = next.after;
+  chain_ = std::move(next);
+  WARDEN_RETURN_IF_ERROR(Append(last_, std::exchange(last_content_, {})));
+  WARDEN_RETURN_IF_ERROR(Sync());
+  return Close(earlier, "etcd-warden was restarted");
 }
 
 void Recorder::UseChain(Chain chain, std::int64_t last, std::int64_t newest) {
   tracker_.emplace(clock_, chain.periods, newest);
+  is_inherited_ = false;
   saved_periods_ = 0;
   last_ = last;
   recorded_ = {.chain = chain.id,
@@ -118,12 +163,11 @@ Result<std::int64_t> Recorder::WatchFrom(std::int64_t newest) {
 
 Status Recorder::Begin(const etcd::WatchMessage& message) {
   const std::int64_t after = begin_at_ > 0 ? begin_at_ - 1 : message.revision;
-  // The ids keep the order of the chains, even if the clock was set back.
-  newest_id_ = std::max<WallTime>(clock_.Now(), newest_id_ + Milliseconds(1));
-  UseChain({.id = backup::MakeId(newest_id_, std::random_device()()),
+  UseChain({.id = NewChainId(),
             .cluster_id = message.cluster_id,
             .after = after,
-            .begins_with_link = begin_at_ > 0},
+            .begins_with_link = begin_at_ > 0,
+            .writer = options_.writer},
            after, std::max(after, begin_at_));
   last_content_.clear();
   is_resuming_ = false;
@@ -219,6 +263,7 @@ Status Recorder::AppendRevision() {
 }
 
 Status Recorder::Append(std::int64_t revision, std::string content) {
+  WARDEN_RETURN_IF_ERROR(TakeOver());
   if (!file_) WARDEN_RETURN_IF_ERROR(Open(revision));
   buffer_ += EncodeFrameHead(arrived_, content, tracker_->Arrive(revision));
   if (content.size() < kBufferBytes) {
@@ -305,10 +350,12 @@ bool Recorder::ArePeriodsDue(SteadyTime now) const {
 
 Status Recorder::SavePeriods() {
   if (!chain_ || tracker_->begun() == 0) return {};
+  WARDEN_RETURN_IF_ERROR(TakeOver());
   WARDEN_RETURN_IF_ERROR(Sync());
   if (saved_periods_ != tracker_->begun()) {
     saved_periods_ = tracker_->begun();
-    tracker_->ForgetUntil(ReadDeleted(store_).until[chain_->id]);
+    const std::int64_t link = chain_->follows.empty() ? 0 : chain_->lowest_base();
+    tracker_->ForgetUntil(std::max(link, ReadDeleted(store_).until[chain_->id]));
   }
   saved_ = clock_.Steady();
   const Period& period = tracker_->periods().back();

@@ -26,6 +26,8 @@ struct RecorderOptions {
   Milliseconds sync_time{250};
   // Read for each segment, since the file can change.
   std::function<DigestKeys()> keys = [] { return DigestKeys(); };
+  // Only a chain with this writer is continued (chain.h); empty: every chain is.
+  std::string writer = {};
 };
 
 // What is on stable storage.
@@ -101,6 +103,9 @@ class Recorder {
   // Goes on with a chain. Ends it if its newest segment is damaged.
   Status ContinueChain(const Chain& chain, const ArchiveListing& listing);
   Status Begin(const etcd::WatchMessage& message);
+  std::string NewChainId();
+  // Before the first write: ends the chain of another writer, and begins the chain that follows it.
+  Status TakeOver();
   Status AppendRevision();
   void UseChain(Chain chain, std::int64_t last, std::int64_t newest);
   Status SavePeriods();
@@ -120,6 +125,7 @@ class Recorder {
   std::optional<Chain> chain_;
   std::int64_t last_ = 0;
   std::string last_content_;     // empty: unknown
+  bool is_inherited_ = false;    // another process has written `chain_`
   bool is_resuming_ = false;     // the newest revision is to come again
   std::int64_t begin_at_ = 0;    // the first revision of the next chain; 0: the next one
   bool skips_newest_ = false;    // the next chain begins with the next write

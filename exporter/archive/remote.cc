@@ -5,30 +5,15 @@
 #include <utility>
 
 #include "exporter/archive/folders.h"
-#include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
-#include "exporter/offsite/mounted.h"
 
 namespace warden::archive {
 namespace {
 
 constexpr std::uint64_t kCopyBytesMax = std::uint64_t{1} << 30;
 
-// The text does not depend on spaces or on the order of the fields.
-std::string SignedChainText(const std::string& id, ParsedJson record) {
-  record.erase(std::string(backup::kKeyedDigestField));
-  record.erase(std::string(kSchemaField));
-  return "chain " + id + " " + DumpJson(Json(record));
-}
-
-backup::ManifestProof ProveChainCopy(const std::string& id, const ParsedJson& record,
-                                     const DigestKeys& keys) {
-  if (keys.empty()) return backup::ManifestProof::kNoKey;
-  const std::optional<std::string> digest = FindString(record, backup::kKeyedDigestField);
-  if (!digest) return backup::ManifestProof::kUnsigned;
-  return keys.Match(SignedChainText(id, record), *digest) ? backup::ManifestProof::kProven
-                                                          : backup::ManifestProof::kForged;
-}
+// A machine that was set back can have ended one of the newest chains too early.
+constexpr std::ptrdiff_t kChainsListed = 3;
 
 }  // namespace
 
@@ -36,20 +21,6 @@ config::DestinationConfig ArchiveAt(config::DestinationConfig destination) {
   destination.remote = offsite::AsDirectory(destination.remote).append(backup::kArchiveName);
   destination.compress = false;  // segments are compressed already
   return destination;
-}
-
-Result<SegmentFile> ParseCopyName(std::string name) {
-  if (name.ends_with(kEncryptedSuffix)) name.resize(name.size() - kEncryptedSuffix.size());
-  return ParseSegmentName(name);
-}
-
-std::string FormatChainCopy(const Chain& chain, const DigestKeys& keys) {
-  Json record = WriteRecord(chain);
-  const Result<ParsedJson> parsed = ParseJson(DumpJson(record));
-  if (!keys.empty() && parsed.ok()) {
-    record[std::string(backup::kKeyedDigestField)] = keys.Make(SignedChainText(chain.id, *parsed));
-  }
-  return FormatRecord(record);
 }
 
 Result<std::unique_ptr<RemoteArchive>> RemoteArchive::Open(Files& files, RemoteOptions options) {
@@ -78,31 +49,37 @@ Status RemoteArchive::ReadListing() {
   const auto there =
       offsite::MakeRclone(ArchiveAt(destination())).ListWithDirectories(options_.deadline);
   if (!there.ok()) return there.error().code() == Code::kNotFound ? Status() : there.error();
-  std::vector<std::string> chains;
   std::vector<std::string> folders;
   for (const offsite::RemoteFile& file : *there) {
-    if (file.is_directory) {
-      folders.push_back(file.name);
-    } else if (std::string id = offsite::IdOfManifest(file.name); !id.empty()) {
-      stored_[file.name] = file;
-      chains.push_back(std::move(id));
-    }
+    if (file.is_directory) folders.push_back(file.name);
+    AddRecord(file, "");
     AddSegment(file, "");
   }
-  WARDEN_RETURN_IF_ERROR(ReadChains(chains));
+  WARDEN_RETURN_IF_ERROR(ReadChains());
   for (SegmentFile& folder : ParseFolders(folders)) {
     const Chain* chain = listing_.Find(folder.chain);
     const bool is_last = folder.last == std::numeric_limits<std::int64_t>::max();
     const bool has_end = chain != nullptr && !chain->is_open() &&
                          chain->covered_revision >= folder.first &&
-                         chain->id < *std::ranges::max_element(chains);
+                         &listing_.chains.back() - chain >= kChainsListed;
     if (is_last && has_end) folder.last = chain->covered_revision;
     if (!options_.lists_on_demand || (is_last && !has_end)) wanted_.insert(folder.name);
     unlisted_.insert(folder.name);
     listing_.segments.push_back(std::move(folder));
   }
+  DropStrangers();
   listing_.Sort();
   return ListWanted().status();
+}
+
+void RemoteArchive::DropStrangers() {
+  const auto is_stranger = [&](const Chain* chain) {
+    return chain != nullptr && options_.strangers.contains(chain->cluster_id);
+  };
+  if (options_.strangers.empty()) return;
+  std::erase_if(listing_.segments,
+                [&](const SegmentFile& file) { return is_stranger(listing_.Find(file.chain)); });
+  std::erase_if(listing_.chains, [&](const Chain& chain) { return is_stranger(&chain); });
 }
 
 Result<bool> RemoteArchive::ListWanted() {
@@ -115,10 +92,15 @@ Result<bool> RemoteArchive::ListWanted() {
     inside.remote = offsite::AsDirectory(inside.remote) + folder;
     WARDEN_ASSIGN_OR_RETURN(const std::vector<offsite::RemoteFile> files,
                             offsite::MakeRclone(inside).List(options_.deadline));
-    for (const offsite::RemoteFile& file : files) AddSegment(file, folder);
+    for (const offsite::RemoteFile& file : files) {
+      AddRecord(file, folder);
+      AddSegment(file, folder);
+    }
     unlisted_.erase(folder);
   }
   newer_ = newer;
+  WARDEN_RETURN_IF_ERROR(ReadChains());
+  DropStrangers();
   listing_.Sort();
   return true;
 }
@@ -150,22 +132,6 @@ Status RemoteArchive::Remove(const std::set<std::string>& names, const Deadline&
   }
   if (paths.empty()) return {};
   return offsite::MakeRclone(ArchiveAt(destination())).RemoveAll(paths, deadline);
-}
-
-Status RemoteArchive::ReadChains(const std::vector<std::string>& ids) {
-  std::vector<std::string> names;
-  std::ranges::transform(ids, std::back_inserter(names), backup::ManifestName);
-  WARDEN_RETURN_IF_ERROR(Prefetch(names));
-  for (const std::string& id : ids) {
-    const auto record = LoadRecord(files_, directory_->path() / backup::ManifestName(id));
-    if (!record.ok()) continue;
-    Result<Chain> chain = ReadChain(id, *record);
-    if (!chain.ok()) continue;
-    chain->fetched_from = destination().name;
-    chain_proofs_[id] = ProveChainCopy(id, *record, options_.keys);
-    listing_.chains.push_back(*std::move(chain));
-  }
-  return {};
 }
 
 Result<backup::ManifestProof> RemoteArchive::ProveChain(const std::string& id) const {

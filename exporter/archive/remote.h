@@ -1,10 +1,5 @@
-// The archive at a destination, in the directory `archive` there:
-//
-//   <chain>.json                        the record of a chain, with a keyed digest
-//   <chain>.<first>-<last>.seg.zst      a segment; with .age if copies are encrypted
-//   <date>.<chain>.<first>/             more segments, if the destination is put_only (folders.h)
-//
-// The record never names a revision that was not copied before it.
+// Reads the archive at a destination, in the directory `archive` there (copy_names.h, folders.h).
+// The record of a chain has a keyed digest, and never names a revision that was not copied before.
 #pragma once
 
 #include <map>
@@ -16,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/archive/copy_names.h"
 #include "exporter/archive/copy_records.h"
 #include "exporter/archive/store.h"
 #include "exporter/base/temporary_directory.h"
@@ -25,12 +21,8 @@
 
 namespace warden::archive {
 
-inline constexpr std::string_view kEncryptedSuffix = ".age";
-
 // The settings for the directory of the archive at the destination.
 config::DestinationConfig ArchiveAt(config::DestinationConfig destination);
-// The segment behind a name at a destination. Fails as ParseSegmentName.
-Result<SegmentFile> ParseCopyName(std::string name);
 // The file of a chain for a destination.
 std::string FormatChainCopy(const Chain& chain, const DigestKeys& keys);
 
@@ -44,6 +36,7 @@ struct RemoteOptions {
   // Lists only the newest folders. For the others, the listing has one entry each. A read of such
   // an entry fails with kAborted, and ListWanted then replaces the entry by its segments.
   bool lists_on_demand = false;
+  offsite::ClusterIds strangers = {};  // their chains are left out
 };
 
 // Downloads segments when they are needed, and removes them at its end. For one thread.
@@ -89,9 +82,25 @@ class RemoteArchive {
     Segment segment;
   };
 
+  struct ReadVersion {
+    Chain chain;
+    backup::ManifestProof proof;
+  };
+  // The records of one chain.
+  struct RecordVersions {
+    std::set<std::string> interim;
+    std::set<std::string> lasting;
+    std::set<std::string> trusted;
+    std::vector<ReadVersion> read;
+  };
+
   Status ReadListing();
+  void DropStrangers();
+  void AddRecord(const offsite::RemoteFile& file, const std::string& folder);
+  // Reads the lasting records, and so many interim records until one is trusted.
+  Status ReadVersions(std::size_t interim_max);
   void AddSegment(const offsite::RemoteFile& file, const std::string& folder);
-  Status ReadChains(const std::vector<std::string>& ids);
+  Status ReadChains();
   Result<std::string> ReadStored(const std::string& name);
   Result<Checked> Check(const SegmentFile& file);
 
@@ -101,6 +110,8 @@ class RemoteArchive {
   ArchiveListing listing_;
   std::map<std::string, offsite::RemoteFile> stored_;  // by the name of the segment or record
   std::map<std::string, backup::ManifestProof> chain_proofs_;
+  std::map<std::string, RecordVersions> records_;  // by chain
+  std::set<std::string> read_;                     // records
   std::set<std::string> downloaded_;
   std::set<std::string> unlisted_;                 // folders
   std::set<std::string> wanted_;                   // folders

@@ -281,6 +281,19 @@ std::string Segment::Finish(const DigestKeys& keys) const {
   return file;
 }
 
+bool Agree(const Segment& one, const Segment& other) {
+  std::vector<std::string_view> contents;  // from the first revision of `one` on
+  one.ForEach([&](const ArchivedRevision& each) {
+    contents.push_back(each.content);
+    return true;
+  });
+  return other.ForEach([&](const ArchivedRevision& each) {
+    const std::int64_t index = each.revision - one.first();
+    return index < 0 || index >= std::ssize(contents) ||
+           contents[static_cast<std::size_t>(index)] == each.content;
+  });
+}
+
 Result<std::string> Compress(std::string_view bytes) {
   std::span<const std::byte> rest = std::as_bytes(std::span(bytes));
   offsite::Compressor compressor(kCompressionLevel, bytes.size(),

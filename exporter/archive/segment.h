@@ -132,6 +132,9 @@ class Segment {
   std::string digest_;  // keyed, as in the footer
 };
 
+// Whether each revision that both segments have is the same in both.
+bool Agree(const Segment& one, const Segment& other);
+
 // The file of a complete segment, and back. kDataLoss: it is not such a file.
 Result<std::string> Compress(std::string_view bytes);
 Result<std::string> Uncompress(std::string_view file);

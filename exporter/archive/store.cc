@@ -73,6 +73,16 @@ const Chain* ArchiveListing::Find(std::string_view id) const {
   return found == chains.end() ? nullptr : &*found;
 }
 
+std::vector<const Chain*> ArchiveListing::ListFollowed(const Chain& chain) const {
+  std::vector<const Chain*> followed;
+  for (const Chain* each = &chain; each->follows < each->id;) {
+    each = Find(each->follows);
+    if (each == nullptr) break;
+    followed.push_back(each);
+  }
+  return followed;
+}
+
 std::uint64_t ArchiveListing::size_bytes() const {
   std::uint64_t sum = 0;
   for (const SegmentFile& segment : segments) sum += segment.size_bytes;

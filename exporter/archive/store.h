@@ -57,6 +57,8 @@ struct ArchiveListing {
   std::vector<SegmentFile> segments;  // by chain, then by first revision, the longest first
 
   const Chain* Find(std::string_view id) const;
+  // The chains that this chain follows, the nearest first.
+  std::vector<const Chain*> ListFollowed(const Chain& chain) const;
   std::span<const SegmentFile> SegmentsOf(const Chain& chain) const;
   // nullptr: the chain has no complete segment.
   const SegmentFile* NewestCompleteOf(const Chain& chain) const;

@@ -48,7 +48,8 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
   if (parsed->Prove(keys_) == backup::ManifestProof::kForged) {
     return {Code::kAborted, offsite::ForgedFile(source.string()).message()};
   }
-  std::string path = (Files::Path(folder) / segment.name).string();
+  std::string path =
+      Files::Path(folder) / (destination_.put_only ? UniqueCopyName(segment) : segment.name);
   WARDEN_ASSIGN_OR_RETURN(const Files::Path plain, PrepareFile(path));
   WARDEN_RETURN_IF_ERROR(WriteToSpool(files, plain, *bytes));
   if (destination_.encrypts()) {
@@ -68,8 +69,8 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
   return {};
 }
 
-Status UploadBatch::Add(const Chain& record) {
-  const std::string name = backup::ManifestName(record.id);
+Status UploadBatch::Add(const Chain& record, const std::string& folder) {
+  const std::string name = Files::Path(folder) / NewChainRecordName(record);
   WARDEN_ASSIGN_OR_RETURN(const Files::Path file, PrepareFile(name));
   WARDEN_RETURN_IF_ERROR(WriteToSpool(store_.files(), file, FormatChainCopy(record, keys_)));
   paths_.push_back(name);
@@ -80,7 +81,7 @@ Status UploadBatch::ReadBack(const Deadline& deadline) const {
   Files& files = store_.files();
   std::vector<offsite::RemoteFile> segments;
   for (const std::string& path : paths_) {
-    if (offsite::IdOfManifest(path).empty()) segments.push_back({.name = path});
+    if (ParseCopyName(path).ok()) segments.push_back({.name = path});
   }
   const Files::Path back = spool_->path() / "back";
   WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(destination_))

@@ -23,7 +23,7 @@ class UploadBatch {
   // kAborted: the file is damaged or forged. kNotFound: it no longer exists.
   Status Add(const SegmentFile& segment, const std::string& folder, const Deadline& deadline);
   // The files arrive in any order, so the record must name only revisions of earlier batches.
-  Status Add(const Chain& record);
+  Status Add(const Chain& record, const std::string& folder = "");
   bool is_full() const;
   // Does nothing if the batch is empty.
   Status Send(const Deadline& deadline);

@@ -54,12 +54,17 @@ class Age(ArchiveTest):
             "remote": f"disk:{far}",
             "rclone_config": str(self.directory / "rclone.conf"),
         }
-        settings = {"archive": {"merge_after": "1s"}, "destinations": [destination]}
+        settings = {"archive": {"merge_after": "4s"}, "destinations": [destination]}
         config = self.configure(self.cluster, **settings)
         warden = self.serve(config)
         self.wait_for_base(warden)
         gateway = self.enterContext(closing(Gateway(self.cluster, self.cluster.members[0])))
+        here = self.directory / "backups"
         log = []
+
+        def has_last_write() -> bool:
+            return any(f"-{log[-1][0]:020}." in name for name in list_segments(here))
+
         for number in range(10):
             # A write that the archive has seen arrive has a known time.
             self.wait_until_covered(warden, time.time())
@@ -67,17 +72,18 @@ class Age(ArchiveTest):
             self.newest_is_archived(warden, revision)
             log.append((revision, datetime.now(UTC), str(number)))
             self.wait_until_covered(warden, time.time())
-            warden.kill()  # the next start completes the segment
+            if number % 5 < 4:
+                wait_until(has_last_write, 60, "the segment is complete", [warden])
+                continue
+            warden.kill()  # the next start completes the segment, and begins another chain
             warden.start()
             warden.wait_ready()
-        here = self.directory / "backups"
 
         def are_merged() -> bool:
             names = list_segments(here)
-            has_last = any(f"-{log[-1][0]:020}." in name for name in names)
-            return has_last and len(names) < 8 and names == list_segments(far)
+            return has_last_write() and len(names) < len(log) and names == list_segments(far)
 
-        wait_until(are_merged, 120, "both places have the same merged segments", [warden])
+        wait_until(are_merged, 180, "both places have the same merged segments", [warden])
         self.assertTrue(list((here / "archive" / "index").iterdir()))
         self.assertEqual(0, warden.stop())
         self.command.output("backup", "verify", f"--config.file={config}")

@@ -134,7 +134,9 @@ TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
 
 TEST_F(ArchiveCopiesTest, TheRecordOfAChainIsRepairedOnEitherSide) {
   const std::string name = backup::ManifestName(segments_[0].chain);
-  Damage(There(0).parent_path() / name);
+  for (const auto& entry : std::filesystem::directory_iterator(There(0).parent_path())) {
+    if (entry.path().extension() == ".json") Damage(entry.path());
+  }
   EXPECT_EQ(Check().repairs.size(), 1U);
   std::filesystem::remove(store_.directory() / name);
   EXPECT_EQ(Check().repairs.size(), 1U);

@@ -1,0 +1,107 @@
+// The part of RemoteArchive that finds the record of each chain among its versions.
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "exporter/archive/remote.h"
+#include "exporter/base/record_store.h"
+
+namespace warden::archive {
+namespace {
+
+using backup::ManifestProof;
+
+// The text does not depend on spaces or on the order of the fields.
+std::string SignedChainText(const std::string& id, ParsedJson record) {
+  record.erase(std::string(backup::kKeyedDigestField));
+  record.erase(std::string(kSchemaField));
+  return "chain " + id + " " + DumpJson(Json(record));
+}
+
+ManifestProof ProveChainCopy(const std::string& id, const ParsedJson& record,
+                             const DigestKeys& keys) {
+  if (keys.empty()) return ManifestProof::kNoKey;
+  const std::optional<std::string> digest = FindString(record, backup::kKeyedDigestField);
+  if (!digest) return ManifestProof::kUnsigned;
+  return keys.Match(SignedChainText(id, record), *digest) ? ManifestProof::kProven
+                                                          : ManifestProof::kForged;
+}
+
+bool IsTrusted(ManifestProof proof) {
+  return proof == ManifestProof::kProven || proof == ManifestProof::kNoKey;
+}
+
+}  // namespace
+
+std::string FormatChainCopy(const Chain& chain, const DigestKeys& keys) {
+  Json record = WriteRecord(chain);
+  const Result<ParsedJson> parsed = ParseJson(DumpJson(record));
+  if (!keys.empty() && parsed.ok()) {
+    record[std::string(backup::kKeyedDigestField)] = keys.Make(SignedChainText(chain.id, *parsed));
+  }
+  return FormatRecord(record);
+}
+
+void RemoteArchive::AddRecord(const offsite::RemoteFile& file, const std::string& folder) {
+  const std::optional<ChainRecordName> name = ParseChainRecordName(file.name);
+  if (!name || file.is_directory) return;
+  stored_[file.name] = {.name = folder.empty() ? file.name : folder + "/" + file.name,
+                        .size_bytes = file.size_bytes};
+  RecordVersions& versions = records_[name->chain];
+  (name->is_interim ? versions.interim : versions.lasting).insert(file.name);
+}
+
+Status RemoteArchive::ReadVersions(std::size_t interim_max) {
+  std::vector<std::string> names;
+  for (const auto& [id, versions] : records_) {
+    std::ranges::copy(versions.lasting, std::back_inserter(names));
+    std::size_t count = 0;
+    for (auto name = versions.interim.rbegin();
+         name != versions.interim.rend() && count++ < interim_max; ++name) {
+      if (versions.trusted.contains(*name)) break;
+      names.push_back(*name);
+    }
+  }
+  std::erase_if(names, [&](const std::string& name) { return !read_.insert(name).second; });
+  WARDEN_RETURN_IF_ERROR(Prefetch(names));
+  for (const std::string& name : names) {
+    const std::string id = name.substr(0, name.find('.'));
+    const auto record = LoadRecord(files_, directory_->path() / stored_.at(name).name);
+    Result<Chain> chain = record.ok() ? ReadChain(id, *record) : record.error();
+    if (!chain.ok()) continue;
+    const ManifestProof proof = ProveChainCopy(id, *record, options_.keys);
+    if (IsTrusted(proof)) records_[id].trusted.insert(name);
+    records_[id].read.push_back({*std::move(chain), proof});
+  }
+  return {};
+}
+
+// A machine that was set back ends a chain at an earlier revision than its earlier self has
+// reached. So the longest record counts, and the end and the quarantine of any record.
+Status RemoteArchive::ReadChains() {
+  WARDEN_RETURN_IF_ERROR(ReadVersions(1));
+  WARDEN_RETURN_IF_ERROR(ReadVersions(kRecordsKept));
+  listing_.chains.clear();
+  for (const auto& [id, versions] : records_) {
+    if (versions.read.empty()) continue;
+    const auto& best = *std::ranges::max_element(versions.read, {}, [](const ReadVersion& each) {
+      const Chain& chain = each.chain;
+      return std::tuple(IsTrusted(each.proof), each.proof != ManifestProof::kForged,
+                        chain.covered_revision, chain.covered, !chain.is_open(), chain.proven);
+    });
+    Chain chain = best.chain;
+    for (const ReadVersion& other : versions.read) {
+      if (other.proof != best.proof) continue;
+      if (chain.is_open()) chain.ended = other.chain.ended;
+      if (other.chain.quarantined.empty() || !chain.quarantined.empty()) continue;
+      chain.quarantined = other.chain.quarantined;
+      chain.proven = other.chain.proven;
+    }
+    chain.fetched_from = destination().name;
+    chain_proofs_[id] = best.proof;
+    listing_.chains.push_back(std::move(chain));
+  }
+  return {};
+}
+
+}  // namespace warden::archive

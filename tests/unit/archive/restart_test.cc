@@ -1,0 +1,203 @@
+// Restarts of the daemon, also on a machine that was set back, as a destination sees them.
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "exporter/archive/copies.h"
+#include "exporter/archive/coverage.h"
+#include "tests/unit/archive/recorded.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::archive {
+namespace {
+
+struct RestartFiles {
+  testing::TempDir dir_;
+  PosixFiles files_;
+};
+
+class RestartTest : public ::testing::Test, protected RestartFiles, protected ArchiveWriter {
+ protected:
+  RestartTest() : ArchiveWriter(files_, dir_ / "backups") {
+    destination_.name = "far";
+    destination_.remote = (dir_ / "far").string();
+    history_.Play(10);
+    AddBackup(history_, clock_.Now());
+    Serve("first", history_, 5);
+  }
+
+  // One process follows the cluster, which gets so many further writes.
+  void Serve(const std::string& writer, testing::History& history, int writes) {
+    Recorder recorder(store_, clock_, {.segment_time = Seconds(2), .writer = writer});
+    ASSERT_TRUE(recorder.Resume().ok());
+    std::int64_t next = *recorder.WatchFrom(history.last());
+    ASSERT_TRUE(recorder.Accept(FirstMessage(history.last())).ok());
+    ASSERT_TRUE(recorder.Accept(MessageWith(history, next, history.last())).ok());
+    next = history.last() + 1;
+    history.Play(writes);
+    for (; next <= history.last(); ++next) {
+      clock_.Advance(Milliseconds(500));
+      Confirm(recorder, next - 1);
+      clock_.Advance(Milliseconds(500));
+      ASSERT_TRUE(recorder.Accept(MessageWith(history, next, next)).ok());
+      ASSERT_TRUE(recorder.Look().ok());
+    }
+    clock_.Advance(Milliseconds(500));
+    Confirm(recorder, history.last());
+    ASSERT_TRUE(recorder.Finish().ok());
+  }
+
+  // Also checks that no file at the destination gets another content.
+  void Copy() {
+    SegmentCopier copier(
+        {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
+        destination_);
+    ASSERT_EQ(copier.Look({}).message(), "");
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(dir_ / "far")) {
+      if (!entry.is_regular_file()) continue;
+      const std::string bytes = *files_.ReadAll(entry.path(), 1 << 24);
+      EXPECT_EQ(written_.try_emplace(entry.path(), bytes).first->second, bytes) << entry.path();
+    }
+  }
+
+  std::unique_ptr<RemoteArchive> OpenThere() {
+    return *RemoteArchive::Open(files_, {.destination = destination_,
+                                         .scratch = dir_ / "scratch",
+                                         .deadline = {.at = real_clock_.Steady() + Seconds(60)}});
+  }
+  // The newest revision of a state, which tells its history.
+  std::string NewestOf(const ArchiveReader& reader, const Moment& moment) {
+    const Result<FoundMoment> found = Find(reader, moment);
+    if (!found.ok()) return found.error().message();
+    std::string link = found->position.link;
+    const auto visit = [&](const ArchivedRevision& each) {
+      if (each.revision <= found->revision) link = LinkTo(each.content);
+      return each.revision < found->revision;
+    };
+    EXPECT_TRUE(archive::History(reader, reader.EraOf(found->base.manifest))
+                    .ForEachAfter(found->position, visit, {})
+                    .ok());
+    return FormatHex(link);
+  }
+  static std::string NewestOf(const testing::History& history) {
+    const auto events = MessageWith(history, history.last(), history.last()).events;
+    return FormatHex(LinkTo(EncodeRevision(history.last(), events)));
+  }
+  void SaveImage() {
+    std::filesystem::copy(catalogue_, dir_ / "image", std::filesystem::copy_options::recursive);
+  }
+  void SetBack() {
+    std::filesystem::remove_all(catalogue_);
+    std::filesystem::rename(dir_ / "image", catalogue_);
+  }
+
+  SystemClock real_clock_;
+  testing::RecordingLogger log_;
+  StandingBoard board_;
+  config::DestinationConfig destination_;
+  testing::History history_{3};
+  std::map<std::string, std::string> written_;
+};
+
+TEST_F(RestartTest, OnlyTheSameProcessContinuesAChain) {
+  Serve("first", history_, 3);
+  EXPECT_EQ(store_.List()->chains.size(), 1U);
+  Serve("second", history_, 3);
+  const std::vector<Chain> chains = store_.List()->chains;
+  ASSERT_EQ(chains.size(), 2U);
+  EXPECT_EQ(chains[1].follows, chains[0].id);
+  EXPECT_FALSE(chains[0].is_open());
+}
+
+TEST_F(RestartTest, IsNoGapHereOrAtTheDestination) {
+  const std::int64_t before = history_.last();
+  const WallTime pause = clock_.Now() + Seconds(30);
+  clock_.Advance(Seconds(60));
+  Serve("second", history_, 4);
+  Serve("third", history_, 0);
+  Serve("fourth", history_, 4);
+  Copy();
+  const auto there = OpenThere();
+  for (const ArchiveReader& reader :
+       {OpenReader(), *ArchiveReader::Open(nullptr, there.get(), keys_)}) {
+    const Coverage coverage = FindCoverage(reader, Backups());
+    ASSERT_EQ(coverage.ranges.size(), 1U);
+    EXPECT_EQ(coverage.ranges[0].last_revision, history_.last());
+    EXPECT_TRUE(coverage.holes.empty());
+    EXPECT_EQ(Find(reader, {.time = pause})->revision, before);
+    EXPECT_EQ(NewestOf(reader, {}), NewestOf(history_));
+  }
+}
+
+TEST_F(RestartTest, TheTimesOfWritesDuringThePauseAreUnknown) {
+  const WallTime pause = clock_.Now() + Seconds(30);
+  history_.Play(3);
+  clock_.Advance(Seconds(60));
+  Serve("second", history_, 2);
+  EXPECT_EQ(Find({.time = pause}).status().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(FindCoverage(OpenReader(), Backups()).ranges.size(), 2U);
+  EXPECT_EQ(Find({})->revision, history_.last());
+}
+
+TEST_F(RestartTest, ALongPauseIsNotKnownToHaveNoWrite) {
+  const WallTime pause = clock_.Now() + Seconds(1800);
+  clock_.Advance(Seconds(3600));
+  Serve("second", history_, 2);
+  EXPECT_FALSE(Find({.time = pause}).ok());
+  EXPECT_EQ(Find({})->revision, history_.last());
+}
+
+TEST_F(RestartTest, AMachineThatWasSetBackKeepsTwoHistoriesApart) {
+  // The image is that of a running daemon, or of a stopped daemon.
+  for (const std::string writer : {"first", "later"}) {
+    destination_.put_only = writer == "later";
+    Copy();
+    SaveImage();
+    testing::History abandoned = history_;
+    Serve(writer, abandoned, 15);
+    const WallTime abandoned_time = clock_.Now();
+    Copy();
+    SetBack();
+    clock_.Advance(Seconds(60));
+    history_.Reseed(7);
+    Serve("after " + writer, history_, 4);
+    AddBackup(history_, clock_.Now());
+    Serve("after " + writer, history_, 3);
+    Copy();
+    const ArchiveDestination checked(store_, catalogue_, destination_, keys_);
+    EXPECT_TRUE(checked.Check(checked.LoadState(), {}, {.at = real_clock_.Steady() + Seconds(60)})
+                    ->repairs.empty());
+    const auto there = OpenThere();
+    const ArchiveReader reader = *ArchiveReader::Open(nullptr, there.get(), keys_);
+    EXPECT_EQ(NewestOf(OpenReader(), {}), NewestOf(history_));
+    EXPECT_EQ(NewestOf(reader, {}), NewestOf(history_));
+    EXPECT_EQ(NewestOf(reader, {.time = abandoned_time}), NewestOf(abandoned));
+    const ArchiveReader both = *ArchiveReader::Open(&store_, there.get(), keys_);
+    EXPECT_EQ(NewestOf(both, {}), NewestOf(history_));
+    EXPECT_EQ(NewestOf(both, {.time = abandoned_time}), NewestOf(abandoned));
+  }
+}
+
+TEST_F(RestartTest, AnotherWriterOfTheSameChainIsReportedAndRepairsNothing) {
+  Copy();
+  SaveImage();
+  testing::History abandoned = history_;
+  Serve("first", abandoned, 1);
+  Copy();
+  SetBack();
+  history_.Reseed(7);
+  Serve("first", history_, 8);
+  Copy();
+  const ArchiveDestination checked(store_, catalogue_, destination_, keys_);
+  const Result<CheckReport> report =
+      checked.Check(checked.LoadState(), {}, {.at = real_clock_.Steady() + Seconds(60)});
+  EXPECT_FALSE(report->faults.empty());
+  EXPECT_TRUE(report->repairs.empty());
+  EXPECT_EQ(NewestOf(OpenReader(), {}), NewestOf(history_));
+}
+
+}  // namespace
+}  // namespace warden::archive
