@@ -190,8 +190,9 @@ warden_module(archive
 warden_module(recovery_point
   LAYER stores
   USES archive backup base config etcd metrics mvcc offsite snapshot
-  SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc recovery_point.cc
-          snapshot_directory.cc snapshot_file.cc target.cc verify.cc)
+  SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc other_clusters.cc
+          recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc verify.cc
+          verify_destination.cc)
 
 warden_module(restore
   LAYER procedures

@@ -1,11 +1,13 @@
 #include "exporter/recovery_point/archive_report.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "exporter/archive/destination.h"
 #include "exporter/archive/inspector.h"
 #include "exporter/archive/stored_subject.h"
+#include "exporter/base/text.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/lookup.h"
@@ -49,9 +51,25 @@ Result<archive::Inspection> InspectHere(ArchivedStates& states,
   return inspection;
 }
 
-Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster,
-                                     const std::string& destination,
+// Each change of the keys is followed by a backup, so the copies in a range name all its keys.
+std::vector<std::string> ListRecipients(const archive::Range& range, const ArchivedStates& states,
+                                        const std::vector<backup::Manifest>& copies) {
+  std::set<std::string> keys;
+  for (const backup::Manifest& copy : copies) {
+    const bool is_within = !range.chain.empty() && states.reader().EraOf(copy) == range.era &&
+                           copy.revision >= range.first_revision &&
+                           copy.revision <= range.last_revision;
+    if (!copy.stored || copy.stored->encryption == "none" || (!is_within && copy.id != range.base))
+      continue;
+    const std::vector<std::string> own = states.Complete(copy).stored->recipients;
+    if (!own.empty()) keys.insert(Join(own, " or "));
+  }
+  return {keys.begin(), keys.end()};
+}
+
+Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, PlaceRanges& place,
                                      const offsite::FetchOptions& fetch, const Tools& tools) {
+  const std::string& destination = place.destination;
   if (destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster}, tools));
     WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectHere(*states, cluster, tools));
@@ -84,6 +102,8 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster,
     return !admitted.ok();
   });
   AddLoneBackups(reader, *copies, coverage);
+  for (const archive::Range& range : coverage.ranges)
+    place.recipients.push_back(ListRecipients(range, *states, *copies));
   return coverage;
 }
 
@@ -115,28 +135,31 @@ VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
 
 }  // namespace
 
-std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
+std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const std::string& only,
                                     const offsite::FetchOptions& fetch, const Tools& tools) {
-  std::vector<PlaceRanges> places(1);
-  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
-    if (destination.put_only) {
-      tools.progress.Note(
-          destination.name +
-          " is not listed, because it is put_only; a restore can read it with --destination " +
-          destination.name);
-    } else {
-      places.push_back({.destination = destination.name});
-    }
-  }
-  for (PlaceRanges& place : places) {
-    Result<archive::Coverage> coverage = FindRanges(cluster, place.destination, fetch, tools);
+  std::vector<PlaceRanges> places;
+  const auto add = [&](const std::string& name) {
+    PlaceRanges& place = places.emplace_back(PlaceRanges{.destination = name});
+    Result<archive::Coverage> coverage = FindRanges(cluster, place, fetch, tools);
     place.failure = coverage.status();
     if (coverage.ok()) place.coverage = *std::move(coverage);
+    place.recipients.resize(place.coverage.ranges.size());
+  };
+  if (only.empty()) add("");
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    if (!only.empty() && only != destination.name) continue;
+    add(destination.name);
+    if (!only.empty() || !destination.put_only || places.back().failure.ok()) continue;
+    tools.progress.Note(destination.name +
+                        " is not listed, because it is put_only and cannot be read: " +
+                        places.back().failure.message());
+    places.pop_back();
   }
   return places;
 }
 
 std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
+                                           const std::string& only,
                                            const Files::Path& identity_file, const Tools& tools) {
   const archive::ArchiveStore store(tools.files, cluster.backup->directory);
   if (const Status here = archive::CheckNewestIsHere(*cluster.backup, tools.files); !here.ok()) {
@@ -148,8 +171,11 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
   if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    if (!only.empty() && only != destination.name) continue;
     if (destination.put_only) {
-      tools.progress.Note("the archive at " + destination.name + " is not checked: it is put_only");
+      tools.progress.Note("the archive at " + destination.name +
+                          " is not checked: it is put_only; --destination " + destination.name +
+                          " reads it");
     } else {
       places.push_back(VerifyThere(cluster, destination, identity_file, tools));
     }

@@ -16,11 +16,13 @@ struct PlaceRanges {
   Status failure = {};      // the place cannot be read
   // Has also each backup that is outside of all ranges, as a range without a chain.
   archive::Coverage coverage = {};
+  // For each range: the public keys of age whose private keys it needs; empty: none, or unknown.
+  std::vector<std::vector<std::string>> recipients = {};
 };
 
-// Reads every segment here. A destination is only listed, as a new machine would see it; one that
-// is `put_only` is left out.
-std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster,
+// Reads every segment here. A destination is only listed, as a new machine would see it; it is left
+// out if it is `put_only` and the credentials cannot read. With `only`, only this place is read.
+std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const std::string& only,
                                     const offsite::FetchOptions& fetch, const Tools& tools);
 
 struct VerifiedArchive {
@@ -32,8 +34,9 @@ struct VerifiedArchive {
 };
 
 // Reads every segment here and at each destination, and repairs each side from the other. Returns
-// nothing if the backup directory has no archive.
+// nothing if the backup directory has no archive. With `only`, other destinations are left out.
 std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
+                                           const std::string& only,
                                            const Files::Path& identity_file, const Tools& tools);
 
 }  // namespace warden::recovery_point

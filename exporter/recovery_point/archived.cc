@@ -1,16 +1,20 @@
 #include "exporter/recovery_point/archived.h"
 
 #include <algorithm>
+#include <future>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
 #include "exporter/archive/assemble.h"
 #include "exporter/archive/write_moment.h"
+#include "exporter/base/text.h"
 #include "exporter/metrics/instruments.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/other_clusters.h"
 
 namespace warden::recovery_point {
 
@@ -33,18 +37,40 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
   return states;
 }
 
+Status ArchivedStates::LookAtDestination() {
+  constexpr Seconds kSilenceMax{3};
+  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, tools_.files);
+  std::future<Status> look =
+      std::async(std::launch::async, [&] { return there.Look(tools_.After(access_.answer_time)); });
+  if (look.wait_for(kSilenceMax) == std::future_status::timeout)
+    tools_.progress.Note("waiting for the destination " + destination_->name);
+  const Status looked = look.get();
+  if (looked.code() == Code::kDeadlineExceeded) {
+    return {looked.code(), destination_->remote + " gives no answer within " +
+                               FormatDuration(access_.answer_time)};
+  }
+  WARDEN_RETURN_IF_ERROR(looked);
+  records_ = there.records();
+  WARDEN_ASSIGN_OR_RETURN(strangers_, there.FindStrangers());
+  // The newest manifests can all be those of another cluster.
+  if (!strangers_.empty()) access_.search.reset();
+  return {};
+}
+
 Status ArchivedStates::OpenRemote() {
   WARDEN_ASSIGN_OR_RETURN(keys_, DigestKeys::Read(target_.manifest_key_file));
   if (!access_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(
         destination_, ChooseDestination(access_.cluster, access_.destination, "--destination"));
+    WARDEN_RETURN_IF_ERROR(LookAtDestination());
     archive::RemoteOptions options{
         .destination = *destination_,
         .keys = keys_,
         .fetch = access_.fetch,
         .scratch = access_.scratch.empty() ? store_.spool() : access_.scratch,
         .deadline = tools_.After(kFetchTime),
-        .lists_on_demand = access_.search.has_value()};
+        .lists_on_demand = access_.search.has_value(),
+        .strangers = strangers_};
     if (access_.reads_catalogue) {
       options.records = archive::CopyRecords::Read(tools_.files, catalogue_, destination_->name);
     }
@@ -84,7 +110,8 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
       offsite::RebuildStore(target_, *destination_,
                             {.unproven = access_.fetch.unproven,
                              .only = access_.search,
-                             .progress = &tools_.progress},
+                             .progress = &tools_.progress,
+                             .updates_ledger = false},
                             {tools_.files, tools_.clock, tools_.log, instruments},
                             tools_.After(kFetchTime)));
   complaints_ = std::move(rebuilt.complaints);
@@ -97,7 +124,8 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
   std::vector<std::pair<backup::Manifest*, const backup::Brief*>> replaced;
   for (const backup::Brief& copy : copies->backups) {
     const auto own = here.find(copy.id);
-    if (own == here.end()) all.push_back(copy.Expand());
+    if (strangers_.contains(copy.cluster_id)) continue;
+    if (own == here.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
     // The copy of a backup that a drill has found damaged may be good.
     if (own != here.end() && own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
   }
@@ -225,6 +253,11 @@ Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& fou
        .stop = tools_.stop,
        .progress = tools_.progress.Measure("snapshot")}));
   return file;
+}
+
+Findings ArchivedStates::RemarkOnOthers(std::uint64_t cluster_id) const {
+  if (destination_ == nullptr || !backups_) return {};
+  return RemarkOnOtherClusters(cluster_id, records_, *backups_, reader_->listing().chains);
 }
 
 std::vector<backup::RevisionMark> ArchivedStates::Marks() const {

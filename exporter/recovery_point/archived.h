@@ -30,6 +30,7 @@ struct ArchiveAccess {
   bool reads_catalogue = true;  // otherwise only the destination is read, as by a new machine
   // The only state that is wanted, so that less is read at the destination; nullopt: any state.
   std::optional<offsite::CopySearch> search = {};
+  Seconds answer_time{120};  // for the first answer of the destination
 };
 
 // For one thread. The cluster and the tools outlive it.
@@ -63,6 +64,8 @@ class ArchivedStates {
   // Writes a replayed state into a file that vanishes with the result.
   Result<ScratchFile> WriteScratch(const archive::FoundMoment& found) const;
 
+  // The risks that other clusters at the destination mean for a state of this cluster.
+  Findings RemarkOnOthers(std::uint64_t cluster_id) const;
   // The newest revision of each chain.
   std::vector<backup::RevisionMark> Marks() const;
   // The keys that were written after the base. Each has the revision of its deletion, or 0 if it
@@ -70,6 +73,7 @@ class ArchivedStates {
   Result<std::map<std::string, std::int64_t>> ListNewerValues(const archive::Base& base);
 
  private:
+  Status LookAtDestination();
   Status OpenRemote();
   Status OpenReader();
   // Repeats `attempt` until it has needed no further folder of the destination.
@@ -88,6 +92,8 @@ class ArchivedStates {
   const archive::ArchiveStore store_;
   const config::DestinationConfig* destination_ = nullptr;
   DigestKeys keys_;
+  offsite::DestinationRecords records_;
+  offsite::ClusterIds strangers_;
   std::unique_ptr<archive::RemoteArchive> remote_;
   std::optional<archive::ArchiveReader> reader_;
   std::optional<std::vector<backup::Manifest>> backups_;

@@ -120,6 +120,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                                        " are missing or damaged");
   }
   found.remarks = moment->remarks;
+  Append(found.remarks, states.RemarkOnOthers(moment->base.manifest.cluster_id));
   found.is_latest = !request.target.given();
   found.target = RecoveryTarget();
   if (moment->is_replayed()) {
@@ -162,7 +163,6 @@ Result<bool> LocateArchived(const Request& request, const Tools& tools, Location
   if (located.status().code() != Code::kDataLoss) return located;
   std::string text = located.error().message();
   for (const config::DestinationConfig& each : request.cluster->backup->destinations) {
-    if (each.put_only) continue;
     tools.progress.Note("a file in the backup directory is damaged or missing; trying " +
                         each.name);
     Result<bool> fetched = LocateAt(request, each.name, AtHole::kRefuse, tools, found);

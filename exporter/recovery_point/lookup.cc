@@ -6,6 +6,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/store.h"
+#include "exporter/offsite/url.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -138,6 +139,11 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
   }
   if (name.empty() && all.size() == 1) return &all.front();
   if (const auto* named = FindDestination(*cluster.backup, name)) return named;
+  const std::string remote = offsite::RemoteOfPlace(name);
+  if (const auto found = std::ranges::find(all, remote, &config::DestinationConfig::remote);
+      found != all.end()) {
+    return &*found;
+  }
   std::vector<std::string> names;
   names.reserve(all.size());
   for (const config::DestinationConfig& each : all) names.push_back(each.name);
@@ -168,7 +174,12 @@ Status CompareWithCatalogue(Files& files, const Files::Path& directory,
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now) {
   const offsite::DestinationStore store(files, directory, destination);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.ListAbridged());
+  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.ListAbridged());
+  const offsite::Ledger ledger = store.ReadLedger();
+  for (backup::Manifest& copy : copies) {
+    if (const auto found = ledger.marks.find(copy.id); found != ledger.marks.end())
+      copy.quarantined = found->second.quarantined;
+  }
   if (copies.empty()) {
     return Status(Code::kNotFound,
                   "destination " + destination +

@@ -52,7 +52,7 @@ Result<backup::Timeline> FindTimeline(const Files::Path& snapshot, const Files::
 // Returns nullptr if no destination has that name.
 const config::DestinationConfig* FindDestination(const config::BackupConfig& backup,
                                                  const std::string& name);
-// Returns the destination with that name, or the only destination if the name is empty. Errors are
+// Returns the destination with that name or place, or the only one if the name is empty. Errors are
 // kInvalidArgument and begin with `label`, which tells the user where the name came from.
 Result<const config::DestinationConfig*> ChooseDestination(const config::ClusterConfig& cluster,
                                                            const std::string& name,

@@ -14,6 +14,7 @@
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/locate_archived.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/other_clusters.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -230,6 +231,8 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   // The directory of a copy has manifests, but is not a catalogue.
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
   if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
+  if (found.manifest && !is_in_catalogue && request.is_for_restore)
+    found.remarks = RemarkOnArchiveBeside(tools.files, found.path, *found.manifest);
   if (!is_in_catalogue || !request.is_for_restore) return {};
   // The archive is next to the file, so no configuration is needed.
   config::ClusterConfig beside;

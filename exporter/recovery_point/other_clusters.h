@@ -1,0 +1,22 @@
+// Names the other data at a destination, next to the state that was chosen there.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "exporter/archive/store.h"
+#include "exporter/base/finding.h"
+#include "exporter/offsite/description.h"
+
+namespace warden::recovery_point {
+
+// Returns a risk for each cluster that is not known to be a restore or an origin of the chosen
+// cluster, and for each such cluster that has worked at the same time. Pure.
+Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationRecords& records,
+                               const std::vector<backup::Manifest>& copies,
+                               const std::vector<archive::Chain>& chains);
+
+// Returns a risk if the directory of a copy has an archive with later changes. Reads only names.
+Findings RemarkOnArchiveBeside(Files& files, const Files::Path& file, const backup::Manifest& copy);
+
+}  // namespace warden::recovery_point
