@@ -232,7 +232,7 @@ warden_module(upkeep
 
 warden_module(recover
   LAYER procedures
-  USES archive backup base bbolt config datadir drill etcd machine mvcc recovery_point remote restore upkeep
+  USES archive backup base bbolt config datadir drill etcd machine mvcc offsite recovery_point remote restore upkeep
   SOURCES agent.cc assess.cc assignment.cc copies.cc database.cc decide.cc facts.cc fleet.cc guard.cc
           inspector.cc look.cc member_data.cc member_steps.cc planning.cc proposal.cc readiness.cc
           recovery.cc rehearsal.cc repair.cc request.cc salvage.cc sampler.cc situation.cc stages.cc

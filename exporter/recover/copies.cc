@@ -51,7 +51,8 @@ Copy CopyOfState(const StoredState& state, std::size_t index) {
   if (!first.time.empty()) copy.choice = "--at-time " + first.time;
   if (state.destination.empty()) return copy;
   copy.name += " at " + state.destination;
-  copy.choice += " --destination " + ShellWord(state.destination);
+  copy.choice += state.place_flags.empty() ? " --destination " + ShellWord(state.destination)
+                                           : state.place_flags;
   return copy;
 }
 

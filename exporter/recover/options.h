@@ -25,6 +25,8 @@ struct Options {
 
   // The state to restore. Without a source and a target, the recovery chooses.
   recovery_point::Request source = {};
+  // The flags that name the backups instead of a configuration, each behind a blank; empty: none.
+  std::string place_flags = {};
   std::string from_member = {};
   std::optional<restore::Plan> plan = {};  // replaces these two; its snapshot is on this machine
 

@@ -6,6 +6,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/apart.h"
@@ -264,6 +265,16 @@ Result<Database> Planner::CreatePlan(restore::PlanOptions wanted) {
   };
   WARDEN_ASSIGN_OR_RETURN(plan_, restore::CreatePlan(std::move(wanted), tools_));
   return std::move(snapshot.value());
+}
+
+Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Tools& tools) {
+  constexpr Seconds kDescribeTime{60};
+  if (options.place_flags.empty() || !restore::TakesOldPlace(plan)) return {};
+  if (plan.snapshot.cluster_id == 0) return {Code::kNotFound, "the restored cluster is unknown"};
+  offsite::Destination there(offsite::CopySourceOf(options.cluster),
+                             options.cluster.backup.value().destinations.front(), tools.files);
+  WARDEN_RETURN_IF_ERROR(there.Look(tools.After(kDescribeTime)));
+  return there.Adopt(plan.cluster.id, plan.snapshot.cluster_id, tools.After(kDescribeTime));
 }
 
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools) {

@@ -51,6 +51,9 @@ class Planner {
   mvcc::HistorySummary named_state_;
 };
 
+// Records at the place of the backups that the cluster of the plan continues the restored cluster.
+Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Tools& tools);
+
 // Lets the backups of the new cluster continue in the backup directory, if there is one.
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools);
 

@@ -356,7 +356,15 @@ Status Recovery::RestoreAll() {
   if (const Status adopted = AdoptPlan(plan, options_, tools_); !adopted.ok()) {
     fleet_->Say("RISK the backup directory does not know the new cluster: " + adopted.message());
   }
-  return WithWaysOn(stages.Restore(participants_, decision_, journal_));
+  WARDEN_RETURN_IF_ERROR(WithWaysOn(stages.Restore(participants_, decision_, journal_)));
+  if (options_.place_flags.empty()) return {};
+  const Status described = DescribeSuccessor(plan, options_, tools_);
+  if (!described.ok())
+    fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
+  const bool is_known = described.ok() && restore::TakesOldPlace(plan);
+  proposal_.next_steps.push_back("Set up the backups again: sudo etcd-warden init" +
+                                 options_.place_flags + (is_known ? "" : " --adopt"));
+  return {};
 }
 
 Status Recovery::Undo() {

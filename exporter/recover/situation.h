@@ -27,6 +27,7 @@ struct StoredState {
   // These two are known after the attempt to plan its restore.
   std::string failure = {};
   std::optional<std::int64_t> restorable = {};  // a hole in the archive ends it at this revision
+  std::string place_flags = {};                 // as in Options
 
   std::int64_t revision() const { return history.revision.value_or(0); }
 };

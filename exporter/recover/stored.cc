@@ -15,6 +15,8 @@ namespace {
 
 // Older histories do not help to tell what has happened to the members.
 constexpr std::size_t kHistoriesMax = 3;
+// If other places may have backups, a destination that gives no answer for so long is left out.
+constexpr Seconds kAnswerTime{15};
 // A cluster that has worked for so long since it went back has probably done so on purpose.
 constexpr Seconds kAccidentAgeMax{24 * 3600};
 
@@ -76,6 +78,7 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
     if (!is_apart) seen.insert(era);
     StoredState state = StateOfBackup(whole);
     state.destination = destination;
+    state.place_flags = options_.place_flags;
     const archive::EraEnd end = is_apart ? archive::EraEnd() : archive::FindEraEnd(reader, era);
     state.has_archive = end.revision > state.revision();
     state.is_latest = base == latest && !(ends_early && state.has_archive);
@@ -93,7 +96,8 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
   return found;
 }
 
-Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& destination) {
+Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& destination,
+                                                         bool has_other_place) {
   WARDEN_ASSIGN_OR_RETURN(
       const ActAsOwner acting,
       recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory));
@@ -106,6 +110,7 @@ Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& dest
     access.scratch = place.scratch->path();
     access.reads_catalogue = false;
     access.search = offsite::CopySearch();
+    if (has_other_place) access.answer_time = kAnswerTime;
   }
   WARDEN_ASSIGN_OR_RETURN(place.archive, recovery_point::ArchivedStates::Open(access, tools_));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, place.archive->Backups());
@@ -117,11 +122,13 @@ Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& dest
 
 void StoredStates::List(Situation& situation) {
   if (!options_.cluster.backup) return;
-  std::vector<std::string> places = {""};
+  std::vector<std::string> places;
+  if (options_.place_flags.empty()) places.emplace_back();
   for (const config::DestinationConfig& each : options_.cluster.backup->destinations)
     places.push_back(each.name);
   for (const std::string& place : places) {
-    Result<std::vector<StoredState>> found = ListPlace(place);
+    Result<std::vector<StoredState>> found =
+        ListPlace(place, !situation.states.empty() || &place != &places.back());
     if (found.ok() && !found->empty()) {
       std::ranges::move(*found, std::back_inserter(situation.states));
     } else {
