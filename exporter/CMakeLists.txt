@@ -301,8 +301,8 @@ warden_module(doctor
   LAYER faces
   USES archive backup base collector config diagnosis drill etcd health http http_client machine mvcc offsite
        snapshot upkeep
-  SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc overview.cc setup.cc
-          snippets.cc)
+  SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc overview.cc
+          repository.cc setup.cc snippets.cc)
 
 warden_module(setup
   LAYER faces

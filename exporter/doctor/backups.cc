@@ -9,6 +9,7 @@
 #include "exporter/backup/jobs.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/doctor/repository.h"
 #include "exporter/drill/programs.h"
 #include "exporter/health/assess.h"
 #include "exporter/health/thresholds.h"
@@ -72,7 +73,23 @@ Findings CheckRoom(const config::ClusterConfig& cluster, std::uint64_t database_
 std::string SubjectOf(const Finding& finding) {
   if (finding.alert.starts_with("EtcdRestoreDrill")) return "drills";
   if (finding.alert.starts_with("EtcdArchive")) return "archive";
+  if (finding.alert.starts_with("EtcdDestination")) return "copies";
   return finding.alert.starts_with("EtcdBackupCopy") ? "copies" : "backups";
+}
+
+std::string DescribeCopies(const offsite::DestinationSubject& destination,
+                           const backup::SummaryPtr& local, WallTime now) {
+  const std::vector<backup::Brief>& copies = destination.copies->backups;
+  const bool is_behind =
+      local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
+  const std::optional<WallTime> until = destination.RestorableUntil();
+  const std::string figure = !destination.is_known()
+                                 ? "it was not listed, so it is unknown what it can restore"
+                             : until ? "alone, it restores up to " + Relative(*until, now)
+                                     : "it can restore nothing";
+  return offsite::CountCopies(copies.size()) + " at " + destination.name +
+         ", the newest of a backup that was taken " + Relative(copies.front().created, now) +
+         (is_behind ? "; the newest backup has no copy yet; " : "; ") + figure;
 }
 
 Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
@@ -117,6 +134,11 @@ Findings CheckNewest(const health::BackupFacts& facts, const std::string& cluste
                       .subject = SubjectOf(finding),
                       .found = finding.found,
                       .advice = "see the runbook of " + finding.alert});
+  }
+  for (const offsite::DestinationSubject& each : facts.destinations) {
+    if (each.copies->backups.empty()) continue;
+    checks.push_back(
+        {.subject = "copies", .found = DescribeCopies(each, listing, facts.catalogue.now)});
   }
   if (facts.archive)
     checks.push_back(DescribeArchive(*facts.archive->standing.kept, facts.catalogue.now));
@@ -183,8 +205,9 @@ Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_b
   return checks;
 }
 
-Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, Milliseconds timeout,
-                           const Clock& clock, const std::stop_token& stop) {
+Findings CheckDestinations(const config::ClusterConfig& cluster,
+                           std::optional<std::uint64_t> cluster_id, Files& files,
+                           Milliseconds timeout, const Clock& clock, const std::stop_token& stop) {
   Findings checks;
   if (!cluster.backup) return checks;
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
@@ -199,7 +222,7 @@ Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, M
     if (!obstacles.empty()) {
       check.severity = Severity::kError;
       check.found = Join(obstacles, "; ");
-      check.advice = "without this program, backups are not copied";
+      check.advice = "until this is corrected, backups are not copied to this destination";
     } else if (!mounted.ok()) {
       check.severity = Severity::kError;
       check.found = mounted.message();
@@ -230,7 +253,12 @@ Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, M
       check.found =
           "a test file was written to " + destination.remote + ", read back, listed and removed";
     }
+    const bool is_usable = check.severity < Severity::kWarning;
     checks.push_back(std::move(check));
+    if (!is_usable) continue;
+    std::ranges::move(CheckRepository(cluster, destination, cluster_id, files,
+                                      {.at = clock.Steady() + timeout, .stop = stop}),
+                      std::back_inserter(checks));
   }
   return checks;
 }

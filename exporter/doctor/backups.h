@@ -25,8 +25,10 @@ Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_b
 
 // Writes to each destination and removes it again, unless that is `put_only`; `timeout` is for
 // each.
-Findings CheckDestinations(const config::ClusterConfig& cluster, Files& files, Milliseconds timeout,
-                           const Clock& clock, const std::stop_token& stop = {});
+Findings CheckDestinations(const config::ClusterConfig& cluster,
+                           std::optional<std::uint64_t> cluster_id, Files& files,
+                           Milliseconds timeout, const Clock& clock,
+                           const std::stop_token& stop = {});
 
 // Whether there is an etcd for drills that is not older than the cluster's `version`, which may be
 // empty; nothing where no drills are configured.

@@ -139,7 +139,8 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckBackupPolicy(cluster, has_webhook));
   Append(checks, CheckCatalogue(sources, database.bytes));
   Append(checks, CheckUpgrade(cluster, view, tools.files));
-  Append(checks, CheckDestinations(cluster, tools.files, timeout, tools.clock, tools.stop));
+  Append(checks, CheckDestinations(cluster, etcd::MainClusterId(view), tools.files, timeout,
+                                   tools.clock, tools.stop));
   Append(checks, CheckDrills(cluster, database.version, in_time()));
   for (Finding& check : checks) check.cluster = cluster.name;
   return checks;

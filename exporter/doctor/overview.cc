@@ -11,17 +11,6 @@
 namespace warden::doctor {
 namespace {
 
-std::string DescribeCopies(const offsite::DestinationSubject& destination,
-                           const backup::SummaryPtr& local, WallTime now) {
-  const std::vector<backup::Brief>& copies = destination.copies->backups;
-  if (copies.empty()) return "no copy at " + destination.name + " is recorded";
-  const bool is_behind =
-      local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
-  return offsite::CountCopies(copies.size()) + " at " + destination.name +
-         ", the newest of a backup that was taken " + Relative(copies.front().created, now) +
-         (is_behind ? "; the newest backup has no copy yet" : "");
-}
-
 std::string DescribeLastDrill(const drill::DrillReceipt* last, WallTime now) {
   if (last == nullptr) return "no restore has been rehearsed yet";
   return std::string("the last drill ") + (last->succeeded ? "succeeded " : "failed ") +
@@ -54,14 +43,18 @@ Findings SummarizeBackups(const health::Sources& sources) {
   };
   add("backups", {});
   add("archive", {config.archive ? "no time can be restored yet" : "the archive is switched off"});
-  std::vector<std::string> copies;
-  copies.reserve(facts.destinations.size());
-  for (const auto& destination : facts.destinations)
-    copies.push_back(DescribeCopies(destination, facts.catalogue.listing, now));
-  if (copies.empty()) {
-    copies = {config.destinations.empty() ? "no destination is configured" : "no copy is recorded"};
+  add("copies", {});
+  for (const auto& each : facts.destinations) {
+    const bool is_named = std::ranges::any_of(lines, [&](const Finding& line) {
+      return line.subject == "copies" && line.found.find(" " + each.name) != std::string::npos;
+    });
+    if (is_named) continue;
+    const std::size_t count = each.copies->backups.size();
+    lines.push_back({.subject = "copies",
+                     .found = count == 0 ? "no copy at " + each.name + " is recorded"
+                                         : offsite::CountCopies(count) + " at " + each.name});
   }
-  add("copies", copies);
+  if (facts.destinations.empty()) add("copies", {"no destination is configured"});
   add("drills",
       {DescribeLastDrill(assessed.backups ? assessed.backups->LastDrill() : nullptr, now)});
   return lines;

@@ -102,9 +102,34 @@ void AddJobs(Cluster& cluster, const backup::Subject& catalogue) {
   }
 }
 
+// Why the destination restores less than it should; empty: it does not, or another finding says
+// why.
+std::string FindShortfall(const offsite::DestinationSubject& destination,
+                          const BackupFacts& facts) {
+  if (!destination.is_known()) return "";
+  if (const auto& lost = destination.ledger.lost; !lost.empty()) {
+    return destination.name + " has lost " + offsite::CountCopies(lost.size()) +
+           " that cannot be made again: the copy of backup " + lost.rbegin()->first + " " +
+           lost.rbegin()->second;
+  }
+  if (!facts.archive || !destination.state.up()) return "";
+  const auto copied = facts.archive->copies.find(destination.name);
+  const std::optional<WallTime> here = archive::RestorableUntil(facts.archive->standing);
+  const std::optional<WallTime> there = destination.RestorableUntil();
+  if (copied == facts.archive->copies.end() || !copied->second.error.empty() || !here ||
+      *here - there.value_or(WallTime()) <= kDestinationBehind) {
+    return "";
+  }
+  return destination.name + " alone restores " +
+         (there ? "only up to " + Relative(*there, facts.catalogue.now) : "nothing");
+}
+
 void AddDestinations(Cluster& cluster, const BackupFacts& facts) {
   cluster.backups->destinations = facts.destinations;
   for (const offsite::DestinationSubject& each : facts.destinations) {
+    if (std::string shortfall = FindShortfall(each, facts); !shortfall.empty()) {
+      AddFinding(cluster, Severity::kWarning, std::move(shortfall), "EtcdDestinationIncomplete");
+    }
     if (!each.state.last_attempt || each.state.up()) continue;
     AddFinding(cluster, Severity::kWarning, "copies to " + each.name + " fail: " + each.state.error,
                "EtcdBackupCopyFailing");

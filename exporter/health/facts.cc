@@ -36,7 +36,8 @@ std::vector<offsite::DestinationSubject> GatherDestinations(const Sources& sourc
   std::vector<offsite::DestinationSubject> subjects;
   for (const config::DestinationConfig& destination : backup.destinations) {
     const offsite::DestinationStore store(sources.files, backup.directory, destination.name);
-    subjects.push_back({.name = destination.name, .state = store.State()});
+    subjects.push_back(
+        {.name = destination.name, .state = store.State(), .ledger = store.ReadLedger()});
     const auto copies = store.summary().Read(backup::Freshness::kRecent);
     if (copies.ok()) subjects.back().copies = *copies;
   }
@@ -151,6 +152,8 @@ BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
                         : archive::ReadStoredSubject(backup, sources.files, sources.clock);
     facts.archive->mass_deletion = archive::NewestMassDeletion(
         facts.archive->standing.mass_deletion, facts.catalogue.listing.get());
+    for (offsite::DestinationSubject& each : facts.destinations)
+      each.archived = facts.archive->copies[each.name].covered;
   }
   facts.drills = std::move(disk.drills);
   return facts;

@@ -19,6 +19,8 @@ inline constexpr std::uint64_t kBackupsFree = 3;
 inline constexpr int kDrillIntervals = 2;
 // The continuous archive lacks what is newer than this.
 inline constexpr Seconds kArchiveBehind{5 * 60};
+// A destination lacks so much of what the archive on this machine has.
+inline constexpr Seconds kDestinationBehind{15 * 60};
 // A mass deletion is reported for so long.
 inline constexpr Seconds kMassDeletionReported{3600};
 // Without a heartbeat from Alertmanager.

@@ -133,6 +133,13 @@ Html Destinations(const Backups& backups, WallTime now) {
     text += " " + (copies.size() == 1 ? "1 copy" : std::to_string(copies.size()) + " copies");
     if (!copies.empty()) text += ", the newest " + RelativeTime(copies.front().created, now);
     if (each.pending > 0) text += ", " + std::to_string(each.pending) + " not copied yet";
+    if (const std::optional<WallTime> until = each.RestorableUntil(); until && each.is_known()) {
+      text +=
+          Tag("span", {{"class", "sub"}}, "alone, it restores up to " + RelativeTime(*until, now));
+    } else if (!copies.empty()) {
+      text += Tag("span", {{"class", "sub"}},
+                  each.is_known() ? "it can restore nothing" : "it is unknown what it can restore");
+    }
     if (!each.state.up() && !each.state.error.empty()) {
       text += Tag("span", {{"class", "sub"}}, each.state.error);
     }

@@ -77,12 +77,15 @@ Json ToJson(const backup::Brief& backup, const Backups& backups) {
 
 Json ToJson(const offsite::DestinationSubject& each) {
   const auto& copies = each.copies->backups;
-  return {{"name", each.name},
-          {"up", each.state.last_attempt ? Json(each.state.up()) : Json(nullptr)},
-          {"error", each.state.error},
-          {"newest", copies.empty() ? Json(nullptr) : Json(FormatTime(copies.front().created))},
-          {"stored", copies.size()},
-          {"pending", each.pending}};
+  return {
+      {"name", each.name},
+      {"up", each.state.last_attempt ? Json(each.state.up()) : Json(nullptr)},
+      {"error", each.state.error},
+      {"newest", copies.empty() ? Json(nullptr) : Json(FormatTime(copies.front().created))},
+      {"stored", copies.size()},
+      {"pending", each.pending},
+      {"listed", each.is_known()},
+      {"restorable_until", TimeOrNull(each.is_known() ? each.RestorableUntil() : std::nullopt)}};
 }
 
 Json ToJson(const Cluster& cluster);

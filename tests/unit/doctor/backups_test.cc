@@ -132,7 +132,7 @@ class DestinationCheck : public ::testing::Test {
   DestinationCheck() { cluster_.backup.emplace(); }
   Finding CheckOne(const config::DestinationConfig& destination) {
     cluster_.backup->destinations = {destination};
-    return CheckDestinations(cluster_, files_, Seconds(20), clock_).front();
+    return CheckDestinations(cluster_, std::nullopt, files_, Seconds(20), clock_).front();
   }
 
   config::ClusterConfig cluster_{.name = "prod"};

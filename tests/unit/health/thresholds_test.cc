@@ -48,6 +48,7 @@ TEST(Thresholds, AreThoseOfTheAlerts) {
   EXPECT_EQ(kBackupsFree, Number("backup", "free"));
   EXPECT_EQ(kDrillIntervals, Number("drill", "intervals"));
   EXPECT_EQ(kArchiveBehind, Duration("archive", "behind"));
+  EXPECT_EQ(kDestinationBehind, Duration("archive", "destinationBehind"));
   EXPECT_EQ(kMassDeletionReported, Duration("archive", "massDeletion"));
   EXPECT_EQ(kHeartbeatMax, Duration("", "heartbeat"));
 }

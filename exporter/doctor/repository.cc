@@ -1,0 +1,60 @@
+#include "exporter/doctor/repository.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/offsite/destination.h"
+#include "exporter/offsite/inspect.h"
+
+namespace warden::doctor {
+
+Findings CheckRepository(const config::ClusterConfig& cluster,
+                         const config::DestinationConfig& destination,
+                         std::optional<std::uint64_t> cluster_id, Files& files,
+                         const Deadline& deadline) {
+  const auto finding = [&](Severity severity, std::string found, std::string advice) {
+    return Finding{.severity = severity,
+                   .subject = "destination " + destination.name,
+                   .found = std::move(found),
+                   .advice = std::move(advice)};
+  };
+  const offsite::CopySource source = offsite::CopySourceOf(cluster);
+  offsite::Destination there(source, destination, files);
+  Status asked = there.Look(deadline);
+  if (asked.ok() && cluster_id) asked = there.CheckOwner(*cluster_id, deadline);
+  if (!asked.ok()) {
+    return {finding(Severity::kError, asked.message(),
+                    "until then, backups are not copied to this destination")};
+  }
+  if (!there.can_read()) return {};
+  Findings checks;
+  const std::vector<offsite::Description>& described = there.records().descriptions;
+  if (!described.empty() &&
+      std::ranges::count(described, backup::ManifestProof::kForged, &offsite::Description::proof) ==
+          std::ssize(described)) {
+    checks.push_back(finding(Severity::kWarning, "the copies there are signed with another key",
+                             "to restore them on this machine, add that key as a further line to " +
+                                 source.manifest_key_file.string()));
+  }
+  const Result<offsite::CopyInspection> inspection =
+      offsite::InspectCopies(source, destination, {.bytes_max = 0}, files, deadline);
+  if (!inspection.ok() && !offsite::IsRefused(inspection.error())) {
+    checks.push_back(finding(Severity::kError, inspection.error().message(),
+                             "until then, it is unknown which copies the destination has"));
+  }
+  if (!inspection.ok() || inspection->faults.empty()) return checks;
+  const offsite::CopyFault& newest = inspection->faults.front();
+  checks.push_back(finding(
+      destination.put_only && newest.is_missing ? Severity::kNote : Severity::kWarning,
+      std::to_string(inspection->faults.size()) + " of " +
+          offsite::CountCopies(inspection->listed) + " cannot be restored: the copy of backup " +
+          newest.id + " " + newest.fault,
+      "look for a rule of the store that deletes files, and run `etcd-warden backup verify "
+      "--cluster " +
+          cluster.name + "`, so that the backups which this machine still has are copied again"));
+  return checks;
+}
+
+}  // namespace warden::doctor

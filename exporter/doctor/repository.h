@@ -1,0 +1,18 @@
+// Asks a destination whose it is, and compares its listing with the records of this machine.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "exporter/base/finding.h"
+#include "exporter/offsite/copy.h"
+
+namespace warden::doctor {
+
+// Returns nothing if all is well. Changes nothing. `cluster_id` is that of the living cluster.
+Findings CheckRepository(const config::ClusterConfig& cluster,
+                         const config::DestinationConfig& destination,
+                         std::optional<std::uint64_t> cluster_id, Files& files,
+                         const Deadline& deadline);
+
+}  // namespace warden::doctor
