@@ -30,8 +30,11 @@ std::string FormatDestination(const BackupChoices& backups) {
   if (backups.has_rclone_config) text += Setting(10, "rclone_config", kRcloneConfigName);
   if (!backups.age_recipients.empty())
     text += Setting(10, "age_recipients", backups.age_recipients);
+  text += "          compression: zstd\n";
+  if (backups.is_put_only) return text + Setting(10, "put_only", true);
+  if (const Result<ParsedJson> saved = ParseJson(backups.retention); saved.ok())
+    return saved->is_null() ? text : text + Setting(10, "retention", Json(*saved));
   return text +
-         "          compression: zstd\n"
          "          retention:\n"
          "            rules: [{keep_last: 24, daily: 30, monthly: 12}]\n";
 }
@@ -66,6 +69,14 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
           "      drill: {every: 24h}         # rehearses a restore with a real etcd\n";
   if (!backups.remote.empty()) text += FormatDestination(backups);
   return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
+}
+
+std::string FormatReaderConfig(const config::ClusterConfig& cluster, const std::string& key_file,
+                               const BackupChoices& backups) {
+  return FormatExporterConfig(cluster) + "    backup:\n" +
+         Setting(6, "directory", backups.directory) +
+         (key_file.empty() ? "" : Setting(6, "manifest_key_file", key_file)) +
+         "      archive: {}\n" + FormatDestination(backups);
 }
 
 }  // namespace warden::setup

@@ -23,9 +23,15 @@ struct BackupChoices {
   std::string remote = {};  // empty: no copies are made
   bool has_rclone_config = false;
   std::vector<std::string> age_recipients = {};
+  bool is_put_only = false;
+  std::string retention = {};  // of the destination, as YAML on one line; empty: the default
 };
 
 // The same with hourly backups, the archive, retention, drills and the webhook.
 std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupChoices& backups);
+
+// A configuration that only reads the backups at the destination. `key_file` may be empty.
+std::string FormatReaderConfig(const config::ClusterConfig& cluster, const std::string& key_file,
+                               const BackupChoices& backups);
 
 }  // namespace warden::setup

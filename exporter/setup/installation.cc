@@ -55,7 +55,8 @@ Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileO
   if (is_private && readers) WARDEN_RETURN_IF_ERROR(files.ChangeOwner(partial, *readers));
   const unsigned private_mode = readers ? 0640 : 0600;
   const unsigned public_mode = file.kind == Kind::kProgram ? 0755 : 0644;
-  WARDEN_RETURN_IF_ERROR(SetMode(partial, is_private ? private_mode : public_mode));
+  if (file.kind != Kind::kKept)
+    WARDEN_RETURN_IF_ERROR(SetMode(partial, is_private ? private_mode : public_mode));
   WARDEN_RETURN_IF_ERROR(files.RenameNew(partial, file.path));
   return files.SyncDirectory(file.path.parent_path());
 }

@@ -8,6 +8,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/config/config.h"
+#include "exporter/offsite/description.h"
 
 namespace warden::setup {
 
@@ -20,6 +21,12 @@ struct InitOptions {
   Files::Path rclone_config = {};
   std::vector<std::string> age_recipients = {};
   std::string listen_address = {};
+  bool encrypts = false;  // with a key of the key file
+  bool is_put_only = false;
+  bool adopts = false;        // the cluster has replaced the owner of the destination
+  Files::Path key_file = {};  // of an earlier installation; empty: new keys are made
+  std::optional<offsite::SavedSettings> saved = {};  // of this installation
+  std::optional<std::uint64_t> cluster_id = {};
 };
 
 struct NewFile {
@@ -28,6 +35,7 @@ struct NewFile {
     kProgram,
     kPrivate,  // only root and the service can read it
     kSecret,   // the same, and an existing file is as good as a new one
+    kKept,     // as kSecret, but the service cannot read it
   };
   Files::Path path;
   std::string content;
@@ -42,7 +50,13 @@ struct Installation {
   bool has_service = false;      // systemd runs the daemon, as kServiceUser
   std::vector<Files::Path> data_directories = {};
   std::vector<NewFile> files = {};  // the configuration is the last one
+  Files::Path catalogue = {};
+  std::string remote = {};    // empty: no copies are made
+  Files::Path key_file = {};  // a new file that the operator must keep; empty: there is none
 };
+
+// kAlreadyExists: there is a configuration in the directory of the options.
+Status CheckIsNew(Files& files, const InitOptions& options);
 
 // Changes nothing. kAlreadyExists: there is a configuration. kInvalidArgument is about the options.
 Result<Installation> PlanInstallation(Files& files, const InitOptions& options);

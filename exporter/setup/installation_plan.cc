@@ -11,6 +11,7 @@
 #include "exporter/doctor/setup.h"
 #include "exporter/manual/pages.h"
 #include "exporter/setup/config_text.h"
+#include "exporter/setup/copies_plan.h"
 #include "exporter/setup/default_target.h"
 #include "exporter/setup/installation.h"
 #include "exporter/setup/shipped.h"
@@ -27,53 +28,10 @@ constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
 constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
 constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
 
-// The sandbox of the service hides these directories.
-bool IsHiddenFromService(const Path& path) {
-  return std::ranges::any_of(std::array{"/home", "/root", "/tmp", "/var/tmp", "/run/user"},
-                             [&](const char* top) { return datadir::IsWithin(path, top); });
-}
-
-// Returns the remote of the configuration. The copies get a directory of their own.
-Result<std::string> PlanDestination(Files& files, const InitOptions& options, Installation& plan) {
-  const std::string& given = options.destination;
-  const bool is_remote = given.find(':') < given.find('/');
-  if (is_remote) {
-    const Result<std::string> text = files.ReadAll(options.rclone_config, kTextBytesMax);
-    if (!text.ok()) {
-      return Status(Code::kInvalidArgument,
-                    "the settings of rclone cannot be read: " + text.error().message() +
-                        "; run `rclone config`, or name its file with --rclone-config");
-    }
-    plan.files.push_back(
-        {plan.config_file.parent_path() / kRcloneConfigName, *text, Kind::kPrivate});
-  }
-  if (is_remote || given.empty()) return given;
-  const Result<DirectoryEntry> found = files.Stat(given);
-  if (!given.starts_with('/') || !found.ok() || !found->is_directory) {
-    return Status(
-        Code::kInvalidArgument,
-        "--destination " + given +
-            (given.starts_with('/') && !found.ok()
-                 ? ": the directory does not exist"
-                 : ": this is not the absolute path of a directory") +
-            "; give an existing directory, a remote of rclone such as s3:bucket/etcd, or none");
-  }
-  const Path directory = datadir::Shortest(Path(given) / options.cluster.name);
-  if (plan.has_service && IsHiddenFromService(directory)) {
-    return Status(Code::kInvalidArgument, "--destination " + given +
-                                              ": the service cannot see home directories and "
-                                              "temporary directories; choose another directory");
-  }
-  plan.data_directories.push_back(directory);
-  return directory.string();
-}
-
 Status PlanSecrets(const InitOptions& options, Installation& plan) {
   const Path directory = plan.config_file.parent_path();
-  for (const char* name : {kManifestKeyName, kTokenName}) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string secret, MakeRandomKey());
-    plan.files.push_back({directory / name, secret + "\n", Kind::kSecret});
-  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string token, MakeRandomKey());
+  plan.files.push_back({directory / kTokenName, token + "\n", Kind::kSecret});
   if (!options.cluster.auth) return {};
   WARDEN_ASSIGN_OR_RETURN(const std::string password, options.cluster.auth->password.Read());
   plan.files.push_back({directory / kPasswordName, password + "\n", Kind::kPrivate});
@@ -156,6 +114,16 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
   return {};
 }
 
+Path DirectoryOf(const InitOptions& options) {
+  return options.directory.empty()
+             ? Path(kStateDirectory)
+             : datadir::Shortest(std::filesystem::absolute(options.directory));
+}
+
+Path ConfigFileOf(const InitOptions& options) {
+  return options.directory.empty() ? kInstalledConfig : DirectoryOf(options) / "etcd-warden.yaml";
+}
+
 Status CheckIsNew(Files& files, Installation& plan) {
   const Result<std::string> text = files.ReadAll(plan.config_file, kTextBytesMax);
   if (!text.ok()) return text.error().code() == Code::kNotFound ? Status() : text.error();
@@ -171,32 +139,29 @@ void NoteExisting(Files& files, NewFile& file) {
   const Result<std::string> old = files.ReadAll(file.path, file.content.size() + kTextBytesMax);
   file.exists = old.status().code() != Code::kNotFound;
   // The file of a package has comments before the same content.
-  file.differs =
-      file.exists && file.kind != Kind::kSecret && !(old.ok() && old->ends_with(file.content));
+  file.differs = file.exists && file.kind != Kind::kSecret && file.kind != Kind::kKept &&
+                 !(old.ok() && old->ends_with(file.content));
 }
 
 }  // namespace
 
+Status CheckIsNew(Files& files, const InitOptions& options) {
+  Installation plan{.config_file = ConfigFileOf(options)};
+  return CheckIsNew(files, plan);
+}
+
 Result<Installation> PlanInstallation(Files& files, const InitOptions& options) {
   const bool is_system = options.directory.empty();
-  const Path directory = is_system
-                             ? Path(kStateDirectory)
-                             : datadir::Shortest(std::filesystem::absolute(options.directory));
-  Installation plan{.config_file = is_system ? kInstalledConfig : directory / "etcd-warden.yaml",
+  const Path directory = DirectoryOf(options);
+  Installation plan{.config_file = ConfigFileOf(options),
                     .has_service = is_system && files.Stat("/run/systemd/system").ok()};
   WARDEN_RETURN_IF_ERROR(CheckIsNew(files, plan));
   const Path backups = is_system ? directory : directory / "backups";
   plan.data_directories = {backups};
-  WARDEN_ASSIGN_OR_RETURN(const std::string remote, PlanDestination(files, options, plan));
-  if (remote.empty() && !options.age_recipients.empty()) {
-    return Status(Code::kInvalidArgument,
-                  "--age-recipient encrypts only copies; give a destination");
-  }
-  const std::string config =
-      FormatFullConfig(options.cluster, {.directory = (backups / options.cluster.name).string(),
-                                         .remote = remote,
-                                         .has_rclone_config = !plan.files.empty(),
-                                         .age_recipients = options.age_recipients});
+  plan.catalogue = backups / options.cluster.name;
+  WARDEN_ASSIGN_OR_RETURN(BackupChoices choices, PlanCopies(files, options, plan));
+  choices.directory = plan.catalogue;
+  const std::string config = FormatFullConfig(options.cluster, choices);
   WARDEN_RETURN_IF_ERROR(config::Loader("the new configuration").CheckText(config));
   WARDEN_RETURN_IF_ERROR(PlanSecrets(options, plan));
   WARDEN_RETURN_IF_ERROR(PlanMonitoring(options, plan));

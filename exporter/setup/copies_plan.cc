@@ -1,0 +1,230 @@
+#include "exporter/setup/copies_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include "exporter/base/keyed_digest.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/shell_word.h"
+#include "exporter/base/temporary_directory.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/offsite/destination.h"
+#include "exporter/offsite/share.h"
+#include "exporter/offsite/url.h"
+#include "exporter/setup/key_file.h"
+#include "exporter/setup/place.h"
+#include "exporter/setup/rclone_settings.h"
+
+namespace warden::setup {
+namespace {
+
+using Path = Files::Path;
+
+// The sandbox of the service hides these directories.
+bool IsHiddenFromService(const Path& path) {
+  return std::ranges::any_of(std::array{"/home", "/root", "/tmp", "/var/tmp", "/run/user"},
+                             [&](const char* top) { return datadir::IsWithin(path, top); });
+}
+
+bool IsRemote(const std::string& destination) {
+  return destination.find(':') < destination.find('/');
+}
+
+// The copies get a directory of their own, unless the given directory has copies already.
+Path DirectoryOfCopies(Files& files, const InitOptions& options) {
+  const Path given = options.destination;
+  const bool has_copies =
+      files.Stat(given / offsite::kMetaName).ok() || files.Stat(given / backup::kArchiveName).ok();
+  return datadir::Shortest(has_copies && !options.key_file.empty() ? given
+                                                                   : given / options.cluster.name);
+}
+
+Result<std::string> PlanDirectory(Files& files, const InitOptions& options, Installation& plan) {
+  const std::string& given = options.destination;
+  WARDEN_RETURN_IF_ERROR(offsite::PingShare(given));
+  const Result<DirectoryEntry> found = files.Stat(given);
+  if (!given.starts_with('/') || !found.ok() || !found->is_directory) {
+    return Status(
+        Code::kInvalidArgument,
+        "--destination " + given +
+            (given.starts_with('/') && !found.ok()
+                 ? ": the directory does not exist"
+                 : ": this is not the absolute path of a directory") +
+            "; give an existing directory, a remote of rclone such as s3:bucket/etcd, or none");
+  }
+  const Path directory = DirectoryOfCopies(files, options);
+  if (plan.has_service && IsHiddenFromService(directory)) {
+    return Status(Code::kInvalidArgument, "--destination " + given +
+                                              ": the service cannot see home directories and "
+                                              "temporary directories; choose another directory");
+  }
+  plan.data_directories.push_back(directory);
+  return directory.string();
+}
+
+// After a failure, `init` runs again, and the files of the first run must keep their meaning.
+Result<KeyFile> FindKeys(Files& files, const InitOptions& options, const Path& directory) {
+  if (!options.key_file.empty()) return KeyFile::Read(files, options.key_file);
+  for (const char* name : {kKeyFileName, kManifestKeyName}) {
+    if (files.Stat(directory / name).ok()) return KeyFile::Read(files, directory / name);
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string key, MakeRandomKey());
+  return KeyFile{.manifest_keys = {key}};
+}
+
+Status ChooseRecipients(const InitOptions& options, bool has_file, KeyFile& keys,
+                        BackupChoices& choices) {
+  choices.age_recipients = options.age_recipients;
+  if (choices.age_recipients.empty() && options.saved)
+    choices.age_recipients = options.saved->age_recipients;
+  if (options.encrypts && keys.age_identity.empty()) {
+    if (has_file) {
+      return {Code::kInvalidArgument,
+              "--encrypt: the existing key file has no private key; make one with age-keygen, add "
+              "it to this file, and run the command again"};
+    }
+    WARDEN_ASSIGN_OR_RETURN(keys.age_identity, MakeAgeIdentity());
+  }
+  if (keys.age_identity.empty() || !(options.encrypts || choices.age_recipients.empty())) return {};
+  WARDEN_ASSIGN_OR_RETURN(const std::string own, RecipientOf(keys.age_identity));
+  if (std::ranges::count(choices.age_recipients, own) == 0) choices.age_recipients.push_back(own);
+  return {};
+}
+
+std::string FormatKeyFile(const InitOptions& options, const KeyFile& keys,
+                          const BackupChoices& choices) {
+  std::string variables;
+  std::vector<std::string> remarks;
+  if (offsite::IsUrl(choices.remote)) {
+    if (!offsite::AwsEndpoint().empty())
+      variables += "AWS_ENDPOINT_URL=" + ShellWord(offsite::AwsEndpoint()) + " ";
+    if (!offsite::AwsRegion().empty())
+      variables += "AWS_REGION=" + ShellWord(offsite::AwsRegion()) + " ";
+    remarks.emplace_back("The command needs credentials of AWS that can read the bucket.");
+  } else if (IsRemote(choices.remote)) {
+    remarks.push_back("The command needs the remote " + offsite::RemoteName(choices.remote) +
+                      " in the configuration of rclone.");
+  }
+  if (keys.age_identity.empty() && !choices.age_recipients.empty())
+    remarks.emplace_back("Add --identity with your private key of age, or add that key below.");
+  remarks.emplace_back("`etcd-warden help machine-lost` has the further steps.");
+  return keys.Format(options.cluster.name,
+                     variables + "etcd-warden recover --destination " + ShellWord(choices.remote),
+                     remarks);
+}
+
+// The destination as the planned files will describe it. The files live as long as the object.
+struct PlannedDestination {
+  std::unique_ptr<TemporaryDirectory> scratch;
+  config::DestinationConfig config;
+};
+
+Result<PlannedDestination> OpenPlanned(Files& files, const InitOptions& options,
+                                       const std::string& remote) {
+  PlannedDestination planned;
+  WARDEN_ASSIGN_OR_RETURN(planned.scratch, TemporaryDirectory::Create(files, ScratchDirectory()));
+  planned.config.name = kDestinationName;
+  planned.config.remote = remote;
+  planned.config.put_only = options.is_put_only;
+  if (!IsRemote(remote)) return planned;
+  WARDEN_ASSIGN_OR_RETURN(const std::string text,
+                          MakeRcloneConfig(files, remote, options.rclone_config));
+  planned.config.rclone_config = planned.scratch->path() / kRcloneConfigName;
+  WARDEN_RETURN_IF_ERROR(WriteAtomically(files, planned.config.rclone_config, text));
+  return planned;
+}
+
+}  // namespace
+
+Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& deadline) {
+  if (options.key_file.empty() || options.destination.empty()) return {};
+  WARDEN_RETURN_IF_ERROR(KeyFile::Read(files, options.key_file).status().WithContext("--key-file"));
+  WARDEN_RETURN_IF_ERROR(offsite::PingShare(options.destination));
+  const std::string remote = IsRemote(options.destination)
+                                 ? options.destination
+                                 : DirectoryOfCopies(files, options).string();
+  WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned, OpenPlanned(files, options, remote));
+  const Result<offsite::SavedSettings> saved =
+      ReadPlace({.place = remote,
+                 .key_file = options.key_file,
+                 .cluster = options.cluster.name,
+                 .directory = planned.scratch->path(),
+                 .rclone_config = planned.config.rclone_config},
+                files, deadline);
+  if (saved.ok()) options.saved = *saved;
+  // The same keys can serve a new destination, and credentials that only write cannot tell.
+  const bool is_new = saved.status().code() == Code::kNotFound ||
+                      (options.is_put_only && saved.status().code() == Code::kPermissionDenied);
+  return is_new ? Status() : saved.status();
+}
+
+Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Installation& plan) {
+  const Path directory = plan.config_file.parent_path();
+  BackupChoices choices{
+      .directory = {},
+      .remote = options.destination,
+      .has_rclone_config = IsRemote(options.destination),
+      .is_put_only = options.is_put_only || (options.saved && options.saved->is_put_only),
+      .retention = options.saved ? options.saved->retention : ""};
+  if (choices.has_rclone_config) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string text,
+                            MakeRcloneConfig(files, choices.remote, options.rclone_config));
+    plan.files.push_back({directory / kRcloneConfigName, text, NewFile::Kind::kPrivate});
+  } else if (!choices.remote.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(choices.remote, PlanDirectory(files, options, plan));
+  } else if (!options.age_recipients.empty() || options.encrypts || options.is_put_only) {
+    return Status(Code::kInvalidArgument,
+                  options.is_put_only ? "--put-only concerns only copies; give a destination"
+                  : options.encrypts  ? "--encrypt encrypts only copies; give a destination"
+                                      : "--age-recipient encrypts only copies; give a destination");
+  }
+  plan.remote = choices.remote;
+  WARDEN_ASSIGN_OR_RETURN(KeyFile keys, FindKeys(files, options, directory));
+  plan.files.push_back(
+      {directory / kManifestKeyName, Join(keys.manifest_keys, "\n") + "\n",
+       options.key_file.empty() ? NewFile::Kind::kSecret : NewFile::Kind::kPrivate});
+  if (choices.remote.empty()) return choices;
+  const bool has_file = !options.key_file.empty() || files.Stat(directory / kKeyFileName).ok();
+  WARDEN_RETURN_IF_ERROR(ChooseRecipients(options, has_file, keys, choices));
+  if (options.saved && options.saved->is_encrypted && choices.age_recipients.empty()) {
+    return Status(Code::kInvalidArgument,
+                  "the copies at the destination are encrypted, and it does not name the "
+                  "recipients; add --age-recipient with your public key of age");
+  }
+  if (!options.key_file.empty()) return choices;
+  plan.key_file = directory / kKeyFileName;
+  plan.files.push_back(
+      {plan.key_file, FormatKeyFile(options, keys, choices), NewFile::Kind::kKept});
+  return choices;
+}
+
+Status CheckDestinationOwner(Files& files, const InitOptions& options, const Installation& plan,
+                             const Deadline& deadline) {
+  if (plan.remote.empty() || options.adopts || !options.cluster_id) return {};
+  WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
+                          OpenPlanned(files, options, plan.remote));
+  offsite::Destination there({.cluster = options.cluster.name, .directory = plan.catalogue},
+                             planned.config, files);
+  if (!there.Look(deadline).ok()) return {};
+  const Status owned = there.CheckOwner(*options.cluster_id, deadline);
+  if (owned.code() != Code::kFailedPrecondition) return {};
+  return {owned.code(), owned.message().substr(0, owned.message().rfind(", run `")) +
+                            ", add --adopt, and --key-file with the keys of the owner"};
+}
+
+Status AdoptDestination(Files& files, const InitOptions& options, const Installation& plan,
+                        const Deadline& deadline) {
+  if (!options.adopts || !options.cluster_id) return {};
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(plan.config_file));
+  const config::ClusterConfig& cluster = config->clusters.front();
+  for (const config::DestinationConfig& destination : cluster.backup.value().destinations) {
+    offsite::Destination there(offsite::CopySourceOf(cluster), destination, files);
+    WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+    WARDEN_RETURN_IF_ERROR(there.Adopt(*options.cluster_id, 0, deadline));
+  }
+  return {};
+}
+
+}  // namespace warden::setup

@@ -1,0 +1,83 @@
+#include "exporter/setup/key_file.h"
+
+#include <span>
+#include <utility>
+
+#include "exporter/base/keyed_digest.h"
+#include "exporter/base/process.h"
+#include "exporter/base/text.h"
+#include "exporter/base/text_file.h"
+
+namespace warden::setup {
+namespace {
+
+constexpr std::size_t kKeyFileBytesMax = std::size_t{64} << 10;
+constexpr Seconds kKeygenTime{30};
+
+std::string FindIdentity(std::string_view text) {
+  for (const std::string_view line : Split(text, '\n')) {
+    if (Trim(line).starts_with("AGE-SECRET-KEY-")) return std::string(Trim(line));
+  }
+  return "";
+}
+
+Result<std::string> RunKeygen(std::vector<std::string> argv, std::string_view input) {
+  std::string output;
+  Command command;
+  command.argv = std::move(argv);
+  command.source = [&input]() -> Result<std::span<const std::byte>> {
+    const std::string_view all = std::exchange(input, {});
+    return std::as_bytes(std::span(all));
+  };
+  command.sink = [&output](std::span<const std::byte> bytes) {
+    output += AsText(bytes);
+    return Status();
+  };
+  const Result<Ended> ended =
+      RunProgram(command, {.at = SystemClock().Steady() + kKeygenTime, .stop = {}});
+  if (ended.status().code() == Code::kNotFound) {
+    return Status(Code::kInvalidArgument,
+                  "age encrypts the copies, and age-keygen is not in PATH; install age");
+  }
+  WARDEN_RETURN_IF_ERROR(ended.ok() ? ended->ToStatus() : ended.error());
+  return output;
+}
+
+}  // namespace
+
+Result<KeyFile> KeyFile::Read(Files& files, const Files::Path& file) {
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(file));
+  WARDEN_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(files, file, kKeyFileBytesMax));
+  KeyFile read{.manifest_keys = keys.keys(), .age_identity = FindIdentity(text)};
+  if (read.age_identity.empty() || text.find(kKeyLabel) != std::string::npos) return read;
+  return Status(Code::kInvalidArgument,
+                file.string() +
+                    " has only a private key of age; give this file with --identity, and "
+                    "manifest.key with --key-file");
+}
+
+std::string KeyFile::Format(const std::string& cluster, const std::string& command,
+                            const std::vector<std::string>& remarks) const {
+  std::string text = "# The keys of etcd-warden for the cluster " + cluster +
+                     ". Keep this file secret, and away from the cluster.\n"
+                     "# If the cluster and the machine of etcd-warden are lost, run:\n#\n#   " +
+                     command + " --key-file " + kKeyFileName + "\n#\n";
+  for (const std::string& remark : remarks) text += "# " + remark + "\n";
+  for (const std::string& key : manifest_keys) text += std::string(kKeyLabel) + " " + key + "\n";
+  return age_identity.empty() ? text : text + age_identity + "\n";
+}
+
+Result<std::string> MakeAgeIdentity() {
+  WARDEN_ASSIGN_OR_RETURN(const std::string output, RunKeygen({"age-keygen"}, ""));
+  std::string identity = FindIdentity(output);
+  if (identity.empty()) return Status(Code::kUnknown, "age-keygen has printed no key");
+  return identity;
+}
+
+Result<std::string> RecipientOf(const std::string& age_identity) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string output,
+                          RunKeygen({"age-keygen", "-y"}, age_identity + "\n"));
+  return std::string(Trim(output));
+}
+
+}  // namespace warden::setup

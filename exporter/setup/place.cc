@@ -1,0 +1,162 @@
+#include "exporter/setup/place.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "exporter/backup/manifest_proof.h"
+#include "exporter/base/environment.h"
+#include "exporter/base/text.h"
+#include "exporter/config/loader.h"
+#include "exporter/offsite/destination.h"
+#include "exporter/offsite/rebuild.h"
+#include "exporter/offsite/url.h"
+#include "exporter/setup/config_text.h"
+
+namespace warden::setup {
+namespace {
+
+using backup::ManifestProof;
+
+// The settings, and what proves them.
+struct PlaceFacts {
+  offsite::SavedSettings settings;
+  ManifestProof proof = ManifestProof::kNoKey;
+  bool is_signed = false;
+};
+
+Status ExplainEmptyPlace(const config::DestinationConfig& destination, const Deadline& deadline) {
+  std::vector<std::string> below;
+  if (const auto entries = offsite::MakeRclone(destination).ListWithDirectories(deadline);
+      entries.ok()) {
+    for (const offsite::RemoteFile& entry : *entries) {
+      if (entry.is_directory && below.size() < 5)
+        below.push_back(offsite::AsDirectory(destination.remote) + entry.name);
+    }
+  }
+  return {Code::kNotFound,
+          destination.remote + " has no backups of etcd-warden; " +
+              (below.empty() ? "check the path, which the key file of `init` names"
+                             : "give one of its directories: " + Join(below, ", "))};
+}
+
+Result<PlaceFacts> ReadNewestCopy(const config::DestinationConfig& destination,
+                                  const DigestKeys& keys, const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::CopiesThere there,
+                          offsite::AskForCopies(destination, deadline));
+  if (!there.newest) return ExplainEmptyPlace(destination, deadline);
+  const backup::Manifest& copy = there.newest->manifest;
+  PlaceFacts facts{
+      .settings = {.cluster_name = copy.cluster_name, .is_encrypted = there.newest->is_encrypted()},
+      .proof = backup::Prove(there.newest->text, keys),
+      .is_signed = !copy.keyed_digest.empty()};
+  for (const etcd::Member& member : copy.members) {
+    if (!member.client_urls.empty()) facts.settings.endpoints.push_back(member.client_urls.front());
+  }
+  if (facts.settings.endpoints.empty()) facts.settings.endpoints = {copy.endpoint};
+  return facts;
+}
+
+Status CheckKey(const PlaceFacts& facts, const PlaceOptions& options, const std::string& remote) {
+  const std::string without_key =
+      facts.settings.is_encrypted
+          ? "The copies are also encrypted. With only the private key of age, add --unproven "
+            "--identity FILE; without it, --unproven still lists the backups, but nothing opens "
+            "them"
+          : "If the key is lost, --unproven reads the copies without a proof of their origin";
+  if (facts.proof == ManifestProof::kForged) {
+    return {Code::kUnauthenticated,
+            remote + " is not signed with a key of " + options.key_file.string() +
+                ": the file belongs to another installation, or the destination was changed; give "
+                "the right file, or leave out --key-file. " +
+                without_key};
+  }
+  if (options.accepts_unproven) return {};
+  if (facts.proof == ManifestProof::kUnsigned) {
+    return {Code::kUnauthenticated, remote +
+                                        " is not signed, so the key proves nothing; if the "
+                                        "backups were made without a key, add --unproven"};
+  }
+  if (facts.proof == ManifestProof::kProven || !facts.is_signed) return {};
+  return {Code::kUnauthenticated,
+          "the backups at " + remote +
+              " are signed, and the key is missing; add --key-file with the file recovery.key or "
+              "manifest.key that `init` wrote. " +
+              without_key};
+}
+
+}  // namespace
+
+bool MayBePlace(std::string_view text) {
+  return text.find_first_of("/:") != std::string_view::npos || text == ".";
+}
+
+Result<offsite::SavedSettings> ReadPlace(const PlaceOptions& options, Files& files,
+                                         const Deadline& deadline) {
+  const config::DestinationConfig destination{.name = kDestinationName,
+                                              .remote = offsite::RemoteOfPlace(options.place),
+                                              .rclone_config = options.rclone_config};
+  const std::string& remote = destination.remote;
+  if (remote.find("://") != std::string::npos && remote.find('@') != std::string::npos) {
+    return Status(Code::kInvalidArgument,
+                  "--destination must not have credentials; give them in AWS_ACCESS_KEY_ID and "
+                  "AWS_SECRET_ACCESS_KEY, or in a remote of rclone");
+  }
+  if (!FindProgram("rclone"))
+    return Status(Code::kNotFound, "rclone reads destinations, and is not in PATH; install it");
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
+                          DigestKeys::Read(options.key_file).WithContext("--key-file"));
+  offsite::Destination there({.cluster = options.cluster,
+                              .directory = options.directory,
+                              .manifest_key_file = options.key_file},
+                             destination, files);
+  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+  WARDEN_ASSIGN_OR_RETURN(const offsite::ClusterIds strangers, there.FindStrangers());
+  offsite::ClusterIds own;
+  for (const offsite::ClusterIds& cluster : there.records().ListClusters()) {
+    if (!offsite::ShareAnId(cluster, strangers)) own.insert(cluster.begin(), cluster.end());
+  }
+  PlaceFacts facts;
+  if (const offsite::Description* found = there.records().FindDescription(own)) {
+    facts = {found->settings, found->proof, found->is_signed};
+  } else {
+    WARDEN_ASSIGN_OR_RETURN(facts, ReadNewestCopy(destination, keys, deadline));
+  }
+  WARDEN_RETURN_IF_ERROR(CheckKey(facts, options, remote));
+  return facts.settings;
+}
+
+config::ClusterConfig ClusterOf(const offsite::SavedSettings& settings) {
+  config::ClusterConfig cluster;
+  cluster.name = settings.cluster_name;
+  for (const std::string& url : settings.endpoints) {
+    const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
+    const bool is_usable =
+        endpoint.ok() && std::ranges::count(cluster.endpoints, *endpoint) == 0 &&
+        (cluster.endpoints.empty() || cluster.endpoints.front().tls == endpoint->tls);
+    if (is_usable) cluster.endpoints.push_back(*endpoint);
+  }
+  const config::TlsConfig tls{.ca_file = settings.ca_file,
+                              .cert_file = settings.cert_file,
+                              .key_file = settings.key_file,
+                              .server_name = {}};
+  if (config::CheckTls(tls).ok()) cluster.tls = tls;
+  return cluster;
+}
+
+Result<config::ValidConfig> LoadPlace(const PlaceOptions& options, Files& files,
+                                      const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::SavedSettings settings,
+                          ReadPlace(options, files, deadline));
+  config::ClusterConfig cluster = ClusterOf(settings);
+  if (!options.cluster.empty()) cluster.name = options.cluster;
+  const std::string text = FormatReaderConfig(
+      cluster, options.key_file.empty() ? "" : std::filesystem::absolute(options.key_file),
+      {.directory = options.directory,
+       .remote = offsite::RemoteOfPlace(options.place),
+       .age_recipients = settings.age_recipients});
+  std::vector<std::string> warnings;
+  return config::Loader("the description of the destination", text).Load(warnings);
+}
+
+}  // namespace warden::setup
