@@ -348,7 +348,7 @@ warden_module(cli
           health.cc help.cc help_text.cc init.cc key_flags.cc keys_diff.cc keys_history.cc keys_report.cc
           keys_restore.cc keys_show.cc keys_top.cc keys_undo.cc
           man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
-          plan_flags.cc program.cc progress.cc recover.cc
+          place_flags.cc plan_flags.cc program.cc progress.cc recover.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
           serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
           snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc

@@ -6,6 +6,8 @@
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
+#include "exporter/offsite/destination.h"
+#include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/succession.h"
 
 namespace warden::cli {
@@ -17,6 +19,7 @@ struct BackupAdoptFlags {
   FormatFlag format;
   std::string file;
   std::string cluster_id;
+  std::string destination;
 };
 
 // Reads the plan or receipt. Only the caller may be able to read it, not the catalogue's owner.
@@ -25,7 +28,30 @@ Result<std::string> ReadFileOf(const BackupAdoptFlags& flags) {
   return PosixFiles().ReadAll(flags.file, restore::kPlanBytesMax);
 }
 
+Status AdoptAtDestination(Console& console, const BackupAdoptFlags& flags) {
+  BackupTools tools(console);
+  WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.target, console));
+  WARDEN_ASSIGN_OR_RETURN(
+      const config::DestinationConfig* destination,
+      recovery_point::ChooseDestination(*target.cluster, flags.destination, "--destination"));
+  WARDEN_ASSIGN_OR_RETURN(const backup::Manifest latest,
+                          recovery_point::FindBackup(tools.files(), target.backup().directory,
+                                                     "latest", tools.clock().Now()));
+  const Deadline deadline{.at = tools.clock().Steady() + std::chrono::minutes(2), .stop = {}};
+  offsite::Destination there(offsite::CopySourceOf(*target.cluster), *destination, tools.files());
+  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+  WARDEN_RETURN_IF_ERROR(there.CheckCanAdopt());
+  if (!flags.dry_run.given()) WARDEN_RETURN_IF_ERROR(there.Adopt(latest.cluster_id, 0, deadline));
+  const std::string outcome =
+      "backups of cluster " + FormatId(latest.cluster_id) + " continue at " + destination->name;
+  flags.dry_run.Report(
+      console, flags.format.format(), outcome, "let " + outcome,
+      {{"destination", destination->name}, {"cluster_id", FormatId(latest.cluster_id)}});
+  return {};
+}
+
 int RunBackupAdopt(Console& console, const BackupAdoptFlags& flags) {
+  if (!flags.destination.empty()) return ExitCode(console, AdoptAtDestination(console, flags));
   if (flags.file.empty() == flags.cluster_id.empty()) {
     return Fail(console, kUsage,
                 {Code::kInvalidArgument,
@@ -68,6 +94,11 @@ Run DeclareBackupAdopt(CLI::App& app) {
   app.add_option("--cluster-id", flags->cluster_id,
                  "Id of the restored cluster, if another tool restored it and there is no plan")
       ->type_name("ID");
+  app.add_option("--destination", flags->destination,
+                 "The cluster of the newest backup has replaced the cluster to which this "
+                 "destination belongs")
+      ->type_name("NAME")
+      ->excludes("file", "--cluster-id");
   flags->target.Declare(app);
   flags->dry_run.Declare(app, "Check the new cluster against the backups");
   flags->format.Declare(app, kTextFormats);

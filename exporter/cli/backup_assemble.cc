@@ -65,9 +65,11 @@ Run DeclareBackupAssemble(CLI::App& app) {
   flags->moment.Declare(app, "Assemble");
   flags->target.Declare(app);
   app.add_option("--destination", flags->from,
-                 "Destination from which to fetch the backup and the archive if this machine has "
-                 "lost them")
-      ->type_name("NAME");
+                 std::string("Destination from which to fetch what the backup directory lacks") +
+                     kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
+  flags->target.KeepSnapshots();
   app.add_flag("--unproven", flags->accepts_unproven,
                "With --destination: also accept files without proof of origin");
   flags->identity.Declare(app);

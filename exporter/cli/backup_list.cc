@@ -19,6 +19,7 @@ struct BackupListFlags {
   FormatFlag format;
   ConfigFlags target;
   std::string destination;
+  bool accepts_unproven = false;
 };
 
 std::string DescribeTrigger(const backup::Trigger& trigger) {
@@ -49,8 +50,17 @@ int ListCopies(Console& console, const BackupListFlags& flags, const config::Con
   const Result<ActAsOwner> acting = ActAsOwner::Of((*cluster)->backup->directory);
   if (!acting.ok()) return Fail(console, kFailed, acting.error());
   const offsite::DestinationStore store(files, (*cluster)->backup->directory, (*destination)->name);
-  const auto copies = store.List();
+  BackupTools tools(console);
+  const auto unused = LearnCopiesOfPlace(flags.target, **cluster, flags.accepts_unproven, tools);
+  if (!unused.ok()) return Fail(console, kFailed, unused.error());
+  auto copies = store.List();
   if (!copies.ok()) return Fail(console, kFailed, copies.error());
+  const offsite::Ledger ledger = store.ReadLedger();
+  for (backup::Manifest& copy : *copies) {
+    backup::Brief marked = ledger.WithMarks(backup::Brief::Of(copy));
+    copy.holds = std::move(marked.holds);
+    copy.quarantined = std::move(marked.quarantined);
+  }
   std::vector<Row> rows;
   Json json = Json::array();
   for (const backup::Manifest& copy : *copies) {
@@ -58,7 +68,7 @@ int ListCopies(Console& console, const BackupListFlags& flags, const config::Con
     json.push_back(backup::ToJson(copy));
   }
   Print(console, flags.format.format(), kBackupListHeader, rows, json);
-  return kSuccess;
+  return *unused == 0 ? kSuccess : kFailed;
 }
 
 int RunBackupList(Console& console, const BackupListFlags& flags) {
@@ -102,9 +112,13 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
 Run DeclareBackupList(CLI::App& app) {
   auto flags = std::make_shared<BackupListFlags>();
   flags->target.Declare(app);
-  app.add_option("--destination", flags->destination,
-                 "List the copies at this destination instead of the backups in the catalogue")
-      ->type_name("NAME");
+  app.add_option(
+         "--destination", flags->destination,
+         std::string("Destination whose copies are listed instead of the backups") + kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
+  app.add_flag("--unproven", flags->accepts_unproven,
+               "At a place, also list copies without proof of origin");
   flags->format.Declare(app);
   return [flags](Console& console) { return RunBackupList(console, *flags); };
 }

@@ -9,6 +9,7 @@
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/source_flags.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
@@ -23,7 +24,7 @@ struct BackupOffsiteFlags {
   FormatFlag format;
   std::string destination;
   std::string id;
-  std::string identity;
+  IdentityFlag identity;
   std::string timeout = "1h";
   bool unproven = false;
   bool forget_all = false;
@@ -116,6 +117,9 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
   const auto destination = flags.Destination(*offsite->target.cluster);
   if (!destination.ok()) return Fail(console, kUsage, destination.error());
+  const Status learnt =
+      LearnCopiesOfPlace(flags.target, *offsite->target.cluster, flags.unproven, tools).status();
+  if (!learnt.ok()) return Fail(console, kFailed, learnt);
   std::string id = flags.id;
   if (id == recovery_point::kLatest) {
     const auto latest = recovery_point::FindLatestCopy(tools.files(), offsite->source.directory,
@@ -139,7 +143,7 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   }
   const auto fetched =
       offsite::FetchBackup(offsite->source, id, **destination,
-                           {.identity_file = flags.identity, .unproven = flags.Belief()},
+                           {.identity_file = flags.identity.file(), .unproven = flags.Belief()},
                            tools.ForCopies(), offsite->deadline);
   if (!fetched.ok()) return Fail(console, kFailed, fetched.error());
   const std::string file = (offsite->source.directory / fetched->file).string();
@@ -186,7 +190,7 @@ int RunBackupRebuild(Console& console, const BackupOffsiteFlags& flags) {
   return rebuilt->complaints.empty() ? kSuccess : kFailed;
 }
 
-void DeclareCommon(CLI::App& app, BackupOffsiteFlags& flags, const char* destination_help,
+void DeclareCommon(CLI::App& app, BackupOffsiteFlags& flags, const std::string& destination_help,
                    const char* preview) {
   flags.target.Declare(app);
   app.add_option("--destination", flags.destination, destination_help)->type_name("NAME");
@@ -218,11 +222,13 @@ Run DeclareBackupCopy(CLI::App& app) {
 Run DeclareBackupFetch(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
   app.add_option("id", flags->id, "Id of the backup, or \"latest\"")->required()->type_name("ID");
-  DeclareCommon(app, *flags, "Destination to fetch from; required if there are several",
+  DeclareCommon(app, *flags,
+                std::string("Destination to fetch from, if there are several") + kPlaceHelp,
                 "Ask the destination for the copy");
-  app.add_option("--identity", flags->identity,
-                 "File with the age private key that opens encrypted copies; the key is not stored")
-      ->type_name("FILE");
+  flags->identity.Declare(app);
+  DeclareKeyFile(app);
+  app.get_option("--destination")->type_name(kPlaceType);
+  flags->target.KeepSnapshots();
   DeclareUnproven(app, *flags);
   app.footer(
       "Downloads a copy, opens and verifies it, and puts it back into the catalogue. Retention "

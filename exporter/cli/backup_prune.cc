@@ -1,11 +1,15 @@
+#include <algorithm>
 #include <memory>
 #include <ostream>
 #include <string>
 
 #include "exporter/backup/prune.h"
+#include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
+#include "exporter/offsite/copier.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -13,14 +17,53 @@ namespace {
 struct BackupPruneFlags {
   ConfigFlags target;
   FormatFlag format;
+  std::string destination;
   bool dry_run = false;
   bool explain = false;
 };
+
+void PrintDecisions(Console& console, const BackupPruneFlags& flags,
+                    const std::vector<backup::RetentionDecision>& decisions) {
+  std::vector<Row> rows;
+  Json json = Json::array();
+  for (const backup::RetentionDecision& decision : decisions) {
+    if (decision.keep && !flags.explain) continue;
+    rows.push_back({decision.id, decision.keep ? "keep" : "delete", decision.reason});
+    json.push_back({{"id", decision.id}, {"keep", decision.keep}, {"reason", decision.reason}});
+  }
+  Print(console, flags.format.format(), {"ID", "DECISION", "REASON"}, rows, json);
+}
+
+int PruneDestination(const BackupPruneFlags& flags, const config::ClusterConfig& cluster,
+                     BackupTools& tools) {
+  Console& console = tools.console();
+  const auto chosen =
+      recovery_point::ChooseDestination(cluster, flags.destination, "--destination");
+  if (!chosen.ok()) return Fail(console, kUsage, chosen.error());
+  if (!(*chosen)->retention) {
+    return Fail(console, kUsage,
+                Status(Code::kInvalidArgument,
+                       "destination " + (*chosen)->name +
+                           " has no retention in the configuration, so every copy is kept"));
+  }
+  const Interruption interruption;
+  const auto decisions =
+      offsite::DestinationCopier(offsite::CopySourceOf(cluster), **chosen, tools.ForCopies())
+          .Prune(flags.dry_run, {.at = SteadyTime::max(), .stop = interruption.token()});
+  if (!decisions.ok()) return Fail(console, kFailed, decisions.error());
+  PrintDecisions(console, flags, *decisions);
+  if (!flags.dry_run && flags.format.format() == Format::kTable) {
+    console.out << "deleted "
+                << std::ranges::count(*decisions, false, &backup::RetentionDecision::keep) << "\n";
+  }
+  return kSuccess;
+}
 
 int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   BackupTools tools(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  if (!flags.destination.empty()) return PruneDestination(flags, *target->cluster, tools);
   const config::BackupConfig& config = target->backup();
   if (!config.retention) {
     return Fail(console, kUsage,
@@ -31,15 +74,7 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   const auto listing = backup::ListBackups(tools.files(), config.directory);
   if (!listing.ok()) return Fail(console, kFailed, listing.error());
   const WallTime now = tools.clock().Now();
-  std::vector<Row> rows;
-  Json json = Json::array();
-  for (const backup::RetentionDecision& decision :
-       backup::PlanPruning(listing->backups, *config.retention, now)) {
-    if (decision.keep && !flags.explain) continue;
-    rows.push_back({decision.id, decision.keep ? "keep" : "delete", decision.reason});
-    json.push_back({{"id", decision.id}, {"keep", decision.keep}, {"reason", decision.reason}});
-  }
-  Print(console, flags.format.format(), {"ID", "DECISION", "REASON"}, rows, json);
+  PrintDecisions(console, flags, backup::PlanPruning(listing->backups, *config.retention, now));
   if (flags.dry_run) return kSuccess;
   const auto pruned = backup::Prune(tools.files(), config.directory, *config.retention, now);
   const Status failure = pruned.ok() ? pruned->failure : pruned.error();
@@ -54,6 +89,9 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
 Run DeclareBackupPrune(CLI::App& app) {
   auto flags = std::make_shared<BackupPruneFlags>();
   flags->target.Declare(app);
+  app.add_option("--destination", flags->destination,
+                 "Apply the retention of this destination to its copies instead")
+      ->type_name("NAME");
   app.add_flag("--dry-run", flags->dry_run,
                "List the backups that would be deleted; change nothing");
   app.add_flag("--explain", flags->explain,

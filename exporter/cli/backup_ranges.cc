@@ -16,6 +16,7 @@ namespace {
 struct BackupRangesFlags {
   ConfigFlags target;
   IdentityFlag identity;
+  std::string destination;
   bool accepts_unproven = false;
   FormatFlag format;
 };
@@ -27,6 +28,7 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
   };
   Json ranges = Json::array();
   for (const auto& range : place.coverage.ranges) {
+    const std::vector<std::string>& keys = place.recipients[ranges.size()];
     add_gap(range.gap);
     const std::string first = std::to_string(range.first_revision);
     const bool is_backup = range.chain.empty();
@@ -35,6 +37,8 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
                     is_backup         ? "backup " + range.base
                     : range.has_times ? "every time and revision"
                                       : "every revision"});
+    for (const std::string& key : keys)
+      rows.push_back({name, "", "", "", "needs the key of " + key});
     ranges.push_back({{"from", FormatTime(range.from)},
                       {"to", FormatTime(range.to)},
                       {"every_time", range.has_times},
@@ -42,6 +46,7 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
                       {"last_revision", range.last_revision},
                       {"cluster_id", FormatId(range.era.cluster_id)},
                       {"backup", range.base},
+                      {"needs_keys", keys},
                       {"gap_before", range.gap}});
   }
   add_gap(place.coverage.end);
@@ -61,12 +66,14 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   BackupTools tools(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  const Result<std::string> only = NameOfDestination(*target->cluster, flags.destination);
+  if (!only.ok()) return Fail(console, kUsage, only.error());
   std::vector<Row> rows;
   Json json = Json::array();
   Status failure;
-  for (const recovery_point::PlaceRanges& place :
-       recovery_point::ListRanges(*target->cluster, flags.identity.ForFetch(flags.accepts_unproven),
-                                  tools.ForRecovery(interruption.token()))) {
+  for (const recovery_point::PlaceRanges& place : recovery_point::ListRanges(
+           *target->cluster, *only, flags.identity.ForFetch(flags.accepts_unproven),
+           tools.ForRecovery(interruption.token()))) {
     AddPlace(place, rows, json);
     if (failure.ok()) failure = place.failure;
   }
@@ -80,6 +87,10 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
 Run DeclareBackupRanges(CLI::App& app) {
   auto flags = std::make_shared<BackupRangesFlags>();
   flags->target.Declare(app);
+  app.add_option("--destination", flags->destination,
+                 std::string("The only destination to list") + kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
   app.add_flag("--unproven", flags->accepts_unproven, "Also list copies without proof of origin");
   flags->identity.Declare(app);
   flags->format.Declare(app);

@@ -1,6 +1,8 @@
 #include "exporter/cli/backup_target.h"
 
 #include "exporter/base/text.h"
+#include "exporter/cli/output.h"
+#include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -71,6 +73,29 @@ Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console) {
   WARDEN_RETURN_IF_ERROR(ActAsOwnerOfBackups(target));
   // It points into what has been moved since: vectors keep their elements where they are.
   return target;
+}
+
+Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
+                                      const std::string& flag) {
+  if (flag.empty()) return flag;
+  WARDEN_ASSIGN_OR_RETURN(const config::DestinationConfig* destination,
+                          recovery_point::ChooseDestination(cluster, flag, "--destination"));
+  return destination->name;
+}
+
+Result<std::size_t> LearnCopiesOfPlace(const ConfigFlags& flags,
+                                       const config::ClusterConfig& cluster, bool accepts_unproven,
+                                       BackupTools& tools) {
+  if (!flags.has_place()) return std::size_t{0};
+  WARDEN_ASSIGN_OR_RETURN(
+      const offsite::Rebuilt rebuilt,
+      offsite::RebuildStore(
+          offsite::CopySourceOf(cluster), cluster.backup->destinations.front(),
+          {.unproven = accepts_unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse},
+          tools.ForCopies(), {.at = tools.clock().Steady() + std::chrono::hours(1), .stop = {}}));
+  for (const std::string& complaint : rebuilt.complaints)
+    Note(tools.console(), "not used: " + complaint);
+  return rebuilt.complaints.size();
 }
 
 }  // namespace warden::cli

@@ -69,4 +69,14 @@ struct BackupTarget {
 };
 Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console);
 
+// The name of the destination that --destination means; empty if the flag is not given.
+Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
+                                      const std::string& flag);
+
+// A place comes with an empty backup directory, so this function records its copies there. Notes
+// each copy that cannot be used, and returns their number. Does nothing without a place.
+Result<std::size_t> LearnCopiesOfPlace(const ConfigFlags& flags,
+                                       const config::ClusterConfig& cluster, bool accepts_unproven,
+                                       BackupTools& tools);
+
 }  // namespace warden::cli

@@ -9,10 +9,17 @@
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recovery_point/archive_report.h"
+#include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/verify.h"
+#include "exporter/recovery_point/verify_destination.h"
 
 namespace warden::cli {
 namespace {
+
+// Without --destination, so much of the copies is read. The next call continues with the next copy.
+constexpr std::uint64_t kReadBytesMax = std::uint64_t{256} << 20;
+
+using Faults = std::vector<offsite::CopyFault>;
 
 struct BackupVerifyFlags {
   ConfigFlags target;
@@ -20,15 +27,15 @@ struct BackupVerifyFlags {
   FormatFlag format;
   IdentityFlag identity;
   std::vector<std::string> ids;
+  std::string destination;
+  bool accepts_unproven = false;
 };
 
 // Returns whether nothing was wrong.
-bool AddArchive(const BackupVerifyFlags& flags, const BackupTarget& target, BackupTools& tools,
-                std::vector<Row>& rows, Json& json) {
-  const Interruption interruption;
+bool AddArchive(const std::vector<recovery_point::VerifiedArchive>& places, std::vector<Row>& rows,
+                Json& json) {
   bool ok = true;
-  for (const recovery_point::VerifiedArchive& place : recovery_point::VerifyArchive(
-           *target.cluster, flags.identity.file(), tools.ForRecovery(interruption.token()))) {
+  for (const recovery_point::VerifiedArchive& place : places) {
     const std::string id =
         place.destination.empty() ? "archive" : "archive at " + place.destination;
     std::vector<std::string> findings = place.findings;
@@ -47,10 +54,79 @@ bool AddArchive(const BackupVerifyFlags& flags, const BackupTarget& target, Back
   return ok;
 }
 
+// Returns whether nothing was wrong.
+bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
+               const config::DestinationConfig& destination, const recovery_point::Tools& tools,
+               std::vector<Row>& rows, Json& json) {
+  const bool reads_all = !flags.destination.empty();
+  const auto inspection = recovery_point::VerifyCopies(
+      cluster, destination, reads_all ? offsite::InspectOptions().bytes_max : kReadBytesMax,
+      flags.dry_run.given(), tools);
+  if (!inspection.ok() && destination.put_only && !reads_all) {
+    tools.progress.Note("the copies at " + destination.name +
+                        " are not checked: " + inspection.error().message());
+    return true;
+  }
+  if (inspection.ok() && inspection->listed == 0 && !reads_all) return true;
+  std::vector<std::string> findings;
+  if (!inspection.ok()) findings = {"cannot be checked: " + inspection.error().message()};
+  for (const offsite::CopyFault& fault : inspection.ok() ? inspection->faults : Faults())
+    findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
+  if (inspection.ok() && reads_all && findings.empty() && inspection->read < inspection->listed)
+    findings = {offsite::CountCopies(inspection->listed - inspection->read) + " cannot be read"};
+  const std::string id = "copies at " + destination.name;
+  const std::string finding = ToSingleLine(Join(findings, "; "), 2048);
+  const std::string size = inspection.ok() ? std::to_string(inspection->listed) + " listed, " +
+                                                 std::to_string(inspection->read) + " read"
+                                           : "";
+  rows.push_back({id, size, finding.empty() ? "ok" : finding});
+  json.push_back({{"id", id}, {"ok", findings.empty()}, {"finding", finding}});
+  return findings.empty();
+}
+
+int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
+                      BackupTools& tools) {
+  Console& console = tools.console();
+  const auto chosen =
+      recovery_point::ChooseDestination(cluster, flags.destination, "--destination");
+  if (!chosen.ok()) return Fail(console, kUsage, chosen.error());
+  const config::DestinationConfig& destination = **chosen;
+  const Interruption interruption;
+  const recovery_point::Tools recovery = tools.ForRecovery(interruption.token());
+  const auto unused = LearnCopiesOfPlace(flags.target, cluster, flags.accepts_unproven, tools);
+  if (!unused.ok()) return Fail(console, kFailed, unused.error());
+  std::vector<Row> rows;
+  Json json = Json::array();
+  const bool are_copies_ok = AddCopies(flags, cluster, destination, recovery, rows, json);
+  const bool only_reads = flags.target.has_place() || destination.put_only || flags.dry_run.given();
+  const bool is_archive_ok =
+      AddArchive(only_reads ? std::vector{recovery_point::ReadArchiveAt(
+                                  cluster, destination.name,
+                                  flags.identity.ForFetch(flags.accepts_unproven), recovery)}
+                            : recovery_point::VerifyArchive(cluster, destination.name,
+                                                            flags.identity.file(), recovery),
+                 rows, json);
+  Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
+  return are_copies_ok && is_archive_ok && *unused == 0 ? kSuccess : kFailed;
+}
+
+// Returns whether nothing was wrong.
+bool AddOtherPlaces(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
+                    BackupTools& tools, std::vector<Row>& rows, Json& json) {
+  const Interruption interruption;
+  const recovery_point::Tools recovery = tools.ForRecovery(interruption.token());
+  bool ok = AddArchive(recovery_point::VerifyArchive(cluster, "", flags.identity.file(), recovery),
+                       rows, json);
+  for (const config::DestinationConfig& destination : cluster.backup->destinations)
+    ok = AddCopies(flags, cluster, destination, recovery, rows, json) && ok;
+  return ok;
+}
+
 int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
   BackupTools tools(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  if (!flags.destination.empty()) return VerifyDestination(flags, *target->cluster, tools);
   const auto report =
       recovery_point::VerifyBackups(target->backup().directory, flags.ids, tools.ForRecovery());
   if (!report.ok()) return Fail(console, kFailed, report.error());
@@ -64,8 +140,8 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
     Note(console,
          "dry run: the archive is not checked; without --dry-run, it is checked and repaired");
   }
-  const bool is_archive_ok =
-      !flags.ids.empty() || flags.dry_run.given() || AddArchive(flags, *target, tools, rows, json);
+  const bool is_archive_ok = !flags.ids.empty() || flags.dry_run.given() ||
+                             AddOtherPlaces(flags, *target->cluster, tools, rows, json);
   Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
   return report->ok && is_archive_ok ? kSuccess : kFailed;
 }
@@ -77,6 +153,13 @@ Run DeclareBackupVerify(CLI::App& app) {
   app.add_option("id", flags->ids, "Ids of the backups, or \"latest\"; default: all backups")
       ->type_name("ID");
   flags->target.Declare(app);
+  app.add_option("--destination", flags->destination,
+                 std::string("Destination of which every byte is read instead") + kPlaceHelp)
+      ->type_name(kPlaceType)
+      ->excludes("id");
+  DeclareKeyFile(app);
+  app.add_flag("--unproven", flags->accepts_unproven,
+               "With --destination: also accept files without proof of origin");
   flags->identity.Declare(app);
   flags->format.Declare(app);
   flags->dry_run.Declare(
@@ -84,7 +167,8 @@ Run DeclareBackupVerify(CLI::App& app) {
   app.footer(
       "Reads every byte of the backups. Checks levels 0 to 2 and the SHA-256 in the manifest.\n"
       "Without ids, also reads the continuous archive here and at each destination, and repairs\n"
-      "each side from the other. Exit code 1: something was wrong, even if it is repaired now.");
+      "each side from the other. It compares the copies of backups with the listing, and reads\n"
+      "256 MiB of them. Exit code 1: something was wrong, even if it is repaired now.");
   return [flags](Console& console) { return RunBackupVerify(console, *flags); };
 }
 

@@ -26,7 +26,8 @@ Result<std::string> ChooseConfigFile(const std::string& named, Console& console)
   if (file.empty()) {
     return Status(Code::kInvalidArgument,
                   "--config.file is required, because this machine has no configuration of its "
-                  "own; run `sudo etcd-warden init` to write one");
+                  "own; run `sudo etcd-warden init` to write one, or read the backups of a lost "
+                  "machine with --destination and --key-file");
   }
   Note(console, "using " + file);
   return file;
@@ -46,6 +47,7 @@ Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
 }
 
 void ConfigFlags::Declare(CLI::App& app) {
+  place_ = std::make_shared<PlaceFlags>(app);
   DeclareConfigFile(app, file_);
   app.add_option("--cluster", cluster_,
                  "Name of the cluster; required if several clusters have backups")
@@ -58,6 +60,7 @@ std::string ConfigFlags::Repeat() const {
 }
 
 Result<config::ValidConfig> ConfigFlags::Load(Console& console) const {
+  if (has_place()) return place_->Load(console);
   WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseConfigFile(chosen_.empty() ? file_ : chosen_, console));
   return config::Load(chosen_);
 }

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <CLI/App.hpp>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "exporter/base/result.h"
 #include "exporter/cli/console.h"
+#include "exporter/cli/place_flags.h"
 #include "exporter/config/config.h"
 
 namespace warden::cli {
@@ -27,13 +29,19 @@ Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
 class ConfigFlags {
  public:
   ConfigFlags() = default;
-  ConfigFlags(std::string file, std::string cluster)
-      : file_(std::move(file)), cluster_(std::move(cluster)) {}
+  ConfigFlags(std::string file, std::string cluster, std::shared_ptr<PlaceFlags> place = nullptr)
+      : file_(std::move(file)), cluster_(std::move(cluster)), place_(std::move(place)) {}
 
   void Declare(CLI::App& app);
   const std::string& cluster() const { return cluster_; }
   // Whether one of the flags is given, or Load was called.
-  bool is_used() const { return !file_.empty() || !cluster_.empty() || !chosen_.empty(); }
+  bool is_used() const {
+    return !file_.empty() || !cluster_.empty() || !chosen_.empty() || has_place();
+  }
+  // Whether --destination replaces the configuration.
+  bool has_place() const { return place_ != nullptr && place_->given(); }
+  // As PlaceFlags::KeepSnapshots. Call it after Declare.
+  void KeepSnapshots() const { place_->KeepSnapshots(); }
   // The given flags for another command, each behind a blank.
   std::string Repeat() const;
   // Fails as ChooseConfigFile and config::Load. Prints the choice only once.
@@ -42,6 +50,7 @@ class ConfigFlags {
  private:
   std::string file_;
   std::string cluster_;
+  std::shared_ptr<PlaceFlags> place_;
   mutable std::string chosen_;
 };
 

@@ -20,6 +20,7 @@ Result<Milliseconds> ParseGoDuration(const std::string& text) {
 void ConnectionFlags::Declare(CLI::App& app, const std::string& default_timeout,
                               ConnectionStyle style) {
   style_ = style;
+  place_ = std::make_shared<PlaceFlags>(app);
   timeout_ = default_timeout;
   endpoints_.Declare(app);
   app.add_option(style.limits_requests ? "--command-timeout" : "--timeout,--command-timeout",
@@ -90,6 +91,39 @@ Result<ConnectionFlags::Choice> ConnectionFlags::Choose(const Clock& clock,
 
 Result<ConnectionFlags::Target> ConnectionFlags::Resolve(const Clock& clock,
                                                          Console& console) const {
+  return place_->given() ? ResolvePlace(clock, console) : ResolveCluster(clock, console);
+}
+
+// The etcd and the configuration of this machine may belong to another cluster, so only flags
+// replace the endpoints that the destination names.
+Result<ConnectionFlags::Target> ConnectionFlags::ResolvePlace(const Clock& clock,
+                                                              Console& console) const {
+  WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, Timeout());
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig place, place_->Load(console));
+  const config::ClusterConfig& described = place->clusters.front();
+  config::ClusterConfig cluster = described;
+  if (!config_file_.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const Target configured, ResolveCluster(clock, console));
+    cluster = configured.cluster;
+  } else if (endpoints_.names_cluster()) {
+    WARDEN_ASSIGN_OR_RETURN(cluster, endpoints_.Describe(std::nullopt, console));
+    if (!endpoints_.names_endpoints()) cluster.endpoints = described.endpoints;
+  } else {
+    WARDEN_RETURN_IF_ERROR(endpoints_.SetUser(cluster));
+  }
+  cluster.name = described.name;
+  cluster.backup = described.backup;
+  return Target{.options = etcd::OptionsOf(cluster),
+                .deadline = {.at = clock.Steady() + timeout, .stop = {}},
+                .cluster = cluster,
+                .timeout = timeout,
+                .config_file = {},
+                .is_named = true,
+                .place_flags = place_->Repeat()};
+}
+
+Result<ConnectionFlags::Target> ConnectionFlags::ResolveCluster(const Clock& clock,
+                                                                Console& console) const {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, Timeout());
   WARDEN_ASSIGN_OR_RETURN(const Choice choice, Choose(clock, console));
   config::ClusterConfig cluster = choice.by_hand;

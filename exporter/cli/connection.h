@@ -41,6 +41,7 @@ class ConnectionFlags {
     Milliseconds timeout{};         // the value of --command-timeout
     std::string config_file;        // empty: none
     bool is_named = false;          // by flags or a file, and not found on this machine
+    std::string place_flags = {};   // as PlaceFlags::Repeat, if the backups are those of a place
   };
   Result<Target> Resolve(const Clock& clock, Console& console) const;
 
@@ -53,13 +54,17 @@ class ConnectionFlags {
   Result<Choice> Choose(const Clock& clock, Console& console) const;
   Result<Milliseconds> Timeout() const;
   std::string cluster() const;  // the name that --cluster gives; may be empty
-  ConfigFlags config() const { return {config_file_, cluster()}; }
+  ConfigFlags config() const { return {config_file_, cluster(), place_}; }
   bool wants_all_members() const {
     return style_.has_all_members && !cluster_.empty() && cluster_ != "false";
   }
 
  private:
+  Result<Target> ResolveCluster(const Clock& clock, Console& console) const;
+  Result<Target> ResolvePlace(const Clock& clock, Console& console) const;
+
   ConnectionStyle style_;
+  std::shared_ptr<PlaceFlags> place_;
   EndpointFlags endpoints_;
   std::string timeout_;
   std::string dial_timeout_ = "2s";

@@ -30,7 +30,7 @@ struct DrillFlags {
   std::string scratch;
   std::string timeout;
   std::string from;
-  std::string identity_file;
+  IdentityFlag identity;
   std::string probe;
   bool history = false;
 };
@@ -74,12 +74,14 @@ Result<drill::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupTar
                               .destination = flags.from};
   WARDEN_RETURN_IF_ERROR(recovery_point::CheckNamesBackup(flags.id));
   if (!flags.from.empty()) {
-    WARDEN_RETURN_IF_ERROR(
-        recovery_point::ChooseDestination(*target.cluster, flags.from, "--destination").status());
+    WARDEN_ASSIGN_OR_RETURN(
+        const config::DestinationConfig* destination,
+        recovery_point::ChooseDestination(*target.cluster, flags.from, "--destination"));
+    request.destination = destination->name;
   }
   if (!flags.etcd.empty()) request.drill.etcd.assign(flags.etcd.begin(), flags.etcd.end());
   if (!flags.scratch.empty()) request.drill.scratch = flags.scratch;
-  if (!flags.identity_file.empty()) request.drill.age_identity_file = flags.identity_file;
+  if (!flags.identity.file().empty()) request.drill.age_identity_file = flags.identity.file();
   if (!flags.probe.empty()) request.drill.probe = {flags.probe};
   if (!flags.timeout.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
@@ -105,6 +107,8 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
   if (flags.history) return RunHistory(console, flags, tools, *target);
   const auto request = MakeRequest(flags, *target);
   if (!request.ok()) return Fail(console, kUsage, request.error());
+  const Status learnt = LearnCopiesOfPlace(flags.target, *target->cluster, false, tools).status();
+  if (!learnt.ok()) return Fail(console, kFailed, learnt);
   if (flags.dry_run.given()) {
     const auto state = PreviewState({.source = flags.id,
                                      .cluster = target->cluster,
@@ -150,11 +154,10 @@ Run DeclareDrill(CLI::App& app) {
   app.add_option("--timeout", flags->timeout, "Time limit for the whole drill")
       ->type_name("DURATION");
   app.add_option("--destination", flags->from,
-                 "Use a copy from this destination instead of the backup in the catalogue")
-      ->type_name("NAME");
-  app.add_option("--identity", flags->identity_file,
-                 "File with the age private key that opens encrypted copies; the key is not stored")
-      ->type_name("FILE");
+                 std::string("Destination whose copy is used instead of the backup") + kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
+  flags->identity.Declare(app);
   app.add_option("--probe", flags->probe, "Program that tests the restored etcd")
       ->type_name("PATH");
   app.add_flag("--history", flags->history,

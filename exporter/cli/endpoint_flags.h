@@ -22,6 +22,7 @@ class EndpointFlags {
   std::string FindTyped() const;
   // Whether flags or variables give endpoints or settings of TLS.
   bool names_cluster() const;
+  bool names_endpoints() const { return !endpoints_.empty(); }
   bool has_user() const { return !user_.empty(); }
   // Sets the user of the flags, if they have one.
   Status SetUser(config::ClusterConfig& cluster) const;

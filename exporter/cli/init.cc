@@ -15,10 +15,13 @@
 #include "exporter/cli/doctor.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/endpoint_flags.h"
+#include "exporter/etcd/membership.h"
 #include "exporter/etcd/survey.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
+#include "exporter/setup/copies_plan.h"
 #include "exporter/setup/installation.h"
+#include "exporter/setup/place.h"
 
 namespace warden::cli {
 namespace {
@@ -35,7 +38,16 @@ struct InitFlags {
   std::string rclone_config;
   std::vector<std::string> age_recipients;
   std::string listen_address = "127.0.0.1:12379";
+  std::string key_file;
+  const CLI::Option* name_flag = nullptr;
+  bool encrypts = false;
+  bool is_put_only = false;
+  bool adopts = false;
 };
+
+Deadline InTime(const std::stop_token& stop) {
+  return {.at = SystemClock().Steady() + 6 * kInitTimeout, .stop = stop};
+}
 
 Result<std::string> AskForDestination(Console& console, const std::stop_token& stop) {
   if (!InputIsTerminal()) {
@@ -44,12 +56,26 @@ Result<std::string> AskForDestination(Console& console, const std::stop_token& s
                   "--destination with a directory, a remote of rclone, or none");
   }
   console.err
-      << "Where should copies of the backups go? Give a directory on another disk, or a remote of\n"
-         "rclone such as s3:bucket/etcd. With \"none\", the backups stay on this machine.\n";
+      << "Where should copies of the backups go? Give a directory on another disk, a URL such as\n"
+         "s3://bucket/etcd, or a remote of rclone. With \"none\", the backups stay on this "
+         "machine.\n";
   while (true) {
     console.err << "Destination: " << std::flush;
     WARDEN_ASSIGN_OR_RETURN(const std::string line, ReadInputLine(stop));
     if (!Trim(line).empty()) return std::string(Trim(line));
+  }
+}
+
+Result<bool> AskForEncryption(Console& console, const std::stop_token& stop) {
+  console.err
+      << "The copies have all secrets of the cluster. Encrypted copies open only with the key\n"
+         "file that this command writes.\n";
+  while (true) {
+    console.err << "Encrypt the copies? [y/N] " << std::flush;
+    WARDEN_ASSIGN_OR_RETURN(const std::string line, ReadInputLine(stop));
+    const std::string answer = ToLower(Trim(line));
+    if (answer == "y" || answer == "yes") return true;
+    if (answer.empty() || answer == "n" || answer == "no") return false;
   }
 }
 
@@ -77,6 +103,27 @@ Status UseAllMembers(config::ClusterConfig& cluster, const Clock& clock,
   return {};
 }
 
+Status FindCluster(Console& console, const InitFlags& flags, setup::InitOptions& options,
+                   const std::stop_token& stop) {
+  const SystemClock clock;
+  WARDEN_ASSIGN_OR_RETURN(config::ClusterConfig cluster, flags.endpoints.Find(console));
+  // On a new machine, only the destination knows where the cluster is.
+  if (options.saved && !flags.endpoints.names_cluster()) {
+    config::ClusterConfig saved = setup::ClusterOf(*options.saved);
+    saved.auth = cluster.auth;
+    if (!saved.endpoints.empty() && UseAllMembers(saved, clock, stop).ok()) cluster = saved;
+  }
+  WARDEN_RETURN_IF_ERROR(UseAllMembers(cluster, clock, stop).WithContext("no cluster was found"));
+  const bool is_named = flags.name_flag->count() > 0 || !options.saved;
+  cluster.name = is_named ? flags.name : options.saved->cluster_name;
+  options.cluster_id =
+      etcd::MainClusterId(etcd::MakeCluster(etcd::OptionsOf(cluster), clock)
+                              ->Observe({.at = clock.Steady() + kInitTimeout, .stop = stop})
+                              ->Wait());
+  options.cluster = std::move(cluster);
+  return {};
+}
+
 Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flags,
                                          const std::stop_token& stop) {
   setup::InitOptions options{.cluster = {},
@@ -84,7 +131,11 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
                              .destination = flags.destination,
                              .rclone_config = flags.rclone_config,
                              .age_recipients = flags.age_recipients,
-                             .listen_address = flags.listen_address};
+                             .listen_address = flags.listen_address,
+                             .encrypts = flags.encrypts,
+                             .is_put_only = flags.is_put_only,
+                             .adopts = flags.adopts,
+                             .key_file = flags.key_file};
   if (flags.directory.empty() && !IsRoot()) {
     return Status(
         Code::kInvalidArgument,
@@ -92,15 +143,37 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
   }
   if (flags.rclone_config.empty())
     options.rclone_config = GetVariable("HOME") + "/.config/rclone/rclone.conf";
-  WARDEN_ASSIGN_OR_RETURN(options.cluster, flags.endpoints.Find(console));
+  PosixFiles files;
+  if (const Status is_new = setup::CheckIsNew(files, options); !is_new.ok())
+    return Status(Code::kInvalidArgument, is_new.message());
   options.cluster.name = flags.name;
-  WARDEN_RETURN_IF_ERROR(
-      UseAllMembers(options.cluster, SystemClock(), stop).WithContext("no cluster was found"));
+  // Without a key file, a missing cluster is reported before the first question.
+  if (flags.key_file.empty()) WARDEN_RETURN_IF_ERROR(FindCluster(console, flags, options, stop));
   if (flags.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(options.destination, AskForDestination(console, stop));
   }
   if (options.destination == "none") options.destination.clear();
+  const bool may_encrypt = !options.destination.empty() && !flags.encrypts &&
+                           flags.age_recipients.empty() && flags.key_file.empty();
+  if (flags.destination.empty() && may_encrypt && FindProgram("age-keygen")) {
+    WARDEN_ASSIGN_OR_RETURN(options.encrypts, AskForEncryption(console, stop));
+  }
+  if (flags.key_file.empty()) return options;
+  WARDEN_RETURN_IF_ERROR(setup::ReadEarlierSettings(files, options, InTime(stop)));
+  WARDEN_RETURN_IF_ERROR(FindCluster(console, flags, options, stop));
   return options;
+}
+
+std::string DescribeKeys(const InitFlags& flags, const setup::Installation& plan) {
+  if (!flags.key_file.empty())
+    return "Put " + flags.key_file + " back into its safe place. The daemon does not need it.";
+  if (!plan.key_file.empty()) {
+    return "Move " + plan.key_file.string() +
+           " to a safe place. With this file and the destination, any machine can recover the "
+           "cluster.";
+  }
+  return "Keep a copy of " + (plan.config_file.parent_path() / setup::kManifestKeyName).string() +
+         " on another machine. The key proves that a backup is yours.";
 }
 
 std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Installation& plan,
@@ -116,8 +189,7 @@ std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Inst
                ? start
                : "etcd-warden serve" + config + " --web.listen-address " + flags.listen_address),
       "Check the backup: etcd-warden status" + config,
-      "Keep a copy of " + (directory / setup::kManifestKeyName).string() +
-          " on another machine. The key proves that a backup is yours.",
+      DescribeKeys(flags, plan),
       "Add " + (directory / "prometheus.yml").string() +
           " and the rule files next to it to Prometheus.",
       "Add " + (directory / "alertmanager.yml").string() +
@@ -157,6 +229,9 @@ int RunInit(Console& console, const InitFlags& flags) {
   if (!options.ok()) return FailOnFlags(console, options.error());
   const auto plan = setup::PlanInstallation(files, *options);
   if (!plan.ok()) return Fail(console, kUsage, plan.error());
+  const Status owned =
+      setup::CheckDestinationOwner(files, *options, *plan, InTime(interruption.token()));
+  if (!owned.ok()) return Fail(console, kFailed, owned);
   if (flags.dry_run.given()) {
     const std::string& text = plan->files.back().content;
     const Json listed = ReportFiles(console, flags, *plan);
@@ -164,9 +239,10 @@ int RunInit(Console& console, const InitFlags& flags) {
               {{"dry_run", true}, {"files", listed}, {"configuration", text}});
     return kSuccess;
   }
-  const Status installed = setup::Install(
-      files, *plan,
-      {.at = SystemClock().Steady() + 6 * kInitTimeout, .stop = interruption.token()});
+  Status installed = setup::Install(files, *plan, InTime(interruption.token()));
+  PosixFiles shared;  // new files at the destination belong to the owner of their directory
+  if (installed.ok())
+    installed = setup::AdoptDestination(shared, *options, *plan, InTime(interruption.token()));
   if (!installed.ok()) return Fail(console, kFailed, installed);
   const Json listed = ReportFiles(console, flags, *plan);
   const auto checks =
@@ -193,21 +269,30 @@ int RunInit(Console& console, const InitFlags& flags) {
 
 Run DeclareInit(CLI::App& app) {
   auto flags = std::make_shared<InitFlags>();
-  app.add_option(
-         "--destination", flags->destination,
-         "Place for copies of the backups: a directory, a remote of rclone, or none; default: ask")
-      ->type_name("DIR|REMOTE|none");
+  app.add_option("--destination", flags->destination,
+                 "Place for copies of the backups: a directory, s3://BUCKET/PATH, a remote of "
+                 "rclone, or none; default: ask")
+      ->type_name("DIR|URL|REMOTE|none");
+  app.add_flag("--encrypt", flags->encrypts,
+               "Encrypt the copies with a key of age in the key file");
+  app.add_flag("--put-only", flags->is_put_only, "Never delete a file at the destination");
+  app.add_option("--key-file", flags->key_file,
+                 "Key file of an earlier installation, whose backups continue at the destination")
+      ->type_name("FILE");
+  app.add_flag("--adopt", flags->adopts,
+               "This cluster has replaced the cluster to which the destination belongs");
   app.add_option(
          "--rclone-config", flags->rclone_config,
-         "File of rclone with the remote, which is copied; default: ~/.config/rclone/rclone.conf")
+         "File of rclone from which the remote is copied; default: ~/.config/rclone/rclone.conf")
       ->type_name("FILE");
   app.add_option(
          "--age-recipient", flags->age_recipients,
          "Public key of age with which the copies are encrypted; can be given several times")
       ->type_name("KEY");
-  app.add_option("--cluster", flags->name, "Name for the cluster in metrics and alerts")
-      ->type_name("NAME")
-      ->capture_default_str();
+  flags->name_flag =
+      app.add_option("--cluster", flags->name, "Name for the cluster in metrics and alerts")
+          ->type_name("NAME")
+          ->capture_default_str();
   app.add_option(
          "--directory", flags->directory,
          "Write the configuration and the backups into this directory, and set up no service")

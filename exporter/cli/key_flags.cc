@@ -105,12 +105,14 @@ void PastFlags::Declare(CLI::App& app) {
       ->type_name("SNAPSHOT|BACKUP-ID")
       ->capture_default_str();
   DeclareDestination(app, destination_, unproven_);
+  key_file_ = app.get_option("--key-file");
   identity_.Declare(app);
 }
 
 std::string PastFlags::Repeat() const {
   return "--from " + ShellWord(from_) +
          (destination_.empty() ? "" : " --destination " + ShellWord(destination_)) +
+         (key_file_->count() == 0 ? "" : " --key-file " + ShellWord(key_file_->as<std::string>())) +
          (unproven_ ? " --unproven" : "") +
          (identity_.file().empty() ? "" : " --identity " + ShellWord(identity_.file()));
 }

@@ -83,6 +83,7 @@ class PastFlags {
   std::string destination_;
   bool unproven_ = false;
   IdentityFlag identity_;
+  const CLI::Option* key_file_ = nullptr;
 };
 
 }  // namespace warden::cli

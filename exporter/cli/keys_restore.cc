@@ -94,13 +94,15 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   const Interruption interruption;  // before all threads
   const auto edits = etcd::MakeEdits(target.options, clock);
   BackupTools tools(console);
-  recovery_point::Request request{.source = flags.from.empty() ? "latest" : flags.from,
-                                  .target = flags.moment.target(),
-                                  .cluster = target.config_file.empty() ? nullptr : &target.cluster,
-                                  .destination = flags.destination,
-                                  .fetch = flags.identity.ForFetch(flags.unproven),
-                                  .prefers_backup = true,
-                                  .opens_keys = true};
+  recovery_point::Request request{
+      .source = flags.from.empty() ? "latest" : flags.from,
+      .target = flags.moment.target(),
+      .cluster =
+          target.config_file.empty() && target.place_flags.empty() ? nullptr : &target.cluster,
+      .destination = flags.destination,
+      .fetch = flags.identity.ForFetch(flags.unproven),
+      .prefers_backup = true,
+      .opens_keys = true};
   if (flags.before_deletion) {
     // A user without the right to read this key gets no comparison with the archive.
     const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
@@ -115,12 +117,13 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
                           recovery_point::Open(request, tools.ForRecovery(interruption.token())));
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools.ForRecovery()));
   const recovery_point::Location& found = point.location;
+  const std::string backup_flags =
+      target.place_flags.empty() ? " --config.file " + target.config_file : target.place_flags;
   const keys::RestoreSource source{
       .keys = point.snapshot->keys(),
       .revision = revision,
       .name = found.name,
-      .file =
-          found.is_backup ? request.source + " --config.file " + target.config_file : flags.from,
+      .file = found.is_backup ? request.source + backup_flags : flags.from,
       .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
       .lineage = found.lineage,
       .newer_values = &found.newer_values,

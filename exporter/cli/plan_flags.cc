@@ -97,10 +97,12 @@ void PlanFlags::DeclareSource(CLI::App& app, const char* snapshot) {
                  "\"latest\" for the newest state of the backups and the archive")
       ->type_name("SNAPSHOT|BACKUP-ID");
   config_.Declare(app);
-  app.add_option(
-         "--destination", from_,
-         "Destination from which to fetch what is missing or damaged in the backup directory")
-      ->type_name("NAME");
+  app.add_option("--destination", from_,
+                 std::string("Destination from which to fetch what the backup directory lacks") +
+                     kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
+  config_.KeepSnapshots();
   app.add_flag(
       "--unproven", unproven_,
       "With --destination: also accept a copy without proof of origin, such as a copy that was "

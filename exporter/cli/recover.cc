@@ -196,7 +196,8 @@ int RunRecovery(Console& console, recover::Options options, const ConnectionFlag
   BackupTools machine(console);
   const recover::Tools tools{machine.files(), machine.clock(), machine.log(), progress,
                              interruption.token()};
-  if (options.cluster.backup) {
+  options.place_flags = target.place_flags;
+  if (options.cluster.backup && target.place_flags.empty()) {
     options.take_backup = [&] {
       return TakeBackupAfterRecovery(console, {target.config_file, target.cluster.name},
                                      options.timeout, interruption.token());
@@ -278,7 +279,8 @@ Run DeclareRecover(CLI::App& app) {
       "command continues, also on another machine. The user of ssh must be root or have sudo\n"
       "without a password.\n"
       "  etcd-warden recover\n"
-      "  etcd-warden recover --at-time \"10m ago\"");
+      "  etcd-warden recover --at-time \"10m ago\"\n"
+      "  etcd-warden recover --destination s3://bucket/prod --key-file recovery.key");
   return OnTarget(std::move(flags), RunRecover);
 }
 

@@ -17,14 +17,19 @@ std::string CheckIsRevision(const std::string& text) {
 
 }  // namespace
 
+std::string IdentityFlag::file() const {
+  return file_.empty() && app_ != nullptr ? FindIdentityInKeyFile(*app_) : file_;
+}
+
 void IdentityFlag::Declare(CLI::App& app) {
+  app_ = &app;
   app.add_option("--identity", file_,
                  "File with the age private key that opens encrypted files; the key is not stored")
       ->type_name("FILE");
 }
 
 offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unproven) const {
-  return {.identity_file = file_,
+  return {.identity_file = file(),
           .unproven = accepts_unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse};
 }
 
@@ -52,8 +57,9 @@ CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
 void DeclareDestination(CLI::App& app, std::string& destination, bool& unproven) {
   app.add_option(
          "--destination", destination,
-         "Destination from which to read what is missing or damaged in the backup directory")
-      ->type_name("NAME");
+         std::string("Destination from which to read what the backup directory lacks") + kPlaceHelp)
+      ->type_name(kPlaceType);
+  DeclareKeyFile(app);
   app.add_flag("--unproven", unproven,
                "With --destination: also accept files without proof of origin");
 }

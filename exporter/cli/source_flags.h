@@ -15,10 +15,12 @@ namespace warden::cli {
 class IdentityFlag {
  public:
   void Declare(CLI::App& app);
-  const std::string& file() const { return file_; }
+  // The named file, or else the file of --key-file if it has a private key.
+  std::string file() const;
   offsite::FetchOptions ForFetch(bool accepts_unproven = false) const;
 
  private:
+  const CLI::App* app_ = nullptr;
   std::string file_;
 };
 
@@ -67,7 +69,7 @@ Result<std::string> PreviewState(const recovery_point::Request& request,
 
 CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
                              std::optional<std::int64_t>& revision, const std::string& help);
-// The flags --destination and --unproven of the commands that read.
+// The flags --destination, --key-file and --unproven of the commands that read.
 void DeclareDestination(CLI::App& app, std::string& destination, bool& unproven);
 
 // For the `transform` of an option with a number, because CLI11 reads "041" as an octal number.

@@ -143,7 +143,7 @@ warden_test(backup_test
 warden_test(archive_test
   SOURCES archive/copies_test.cc archive/deleted_test.cc archive/follower_test.cc
           archive/incidents_test.cc archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
-          archive/recorder_test.cc archive/render_test.cc archive/retention_test.cc
+          archive/recorder_test.cc archive/render_test.cc archive/restart_test.cc archive/retention_test.cc
           archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc
   DEPENDS warden_archive warden_test_databases)
 
@@ -153,7 +153,8 @@ warden_test(year_test SLOW
   DEPENDS warden_backup)
 
 warden_test(offsite_test
-  SOURCES offsite/copier_test.cc offsite/fetch_test.cc offsite/mounted_test.cc offsite/pack_test.cc
+  SOURCES offsite/copier_test.cc offsite/destination_test.cc offsite/fetch_test.cc
+          offsite/mounted_test.cc offsite/pack_test.cc
           offsite/rclone_errors_test.cc offsite/rclone_test.cc offsite/rebuild_test.cc
           offsite/rebuild_trouble_test.cc offsite/repair_test.cc offsite/render_test.cc
           offsite/unpacked_test.cc

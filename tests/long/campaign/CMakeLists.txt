@@ -15,8 +15,9 @@ warden_campaign_test(seeds)
 warden_campaign_test(disasters)
 warden_campaign_test(undo)
 warden_campaign_test(evidence)
+warden_campaign_test(repository)
 set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters campaign.undo
-  campaign.evidence PROPERTIES
+  campaign.evidence campaign.repository PROPERTIES
   LABELS slow
   TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
   ENVIRONMENT WARDEN_BINARY=${warden_program})
@@ -26,5 +27,7 @@ warden_skips(campaign.liar "only root can make namespaces")
 foreach(name installers disasters undo evidence)
   warden_skips(campaign.${name} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
 endforeach()
+warden_skips(campaign.repository
+  "only root can make namespaces" "no etcd 3\\.[0-9]+ is here" "no S3 server is here")
 warden_skips(campaign.seeds
   "only root can make namespaces" "no etcd 3\\.[0-9]+ is here" "no S3 server is here")
