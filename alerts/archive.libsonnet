@@ -90,4 +90,32 @@ function(c, w)
         wait for their copy. etcd-warden tries again by itself.
       ||| % c.archive.pending,
     },
+
+    EtcdDestinationIncomplete: {
+      group: 'archive',
+      severity: 'warning',
+      'for': '15m',
+      // A destination whose copies fail has an alert of its own.
+      expr: |||
+        max by (%(destination)s) (etcdwarden_backup_copy_lost) > 0
+        or (
+          max by (%(cluster)s) (%(covered)s)
+          - on (%(cluster)s) group_right ()
+          max by (%(destination)s) (etcdwarden_destination_restorable_timestamp_seconds)
+          > %(behind)d
+          unless min by (%(destination)s) (etcdwarden_backup_copy_up) == 0
+          unless min by (%(destination)s) (etcdwarden_archive_copy_up) == 0
+        )
+      ||| % {
+        cluster: w.cluster,
+        covered: covered,
+        destination: destination,
+        behind: w.seconds(c.archive.destinationBehind),
+      },
+      summary: '{{ $labels.destination }} can restore less of %s than it should' % w.clusterName,
+      description: |||
+        Either this destination has lost copies that cannot be made again, or the newest time that
+        it alone can restore is more than %s behind the archive on the machine of etcd-warden.
+      ||| % c.archive.destinationBehind,
+    },
   }

@@ -71,6 +71,8 @@
       behind: '5m',
       // Largest number of segments that wait for a destination. A segment has the writes of 10 seconds.
       pending: 30,
+      // Longest time by which a destination may be behind the archive on the machine.
+      destinationBehind: '15m',
       // Time for which a mass deletion is reported.
       massDeletion: '1h',
     },

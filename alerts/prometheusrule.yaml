@@ -67,6 +67,24 @@ spec:
             summary: a backup contradicts the continuous archive of etcd cluster {{ $labels.etcd_cluster }}
             description: A backup and the archive have different data for the same revisions. The changes that no earlier backup has proven are in quarantine, and cannot be restored. Two members may have different data.
             runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
+        - alert: EtcdDestinationIncomplete
+          expr: |-
+            max by (etcd_cluster, destination) (etcdwarden_backup_copy_lost) > 0
+            or (
+              max by (etcd_cluster) (etcdwarden_archive_covered_timestamp_seconds)
+              - on (etcd_cluster) group_right ()
+              max by (etcd_cluster, destination) (etcdwarden_destination_restorable_timestamp_seconds)
+              > 900
+              unless min by (etcd_cluster, destination) (etcdwarden_backup_copy_up) == 0
+              unless min by (etcd_cluster, destination) (etcdwarden_archive_copy_up) == 0
+            )
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ $labels.destination }} can restore less of etcd cluster {{ $labels.etcd_cluster }} than it should'
+            description: Either this destination has lost copies that cannot be made again, or the newest time that it alone can restore is more than 15m behind the archive on the machine of etcd-warden.
+            runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
         - alert: EtcdMassDeletion
           expr: time() - (max by (etcd_cluster) (etcdwarden_archive_mass_deletion_timestamp_seconds) > 0) < 3600
           labels:

@@ -187,6 +187,77 @@ tests:
                 archive wait for their copy. etcd-warden tries again by itself.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
 
+  - name: a destination has lost copies, or is behind although its copies work
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_archive_covered_timestamp_seconds{etcd_cluster="prod", instance="a"}
+        values: '1000x9 1001x30'
+      - series: >-
+          etcdwarden_archive_covered_timestamp_seconds{etcd_cluster="prod", instance="b"}
+        values: '500x40'
+      - series: >-
+          etcdwarden_destination_restorable_timestamp_seconds{etcd_cluster="prod",
+          instance="a", destination="s3-eu"}
+        values: '100x40'
+      - series: >-
+          etcdwarden_destination_restorable_timestamp_seconds{etcd_cluster="prod",
+          instance="b", destination="s3-eu"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_backup_copy_up{etcd_cluster="prod", instance="a", destination="s3-eu"}
+        values: '1x40'
+      - series: >-
+          etcdwarden_archive_copy_up{etcd_cluster="prod", instance="a", destination="s3-eu"}
+        values: '1x40'
+      - series: >-
+          etcdwarden_backup_copy_lost{etcd_cluster="prod", instance="a", destination="tape"}
+        values: '0x9 1x30'
+      - series: >-
+          etcdwarden_backup_copy_lost{etcd_cluster="prod", instance="b", destination="tape"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_destination_restorable_timestamp_seconds{etcd_cluster="prod",
+          instance="a", destination="nas"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_backup_copy_up{etcd_cluster="prod", instance="a", destination="nas"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_backup_copy_up{etcd_cluster="prod", instance="b", destination="nas"}
+        values: '1x40'
+      - series: >-
+          etcdwarden_destination_restorable_timestamp_seconds{etcd_cluster="prod",
+          instance="a", destination="nfs"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_archive_copy_up{etcd_cluster="prod", instance="a", destination="nfs"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_archive_copy_up{etcd_cluster="prod", instance="b", destination="nfs"}
+        values: '1x40'
+    alert_rule_test:
+      - {eval_time: 24m, alertname: EtcdDestinationIncomplete, exp_alerts: []}
+      - eval_time: 25m
+        alertname: EtcdDestinationIncomplete
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod, destination: s3-eu}
+            exp_annotations:
+              summary: s3-eu can restore less of etcd cluster prod than it should
+              description: >-
+                Either this destination has lost copies that cannot be made again, or the newest
+                time that it alone can restore is more than 15m behind the archive on the machine of
+                etcd-warden.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
+          - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
+            exp_annotations:
+              summary: tape can restore less of etcd cluster prod than it should
+              description: >-
+                Either this destination has lost copies that cannot be made again, or the newest
+                time that it alone can restore is more than 15m behind the archive on the machine of
+                etcd-warden.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
+
   - name: a mass deletion is reported for an hour, although only one replica has seen it
     interval: 1m
     input_series:
