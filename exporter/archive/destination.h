@@ -31,7 +31,7 @@ struct CopiedArchive {
   std::optional<WallTime> covered = {};
   // Faults that the last check has left, one line each; nullopt: there was no check.
   std::optional<std::vector<std::string>> holes = {};
-  std::optional<UploadFolder> folder = {};  // only of a destination that is put_only
+  std::optional<UploadFolder> folder = {};         // only of a destination that is put_only
   std::map<std::string, std::string> finals = {};  // digests of the records of ended chains
 
   void ListFields(RecordFields& fields) {
