@@ -7,6 +7,7 @@
 
 #include "exporter/backup/origins.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/description.h"
 #include "exporter/snapshot/form.h"
 
 namespace warden::recovery_point {
@@ -76,6 +77,14 @@ std::string WhyNot(Files& files, const Files::Path& path, const DirectoryEntry& 
   return kNoSnapshots;
 }
 
+// Whether the directory is a destination that has its description.
+bool IsDescribed(Files& files, const Files::Path& directory) {
+  const Result<std::vector<DirectoryEntry>> records = files.List(directory / offsite::kMetaName);
+  return records.ok() && std::ranges::any_of(*records, [](const DirectoryEntry& record) {
+           return record.name.starts_with("description.");
+         });
+}
+
 }  // namespace
 
 Result<DirectoryContent> FindSnapshots(Files& files, const Files::Path& directory,
@@ -87,6 +96,9 @@ Result<DirectoryContent> FindSnapshots(Files& files, const Files::Path& director
   const bool is_data_directory = files.Stat(live).ok();
   for (const DirectoryEntry& entry : entries) {
     if (entry.name == backup::kOriginsDirectory) continue;
+    if (entry.is_directory && entry.name == offsite::kMetaName && IsDescribed(files, directory)) {
+      continue;
+    }
     if (is_data_directory && entry.name == "member") {
       content.snapshots.push_back(live);
       continue;
