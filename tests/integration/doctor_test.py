@@ -64,7 +64,8 @@ class Complete(DoctorTest):
             "members", "health", "certificates", "users", "snapshots", "clock", "backup directory",
             "room for backups", "backups", "destination nas", "drills", "webhook", "daemon",
         }  # fmt: skip
-        self.assertEqual(expected, set(checks))
+        # The check of the copies exists once the daemon has copied the backup.
+        self.assertEqual(expected, set(checks) - {"copies"})
         self.assertEqual({"ok"}, {check["severity"] for check in checks.values()}, checks)
         self.assertIn("which a daemon is using", checks["backup directory"]["found"])
         self.assertIn("3 members agrees", checks["clock"]["found"])

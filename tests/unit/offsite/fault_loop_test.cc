@@ -33,7 +33,8 @@ class CopyFaults : public CopiesTest {
     EXPECT_TRUE(again.ok()) << when << ": " << again.message();
     EXPECT_EQ(WholeCopies(when), ids) << when;
     EXPECT_EQ(Known(), ids) << when;
-    EXPECT_EQ(NamesIn(dir_ / "far").size(), 2 * ids.size()) << when << ": something is left there";
+    // The destination has two files for each copy, and the directory meta.
+    EXPECT_EQ(NamesIn(dir_ / "far").size(), 2 * ids.size() + 1) << when << ": something is left";
   }
   void Clear() {
     std::filesystem::remove_all(dir_ / "far");
