@@ -107,7 +107,7 @@ Result<std::string> FormatAwsSection(Files& files) {
 
 Result<std::string> MakeRcloneConfig(Files& files, const std::string& remote,
                                      const Files::Path& file) {
-  const Result<std::string> text = ReadTextFile(files, file, kIniBytesMax);
+  Result<std::string> text = ReadTextFile(files, file, kIniBytesMax);
   // Only rclone can read a file that it has encrypted.
   if (text.ok() && text->find("RCLONE_ENCRYPT_V0:") != std::string::npos) return text;
   const std::map<std::string, Section> sections = ParseIni(text.ok() ? *text : "");
