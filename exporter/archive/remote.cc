@@ -200,8 +200,7 @@ Result<RemoteArchive::Checked> RemoteArchive::Check(const SegmentFile& file) {
     if (!files_.Stat(plain).ok()) {
       WARDEN_RETURN_IF_ERROR(offsite::Unpack(files_, directory_->path() / stored, kEncryptedSuffix,
                                              plain, options_.fetch.identity_file, kCopyBytesMax,
-                                             options_.deadline)
-                                 .status());
+                                             options_.deadline));
     }
     WARDEN_ASSIGN_OR_RETURN(bytes, files_.ReadAll(plain, kCopyBytesMax));
   }

@@ -49,8 +49,7 @@ Status FetchCopy(Files& files, const backup::Manifest& copy,
   Status fetched =
       offsite::MakeRclone(destination).Download(stored.file, packed, stored.size_bytes, deadline);
   if (fetched.ok()) {
-    fetched = offsite::Unpack(files, packed, suffix, to, identity_file, copy.size_bytes, deadline)
-                  .status();
+    fetched = offsite::Unpack(files, packed, suffix, to, identity_file, copy.size_bytes, deadline);
   }
   files.Remove(packed).ok();
   return fetched;

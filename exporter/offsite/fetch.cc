@@ -66,9 +66,9 @@ Status Download(backup::Manifest& copy, const config::DestinationConfig& destina
                              .Download(copy.stored->file, packed.path(), copy.stored->size_bytes,
                                        deadline, options.Measure("backup " + copy.id)));
   const std::string suffix = copy.stored->file.substr(copy.file.size());
-  const auto done = Unpack(tools.files, packed.path(), suffix, unpacked, options.identity_file,
-                           copy.size_bytes, deadline);
-  return done.ok() ? VerifyFetched(copy, unpacked, tools.files, deadline) : done.error();
+  WARDEN_RETURN_IF_ERROR(Unpack(tools.files, packed.path(), suffix, unpacked, options.identity_file,
+                                copy.size_bytes, deadline));
+  return VerifyFetched(copy, unpacked, tools.files, deadline);
 }
 
 // What only a destination has told is not believed further than it was verified here.

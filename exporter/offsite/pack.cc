@@ -93,7 +93,6 @@ class NewFile {
 
   Status Append(std::span<const std::byte> bytes) {
     WARDEN_RETURN_IF_ERROR(file_->Append(bytes));
-    digester_.Add(bytes);
     size_bytes_ += bytes.size();
     return {};
   }
@@ -104,13 +103,11 @@ class NewFile {
     return {};
   }
   std::uint64_t size_bytes() const { return size_bytes_; }
-  Digests digests() { return digester_.Finish(); }
 
  private:
   Files& files_;
   const Files::Path path_;
   const std::unique_ptr<WritableFile> file_;
-  Digester digester_;
   std::uint64_t size_bytes_ = 0;
   bool committed_ = false;
 };
@@ -158,7 +155,11 @@ Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha2
     compressor.emplace(options.level, (*reader)->size_bytes(), std::move(source));
     source = [&] { return compressor->Next(); };
   }
-  const Sink sink = [&](std::span<const std::byte> bytes) { return (*file)->Append(bytes); };
+  Digester digester;
+  const Sink sink = [&](std::span<const std::byte> bytes) {
+    digester.Add(bytes);
+    return (*file)->Append(bytes);
+  };
   const SteadyTime started = SystemClock().Steady();
   const Status packed = options.encrypts()
                             ? EncryptWithAge(options.age_recipients, options.age_recipients_file,
@@ -170,7 +171,7 @@ Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha2
   if (Status done = (*file)->Commit(); !done.ok()) return std::move(done).WithContext(context);
   return Packed{.suffix = SuffixOf(options),
                 .size_bytes = (*file)->size_bytes(),
-                .digests = (*file)->digests(),
+                .digests = digester.Finish(),
                 .compress_duration = compressing,
                 .encrypt_duration = options.encrypts() ? took - compressing : Nanoseconds(0)};
 }
@@ -198,9 +199,9 @@ Result<Packed> Measure(Files& files, const Files::Path& from, std::string_view s
   return Packed{.size_bytes = (*reader)->size_bytes(), .digests = digester.Finish()};
 }
 
-Result<Unpacked> Unpack(Files& files, const Files::Path& from, std::string_view suffix,
-                        const Files::Path& to, const std::filesystem::path& identity_file,
-                        std::uint64_t bytes_max, const Deadline& deadline) {
+Status Unpack(Files& files, const Files::Path& from, std::string_view suffix, const Files::Path& to,
+              const std::filesystem::path& identity_file, std::uint64_t bytes_max,
+              const Deadline& deadline) {
   const std::string context = "unpack " + from.string();
   const bool encrypted = suffix.ends_with(kAgeSuffix);
   if (encrypted) suffix.remove_suffix(kAgeSuffix.size());
@@ -231,8 +232,7 @@ Result<Unpacked> Unpack(Files& files, const Files::Path& from, std::string_view 
       encrypted ? DecryptWithAge(identity_file, packed, plain, deadline) : Pump(packed, plain);
   if (unpacked.ok() && compressed) unpacked = decompressor.Finish();
   if (unpacked.ok()) unpacked = (*file)->Commit();
-  if (!unpacked.ok()) return std::move(unpacked).WithContext(context);
-  return Unpacked{.size_bytes = (*file)->size_bytes(), .sha256 = (*file)->digests().sha256};
+  return std::move(unpacked).WithContext(context);
 }
 
 }  // namespace warden::offsite

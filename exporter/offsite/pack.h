@@ -54,17 +54,13 @@ Status CheckRecipients(const PackOptions& options, const Deadline& deadline);
 Result<Packed> Measure(Files& files, const Files::Path& from, std::string_view sha256,
                        const Deadline& deadline);
 
-struct Unpacked {
-  std::uint64_t size_bytes = 0;
-  std::string sha256;  // hex, of what was written
-};
-
 // The way back: the packed file with that suffix into the new file `to` (0600, synced). For age,
 // `identity_file` is the operator's own private key file; it is never configured, only given on the
 // command line. More than `bytes_max` unpacked bytes are kResourceExhausted; a file that is no zstd
-// or age file, damaged or cut short, is kDataLoss. On failure nothing stays at `to`.
-Result<Unpacked> Unpack(Files& files, const Files::Path& from, std::string_view suffix,
-                        const Files::Path& to, const std::filesystem::path& identity_file,
-                        std::uint64_t bytes_max, const Deadline& deadline);
+// or age file, damaged or cut short, is kDataLoss. On failure nothing stays at `to`. The
+// caller verifies the content.
+Status Unpack(Files& files, const Files::Path& from, std::string_view suffix, const Files::Path& to,
+              const std::filesystem::path& identity_file, std::uint64_t bytes_max,
+              const Deadline& deadline);
 
 }  // namespace warden::offsite

@@ -46,7 +46,7 @@ class PackTest : public ::testing::Test {
   Result<Packed> PackIt(const PackOptions& options) {
     return Pack(files_, from_, sha256_, to_, options, Patience());
   }
-  Result<Unpacked> UnpackIt(std::string_view suffix, const std::string& identity = "") {
+  Status UnpackIt(std::string_view suffix, const std::string& identity = "") {
     return Unpack(files_, to_, suffix, back_, identity.empty() ? "" : dir_ / identity, kNoLimit,
                   Patience());
   }
@@ -127,10 +127,8 @@ TEST_F(PackTest, ComesBackFromEveryForm) {
     const std::string suffix = SuffixOf(form);
     SCOPED_TRACE(suffix);
     ASSERT_TRUE(PackIt(form).ok());
-    const Result<Unpacked> unpacked = UnpackIt(suffix, "key");
-    ASSERT_TRUE(unpacked.ok()) << unpacked.status().message();
-    EXPECT_EQ(unpacked->size_bytes, content_.size());
-    EXPECT_EQ(unpacked->sha256, sha256_);
+    const Status unpacked = UnpackIt(suffix, "key");
+    ASSERT_TRUE(unpacked.ok()) << unpacked.message();
     EXPECT_EQ(Sha256Of(Read(back_)), sha256_);
     std::filesystem::remove(to_);
     std::filesystem::remove(back_);
@@ -142,10 +140,12 @@ TEST_F(PackTest, OpensWhatTheStockProgramsWrote) {
   ASSERT_EQ(testing::Run({"zstd", "-q", "--long=27", from_, "-o", dir_ / "a.zst"}).exit_code, 0);
   // Two frames in one file are a zstd file too.
   dir_.Write("to", Read(dir_ / "a.zst") + Read(dir_ / "a.zst"));
-  EXPECT_EQ(UnpackIt(".zst")->sha256, Sha256Of(content_ + content_));
+  EXPECT_TRUE(UnpackIt(".zst").ok());
+  EXPECT_EQ(Sha256Of(Read(back_)), Sha256Of(content_ + content_));
   std::filesystem::remove(back_);
   ASSERT_EQ(testing::Run({"age", "-a", "-r", key, "-o", to_, dir_ / "a.zst"}).exit_code, 0);
-  EXPECT_EQ(UnpackIt(".zst.age", "key")->sha256, sha256_);
+  EXPECT_TRUE(UnpackIt(".zst.age", "key").ok());
+  EXPECT_EQ(Sha256Of(Read(back_)), sha256_);
 }
 
 TEST_F(PackTest, NoticesThatTheSnapshotIsNoLongerWhatWasVerified) {
@@ -182,8 +182,7 @@ TEST_F(PackTest, ReplacesNothing) {
   dir_.Write("to", "precious");
   EXPECT_EQ(PackIt({.compress = true}).status().code(), Code::kAlreadyExists);
   EXPECT_EQ(Read(to_), "precious");
-  EXPECT_EQ(Unpack(files_, from_, "", to_, "", kNoLimit, Patience()).status().code(),
-            Code::kAlreadyExists);
+  EXPECT_EQ(Unpack(files_, from_, "", to_, "", kNoLimit, Patience()).code(), Code::kAlreadyExists);
   EXPECT_EQ(Read(to_), "precious");
 }
 
@@ -232,13 +231,13 @@ TEST_F(PackTest, EndsAtTheDeadlineAndAtAStop) {
 TEST_F(PackTest, FailsAndLeavesNothingWhereTheOperatorsKeyDoesNotFit) {
   ASSERT_TRUE(PackIt({.compress = true, .age_recipients = {MakeKey("right")}}).ok());
   MakeKey("wrong");
-  const Result<Unpacked> unpacked = UnpackIt(".zst.age", "wrong");
-  EXPECT_EQ(unpacked.status().code(), Code::kPermissionDenied);
-  EXPECT_EQ(unpacked.status().message(),
+  const Status unpacked = UnpackIt(".zst.age", "wrong");
+  EXPECT_EQ(unpacked.code(), Code::kPermissionDenied);
+  EXPECT_EQ(unpacked.message(),
             "unpack " + to_.string() + ": age: no identity matched any of the recipients");
-  EXPECT_EQ(UnpackIt(".zst.age", "no-such-file").status().code(), Code::kUnknown);
-  EXPECT_EQ(UnpackIt(".zst.age").status().code(), Code::kInvalidArgument);
-  EXPECT_EQ(UnpackIt(".gz").status().code(), Code::kInvalidArgument);
+  EXPECT_EQ(UnpackIt(".zst.age", "no-such-file").code(), Code::kUnknown);
+  EXPECT_EQ(UnpackIt(".zst.age").code(), Code::kInvalidArgument);
+  EXPECT_EQ(UnpackIt(".gz").code(), Code::kInvalidArgument);
   EXPECT_FALSE(Exists(back_));
 }
 
@@ -266,8 +265,8 @@ TEST_F(PackTest, RefusesDamagedAndForeignFiles) {
                                packed + "x"};
     for (std::size_t i = 0; i < std::size(bad); ++i) {
       dir_.Write("to", bad[i]);
-      const Result<Unpacked> unpacked = UnpackIt(suffix, "key");
-      EXPECT_EQ(unpacked.status().code(), Code::kDataLoss) << i << unpacked.status().message();
+      const Status unpacked = UnpackIt(suffix, "key");
+      EXPECT_EQ(unpacked.code(), Code::kDataLoss) << i << unpacked.message();
       EXPECT_FALSE(Exists(back_)) << i;
     }
     std::filesystem::remove(to_);
@@ -280,12 +279,11 @@ TEST_F(PackTest, StopsUnpackingAtTheLimit) {
       testing::Run({"sh", "-c", "head -c 20000000 /dev/zero | zstd -cq"}).output;
   ASSERT_LT(bomb.size(), 10'000U);
   dir_.Write("to", bomb);
-  const Result<Unpacked> unpacked = Unpack(files_, to_, ".zst", back_, "", 19'999'999, Patience());
-  EXPECT_EQ(unpacked.status().code(), Code::kResourceExhausted);
+  const Status unpacked = Unpack(files_, to_, ".zst", back_, "", 19'999'999, Patience());
+  EXPECT_EQ(unpacked.code(), Code::kResourceExhausted);
   EXPECT_FALSE(Exists(back_));
   dir_.Write("to", testing::Run({"zstd", "-cq"}, "12345").output);
-  EXPECT_EQ(Unpack(files_, to_, ".zst", back_, "", 4, Patience()).status().code(),
-            Code::kResourceExhausted);
+  EXPECT_EQ(Unpack(files_, to_, ".zst", back_, "", 4, Patience()).code(), Code::kResourceExhausted);
   EXPECT_TRUE(Unpack(files_, to_, ".zst", back_, "", 5, Patience()).ok());
 }
 
@@ -312,8 +310,8 @@ TEST(PackFaults, LeaveNothingBehindAndNothingUnsynced) {
     ASSERT_TRUE(disk.SyncDirectory("/d").ok());
     disk.CutPower([](std::size_t) { return false; });
     EXPECT_EQ(disk.Stat("/d/to")->size_bytes, packed->size_bytes);
-    EXPECT_EQ(Unpack(files, "/d/to", ".zst", "/d/back", "", kNoLimit, Patience())->sha256,
-              Sha256Of(content));
+    EXPECT_TRUE(Unpack(files, "/d/to", ".zst", "/d/back", "", kNoLimit, Patience()).ok());
+    EXPECT_EQ(Sha256Of(*disk.ReadAll("/d/back", content.size())), Sha256Of(content));
   }
   EXPECT_GT(n, 10);
 }
