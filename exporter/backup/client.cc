@@ -107,6 +107,7 @@ class JobClient {
   void ReportFailedAttempt(const Job& job) {
     if (!job.next_try || job.next_try == reported_) return;
     reported_ = job.next_try;
+    last_error_ = job.error;
     progress_.Note(job.error + "; next attempt at " + FormatTime(*job.next_try));
   }
 
@@ -115,7 +116,8 @@ class JobClient {
   Status TimeoutError() const {
     if (options_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
     return {Code::kDeadlineExceeded,
-            "job " + id_ + " did not end within --command-timeout; an etcd-warden that uses " +
+            (last_error_.empty() ? "" : last_error_ + "; ") + "job " + id_ +
+                " did not end within --command-timeout; an etcd-warden that uses " +
                 directory_.string() + " continues the job"};
   }
 
@@ -126,6 +128,7 @@ class JobClient {
   const Files::Path directory_ = options_.settings.config.directory;
   const SteadyTime end_ = tools_.clock.Steady() + options_.timeout;
   std::string id_;
+  std::string last_error_;
   std::optional<WallTime> reported_;  // the last `next_try` that was reported
 };
 
