@@ -170,8 +170,8 @@ warden_module(backup
 warden_module(offsite
   LAYER stores
   USES backup base bbolt config metrics mvcc snapshot
-  SOURCES age.cc copier.cc copier_upkeep.cc copy.cc description.cc destination.cc digests.cc fetch.cc gunzip.cc
-          inspect.cc ledger.cc manifests.cc mounted.cc pack.cc
+  SOURCES age.cc copier.cc copier_upkeep.cc copy.cc copy_round.cc description.cc destination.cc digests.cc fetch.cc
+          gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc pack.cc
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc url.cc zstd.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)

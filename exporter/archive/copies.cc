@@ -6,6 +6,7 @@
 #include "exporter/archive/bases.h"
 #include "exporter/archive/deleted.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/copy_round.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/store.h"
 
@@ -75,26 +76,15 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
     // An earlier version has not recorded where its copies are.
     next_check_ = tools_.clock.Steady() + (state.remote.empty() ? Seconds(0) : kCheckDelay);
     next_merge_ = tools_.clock.Steady() + std::min<Seconds>(kCheckDelay, tools_.merge_after);
+    next_prune_ = next_check_;
     state.remote = destination_.remote;
   }
-  Status round = CopyNew(there, state, stop);
-  if (round.ok() && tools_.clock.Steady() >= next_merge_) {
-    const Status replaced = ReplaceParts(there, state, stop);
-    merge_error_ = replaced.ok() ? "" : "merge the copies: " + ToSingleLine(replaced.message());
-  }
-  // A full destination takes no segment, but old segments can make room.
-  if (!round.ok() && !offsite::IsAboutDestination(round.code()) && IsCheckDue()) {
-    there.RemoveOld(state, {tools_.clock.Steady() + kCopyTime, stop}).ok();
-    next_check_ = tools_.clock.Steady() + kCheckDelay;
-  }
-  if (round.ok() && IsCheckDue()) {
-    const Status checked = Check(there, state, {tools_.clock.Steady() + kCopyTime, stop});
-    check_error_ = checked.ok() ? "" : "check the copies: " + ToSingleLine(checked.message());
-    next_check_ = tools_.clock.Steady() + (checked.ok() ? kCheckInterval : kCheckDelay);
-  }
+  const Status round = Work(there, state, stop);
   if (stop.stop_requested()) return round;
-  const std::string& earlier = check_error_.empty() ? merge_error_ : check_error_;
-  const std::string error = round.ok() ? earlier : ToSingleLine(round.message());
+  std::string error = ToSingleLine(round.message());
+  for (const std::string* earlier : {&check_error_, &prune_error_, &merge_error_}) {
+    if (error.empty()) error = *earlier;
+  }
   if (error != std::exchange(state.error, error) && !error.empty()) {
     tools_.log.Log(
         LogLevel::kError, "cannot copy the archive",
@@ -102,6 +92,50 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
   }
   Publish(there, state);
   return round;
+}
+
+// Only a failure of the copies themselves is returned. The other steps have pauses of their own.
+Status SegmentCopier::Work(const ArchiveDestination& there, CopiedArchive& state,
+                           const std::stop_token& stop) {
+  std::vector<const SegmentFile*> pending;
+  Status copied;
+  const auto admit = [&]() -> Status {
+    WARDEN_RETURN_IF_ERROR(UpdateListing(tools_.board.Get().recorded));
+    pending = ListPending(state);
+    state.pending = pending.size();
+    WARDEN_RETURN_IF_ERROR(DropStrangers(pending, stop));
+    state.pending = pending.size();
+    return {};
+  };
+  const auto check = [&] {
+    Status checked = Check(there, state, {tools_.clock.Steady() + kCopyTime, stop});
+    check_error_ = checked.ok() ? "" : "check the copies: " + ToSingleLine(checked.message());
+    next_check_ = tools_.clock.Steady() + (checked.ok() ? kCheckInterval : kCheckDelay);
+    next_prune_ = {};
+    return checked;
+  };
+  offsite::RunCopyRound({.admit = [&] { return copied = admit(); },
+                         .copy = [&] { return copied = CopyNew(there, pending, state, stop); },
+                         .is_check_due = [&] { return IsCheckDue(); },
+                         .check = check,
+                         .prune = [&] { return Prune(there, state, copied.ok(), stop); }})
+      .ok();
+  return copied;
+}
+
+Status SegmentCopier::Prune(const ArchiveDestination& there, CopiedArchive& state,
+                            bool takes_copies, const std::stop_token& stop) {
+  if (takes_copies && tools_.clock.Steady() >= next_merge_) {
+    const Status replaced = ReplaceParts(there, state, stop);
+    merge_error_ = replaced.ok() ? "" : "merge the copies: " + ToSingleLine(replaced.message());
+  }
+  if (state.until.empty() || tools_.clock.Steady() < next_prune_) return {};
+  Status removed = there.RemoveOld(state, {tools_.clock.Steady() + kCopyTime, stop});
+  prune_error_ = removed.ok() ? "" : "delete old copies: " + ToSingleLine(removed.message());
+  // A full destination needs the room soon.
+  const bool is_done = removed.ok() && takes_copies;
+  next_prune_ = tools_.clock.Steady() + (is_done ? kCheckInterval : kCheckDelay);
+  return removed;
 }
 
 // Most rounds have only a newer record of the chain, and need not list the directory.
@@ -152,8 +186,7 @@ Status SegmentCopier::DropStrangers(std::vector<const SegmentFile*>& pending,
     if (verdict.ok() || chain.is_open() || now >= until) {
       offsite::Destination there({.cluster = tools_.cluster, .directory = tools_.catalogue},
                                  destination_, store_.files());
-      verdict = there.Look({now + kCopyTime, stop});
-      if (verdict.ok()) verdict = there.CheckOwner(id, {now + kCopyTime, stop});
+      verdict = there.Admit(id, {now + kCopyTime, stop});
       until = now + (verdict.code() == Code::kFailedPrecondition ? kCheckDelay : Seconds(0));
     }
     if (verdict.ok()) {
@@ -166,17 +199,13 @@ Status SegmentCopier::DropStrangers(std::vector<const SegmentFile*>& pending,
   return refusal;
 }
 
-Status SegmentCopier::CopyNew(const ArchiveDestination& there, CopiedArchive& state,
+Status SegmentCopier::CopyNew(const ArchiveDestination& there,
+                              std::span<const SegmentFile* const> pending, CopiedArchive& state,
                               const std::stop_token& stop) {
-  WARDEN_RETURN_IF_ERROR(UpdateListing(tools_.board.Get().recorded));
-  std::vector<const SegmentFile*> pending = ListPending(state);
-  state.pending = pending.size();
-  WARDEN_RETURN_IF_ERROR(DropStrangers(pending, stop));
-  state.pending = pending.size();
   // The last batch has no segments, but the records that name the revisions of the others.
   for (bool is_last = false; !is_last;) {
     is_last = state.pending == 0;
-    const Result<std::size_t> sent = SendBatch(there, std::span(pending).last(state.pending), state,
+    const Result<std::size_t> sent = SendBatch(there, pending.last(state.pending), state,
                                                {tools_.clock.Steady() + kCopyTime, stop});
     if (!sent.ok()) listed_for_ = {};
     // A segment that was merged just now is not a failure: the next round lists the merged segment.
@@ -206,7 +235,7 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
   for (; count < segments.size() && !batch.is_full(); ++count) {
     const SegmentFile& segment = *segments[count];
     if (segment.last <= next.until[segment.chain]) continue;  // a part of a merged segment
-    if (destination_.put_only) {
+    if (!there.abilities().can_delete) {
       const WallTime now = tools_.clock.Now();
       next.folder = next.folder.value_or(UploadFolder{.name = {}, .since = now})
                         .For(segment, next.until[segment.chain], now);
@@ -295,7 +324,7 @@ std::optional<Chain> SegmentCopier::FindDueRecord(const Chain& chain, const Copi
 Status SegmentCopier::ReplaceParts(const ArchiveDestination& there, const CopiedArchive& state,
                                    const std::stop_token& stop) {
   const SteadyTime begun = tools_.clock.Steady();
-  const Result<bool> has_more = destination_.put_only || state.until.empty()
+  const Result<bool> has_more = !there.abilities().can_delete || state.until.empty()
                                     ? Result<bool>(false)
                                     : there.ReplaceParts(state, {begun + kCopyTime, stop});
   const SteadyTime now = tools_.clock.Steady();
@@ -367,9 +396,7 @@ Status SegmentCopier::CheckListing(const ArchiveDestination& there, CopiedArchiv
 Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& state,
                             const Deadline& deadline) {
   if (state.until.empty()) return {};
-  WARDEN_RETURN_IF_ERROR(there.RemoveOld(state, deadline));
-  if (state.until.empty()) return {};
-  if (destination_.put_only) return CheckListing(there, state, deadline);
+  if (!there.abilities().can_repair) return CheckListing(there, state, deadline);
   std::vector<Hole> suspects = holes_;
   if (const std::optional<Kept> kept = tools_.board.Get().kept) {
     suspects.insert(suspects.end(), kept->lost.begin(), kept->lost.end());

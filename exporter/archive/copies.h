@@ -61,8 +61,12 @@ class SegmentCopier {
   };
 
   void Publish(const ArchiveDestination& there, const CopiedArchive& state) WARDEN_EXCLUDES(mutex_);
-  Status CopyNew(const ArchiveDestination& there, CopiedArchive& state,
-                 const std::stop_token& stop);
+  Status Work(const ArchiveDestination& there, CopiedArchive& state, const std::stop_token& stop);
+  // Sends the last `state.pending` of the segments.
+  Status CopyNew(const ArchiveDestination& there, std::span<const SegmentFile* const> pending,
+                 CopiedArchive& state, const std::stop_token& stop);
+  Status Prune(const ArchiveDestination& there, CopiedArchive& state, bool takes_copies,
+               const std::stop_token& stop);
   Status UpdateListing(const Recorded& recorded);
   std::vector<const SegmentFile*> ListPending(const CopiedArchive& state);
   // Drops the segments of clusters that the destination does not belong to. Returns the refusal if
@@ -80,7 +84,7 @@ class SegmentCopier {
                       const std::stop_token& stop);
   bool HasBase(const Chain& chain, const CopiedArchive& state);
   bool IsCheckDue();
-  // For a destination that is put_only, where nothing is repaired.
+  // For a destination where nothing can be repaired.
   Status CheckListing(const ArchiveDestination& there, CopiedArchive& state,
                       const Deadline& deadline);
   Status Check(const ArchiveDestination& there, CopiedArchive& state, const Deadline& deadline);
@@ -100,6 +104,8 @@ class SegmentCopier {
   std::size_t checks_ = 0;
   std::string last_read_;
   std::string check_error_;
+  std::string prune_error_;
+  SteadyTime next_prune_{};
   std::string merge_error_;
   SteadyTime next_merge_{};
   Milliseconds retry_pause_{};

@@ -5,7 +5,6 @@
 
 #include "exporter/archive/deleted.h"
 #include "exporter/base/record_store.h"
-#include "exporter/offsite/mounted.h"
 
 namespace warden::archive {
 namespace {
@@ -29,13 +28,9 @@ Status ArchiveDestination::SaveState(const CopiedArchive& state) const {
   return SaveRecord(store_.files(), path, state);
 }
 
-Status ArchiveDestination::CheckIsMounted() const {
-  const offsite::DestinationStore copies(store_.files(), catalogue_, destination_.name);
-  return offsite::CheckIsMounted(destination_, copies, store_.files());
-}
-
 Result<std::unique_ptr<RemoteArchive>> ArchiveDestination::OpenRemote(
     const Files::Path& identity_file, const Deadline& deadline) const {
+  WARDEN_RETURN_IF_ERROR(place_.Open(backup::kArchiveName).status());
   Files& files = store_.files();
   return RemoteArchive::Open(files,
                              {.destination = destination_,
@@ -91,9 +86,8 @@ Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadl
     return segment.ok() && state.until.contains(segment->chain) &&
            deleted.Has(segment->chain, segment->last);
   };
-  if (!destination_.put_only) {
-    const offsite::Rclone rclone = offsite::MakeRclone(ArchiveAt(destination_));
-    WARDEN_RETURN_IF_ERROR(CheckIsMounted());
+  if (abilities().can_delete) {
+    WARDEN_ASSIGN_OR_RETURN(const offsite::Rclone rclone, place_.Open(backup::kArchiveName));
     const Result<std::vector<offsite::RemoteFile>> there = rclone.List(deadline);
     if (!there.ok()) return there.error().code() == Code::kNotFound ? Status() : there.error();
     std::vector<std::string> old;

@@ -6,7 +6,6 @@
 #include <limits>
 #include <map>
 #include <optional>
-
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,13 +77,16 @@ class ArchiveDestination {
       : store_(store),
         catalogue_(std::move(catalogue)),
         destination_(std::move(destination)),
-        keys_(std::move(keys)) {}
+        keys_(std::move(keys)),
+        place_({.cluster = {}, .directory = catalogue_}, destination_, store.files()) {}
+
+  offsite::Abilities abilities() const { return place_.abilities(); }
 
   // Without a file, or after `remote` has changed, nothing is known to be there.
   CopiedArchive LoadState() const;
   Status SaveState(const CopiedArchive& state) const;
 
-  UploadBatch NewBatch() const { return {store_, catalogue_, destination_, keys_}; }
+  UploadBatch NewBatch() const { return {store_, place_, keys_}; }
   // Uploads merged segments, reads them back, and then deletes the copies of their parts. Returns
   // whether more is to do.
   Result<bool> ReplaceParts(const CopiedArchive& state, const Deadline& deadline) const;
@@ -99,7 +101,6 @@ class ArchiveDestination {
                             const Deadline& deadline) const;
 
  private:
-  Status CheckIsMounted() const;
   Result<std::unique_ptr<RemoteArchive>> OpenRemote(const Files::Path& identity_file,
                                                     const Deadline& deadline) const;
   Status Upload(const SegmentFile& segment, const Deadline& deadline) const;
@@ -117,6 +118,7 @@ class ArchiveDestination {
   const Files::Path catalogue_;
   const config::DestinationConfig destination_;
   const DigestKeys keys_;
+  const offsite::Destination place_;
 };
 
 }  // namespace warden::archive

@@ -243,7 +243,6 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
 Result<CheckReport> ArchiveDestination::Check(const CopiedArchive& state,
                                               const CheckOptions& options,
                                               const Deadline& deadline) const {
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted());
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> there,
                           OpenRemote(options.identity_file, deadline));
   CheckReport report;

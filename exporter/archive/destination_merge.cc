@@ -94,7 +94,6 @@ bool ChooseForOneRound(const ArchiveStore& store, const DigestKeys& keys,
 
 Result<bool> ArchiveDestination::ReplaceParts(const CopiedArchive& state,
                                               const Deadline& deadline) const {
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted());
   WARDEN_ASSIGN_OR_RETURN(const ArchiveListing here, store_.List());
   WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<RemoteArchive> there, OpenRemote({}, deadline));
   std::vector<Merge> merges = FindCopiedParts(here, there->listing(), state);

@@ -4,7 +4,6 @@
 
 #include "exporter/archive/copy_records.h"
 #include "exporter/archive/remote.h"
-#include "exporter/offsite/mounted.h"
 
 namespace warden::archive {
 namespace {
@@ -23,7 +22,7 @@ Status WriteToSpool(Files& files, const Files::Path& path, std::string_view byte
 
 bool UploadBatch::is_full() const {
   // A slow line must finish a batch within its time limit.
-  const std::uint64_t rate = destination_.bandwidth_limit;
+  const std::uint64_t rate = destination_.config().bandwidth_limit;
   return paths_.size() >= kUploadBatchFiles ||
          bytes_ >= (rate == 0 ? kUploadBatchBytes : std::min(kUploadBatchBytes, 60 * rate));
 }
@@ -48,21 +47,22 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
   if (parsed->Prove(keys_) == backup::ManifestProof::kForged) {
     return {Code::kAborted, offsite::ForgedFile(source.string()).message()};
   }
-  std::string path =
-      Files::Path(folder) / (destination_.put_only ? UniqueCopyName(segment) : segment.name);
+  const config::DestinationConfig& config = destination_.config();
+  const bool can_repair = destination_.abilities().can_repair;
+  std::string path = Files::Path(folder) / (can_repair ? segment.name : UniqueCopyName(segment));
   WARDEN_ASSIGN_OR_RETURN(const Files::Path plain, PrepareFile(path));
   WARDEN_RETURN_IF_ERROR(WriteToSpool(files, plain, *bytes));
-  if (destination_.encrypts()) {
+  if (config.encrypts()) {
     path += kEncryptedSuffix;
-    const offsite::PackOptions options = offsite::PackOptionsOf(ArchiveAt(destination_));
+    const offsite::PackOptions options = offsite::PackOptionsOf(ArchiveAt(config));
     WARDEN_RETURN_IF_ERROR(
         offsite::Pack(files, plain, "", spool_->path() / path, options, deadline).status());
     bytes = files.ReadAll(spool_->path() / path, kUploadBytesMax);
     WARDEN_RETURN_IF_ERROR(bytes.status());
   }
-  if (!destination_.put_only) {
-    WARDEN_RETURN_IF_ERROR(
-        CopyRecords::Add(files, catalogue_, destination_.name, segment.name, *bytes));
+  if (can_repair) {
+    WARDEN_RETURN_IF_ERROR(CopyRecords::Add(files, destination_.source().directory, config.name,
+                                            segment.name, *bytes));
   }
   paths_.push_back(std::move(path));
   bytes_ += bytes->size();
@@ -77,15 +77,14 @@ Status UploadBatch::Add(const Chain& record, const std::string& folder) {
   return {};
 }
 
-Status UploadBatch::ReadBack(const Deadline& deadline) const {
+Status UploadBatch::ReadBack(const offsite::Rclone& rclone, const Deadline& deadline) const {
   Files& files = store_.files();
   std::vector<offsite::RemoteFile> segments;
   for (const std::string& path : paths_) {
     if (ParseCopyName(path).ok()) segments.push_back({.name = path});
   }
   const Files::Path back = spool_->path() / "back";
-  WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(destination_))
-                             .DownloadAll(segments, back, deadline, kUploadBytesMax));
+  WARDEN_RETURN_IF_ERROR(rclone.DownloadAll(segments, back, deadline, kUploadBytesMax));
   for (const offsite::RemoteFile& each : segments) {
     WARDEN_ASSIGN_OR_RETURN(const std::string sent,
                             files.ReadAll(spool_->path() / each.name, kUploadBytesMax));
@@ -98,12 +97,11 @@ Status UploadBatch::ReadBack(const Deadline& deadline) const {
 
 Status UploadBatch::Send(const Deadline& deadline) {
   if (paths_.empty()) return {};
-  const offsite::DestinationStore copies(store_.files(), catalogue_, destination_.name);
-  WARDEN_RETURN_IF_ERROR(offsite::CheckIsMounted(destination_, copies, store_.files()));
-  const offsite::Rclone rclone = offsite::MakeRclone(ArchiveAt(destination_));
+  WARDEN_ASSIGN_OR_RETURN(const offsite::Rclone rclone, destination_.Open(backup::kArchiveName));
   WARDEN_RETURN_IF_ERROR(rclone.UploadAll(spool_->path(), paths_, deadline));
-  const bool reads_back = destination_.proof != config::CopyProof::kHash && !destination_.put_only;
-  return reads_back && rclone.NeedsProcess() ? ReadBack(deadline) : Status();
+  const bool reads_back =
+      destination_.config().proof != config::CopyProof::kHash && destination_.abilities().must_read;
+  return reads_back && rclone.NeedsProcess() ? ReadBack(rclone, deadline) : Status();
 }
 
 }  // namespace warden::archive

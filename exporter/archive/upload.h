@@ -8,16 +8,16 @@
 
 #include "exporter/archive/store.h"
 #include "exporter/base/temporary_directory.h"
-#include "exporter/config/backup_config.h"
+#include "exporter/offsite/destination.h"
 
 namespace warden::archive {
 
 // For one thread. All references outlive it.
 class UploadBatch {
  public:
-  UploadBatch(const ArchiveStore& store, const Files::Path& catalogue,
-              const config::DestinationConfig& destination, const DigestKeys& keys)
-      : store_(store), catalogue_(catalogue), destination_(destination), keys_(keys) {}
+  UploadBatch(const ArchiveStore& store, const offsite::Destination& destination,
+              const DigestKeys& keys)
+      : store_(store), destination_(destination), keys_(keys) {}
 
   // Verifies and packs the segment. `folder` is its directory at the destination, or empty.
   // kAborted: the file is damaged or forged. kNotFound: it no longer exists.
@@ -30,11 +30,10 @@ class UploadBatch {
 
  private:
   Result<Files::Path> PrepareFile(const std::string& path);
-  Status ReadBack(const Deadline& deadline) const;
+  Status ReadBack(const offsite::Rclone& rclone, const Deadline& deadline) const;
 
   const ArchiveStore& store_;
-  const Files::Path& catalogue_;
-  const config::DestinationConfig& destination_;
+  const offsite::Destination& destination_;
   const DigestKeys& keys_;
   std::unique_ptr<TemporaryDirectory> spool_;
   std::vector<std::string> paths_;  // in the spool, and at the destination

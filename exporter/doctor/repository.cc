@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/inspect.h"
 
@@ -47,7 +48,8 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
   if (!inspection.ok() || inspection->faults.empty()) return checks;
   const offsite::CopyFault& newest = inspection->faults.front();
   checks.push_back(finding(
-      destination.put_only && newest.is_missing ? Severity::kNote : Severity::kWarning,
+      !offsite::AbilitiesOf(destination).must_read && newest.is_missing ? Severity::kNote
+                                                                        : Severity::kWarning,
       std::to_string(inspection->faults.size()) + " of " +
           offsite::CountCopies(inspection->listed) + " cannot be restored: the copy of backup " +
           newest.id + " " + newest.fault,

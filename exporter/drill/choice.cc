@@ -5,6 +5,7 @@
 
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/snapshot/verify.h"
@@ -157,7 +158,7 @@ Result<ChosenBackup> ChooseNamedCopy(const DestinationCopies& destination, const
 }
 
 bool CanDrillFrom(const config::DestinationConfig& destination) {
-  return !destination.put_only;
+  return offsite::AbilitiesOf(destination).must_read;
 }
 
 bool CanOpen(const backup::Manifest& copy, const config::DrillConfig& drill) {

@@ -9,6 +9,7 @@
 #include "exporter/backup/events.h"
 #include "exporter/backup/prune.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/copy_round.h"
 #include "exporter/offsite/mounted.h"
 
 namespace warden::offsite {
@@ -166,9 +167,10 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   const bool moved = !state.remote.empty() && state.remote != destination_.remote;
   const auto there = store_.summary().Read(backup::Freshness::kNames);
   const Ledger ledger = store_.ReadLedger();
-  const bool idle = there.ok() && Pending(*local, **there, ledger).empty() &&
-                    (destination_.put_only || Doomed(*local, **there, ledger).empty()) &&
-                    !AreRecordsDue(*local, **there, ledger);
+  const bool idle =
+      there.ok() && Pending(*local, **there, ledger).empty() &&
+      (!AbilitiesOf(destination_).can_delete || Doomed(*local, **there, ledger).empty()) &&
+      !AreRecordsDue(*local, **there, ledger);
   if (idle && !moved && state.failures == 0) return {};
   const Result<std::unique_ptr<FileLock>> lock = store_.Lock();
   if (!lock.ok() && lock.error().code() == Code::kFailedPrecondition) return lock.error();
@@ -220,14 +222,11 @@ Deadline DestinationCopier::Limit(const Round& round, std::uint64_t bytes) const
 }
 
 Status DestinationCopier::Admit(const backup::Summary& local, Round& round) const {
-  WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination_, store_, tools_.files));
-  WARDEN_RETURN_IF_ERROR(round.destination.Look(Limit(round, 0)));
-  if (!local.newest_good) return {};
-  round.cluster_id = local.newest_good->cluster_id;
-  return round.destination.CheckOwner(*round.cluster_id, Limit(round, 0));
+  if (local.newest_good) round.cluster_id = local.newest_good->cluster_id;
+  return round.destination.Admit(round.cluster_id, Limit(round, 0));
 }
 
-Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, Round& round) {
+Status DestinationCopier::Prepare(const backup::Summary& local, CopyState& state, Round& round) {
   WARDEN_RETURN_IF_ERROR(ForgetAnotherPlace(state, round.ledger));
   if (Status admitted = Admit(local, round); !admitted.ok()) {
     // The copies may be gone, so they are unknown until the next check.
@@ -236,21 +235,22 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
     return admitted;
   }
   RememberPlace(destination_, tools_.files, state);
-  WARDEN_RETURN_IF_ERROR(ClearSpool(source_, destination_, tools_.files).status());
-  Status failure = CopyAll(local, state, round);
-  const auto goes_on = [&](Status step) {
-    if (failure.ok()) failure = std::move(step);
-    return !IsAboutDestination(failure.code());
+  return ClearSpool(source_, destination_, tools_.files).status();
+}
+
+Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, Round& round) {
+  const auto prune = [&] {
+    // A full destination takes no record either.
+    Status updated = UpdateRecords(round);
+    if (IsAboutDestination(updated.code())) return updated;
+    const Status pruned = ApplyRetention(round);
+    return updated.ok() ? pruned : updated;
   };
-  if (!goes_on({})) return failure;
-  if (IsInspectionDue(round.ledger)) {
-    if (!goes_on(InspectInTurn(round))) return failure;
-    if (failure.ok() && !goes_on(CopyAll(local, state, round))) return failure;
-  }
-  if (!goes_on(UpdateRecords(round))) return failure;
-  // A full destination takes no copy, but the copies that are there can make others obsolete.
-  goes_on(ApplyRetention(round));
-  return failure;
+  return RunCopyRound({.admit = [&] { return Prepare(local, state, round); },
+                       .copy = [&] { return CopyAll(local, state, round); },
+                       .is_check_due = [&] { return IsInspectionDue(round.ledger); },
+                       .check = [&] { return InspectInTurn(round); },
+                       .prune = prune});
 }
 
 Status DestinationCopier::CopyAll(const backup::Summary& local, CopyState& state, Round& round) {
@@ -268,7 +268,7 @@ Status DestinationCopier::CopyAll(const backup::Summary& local, CopyState& state
     // Gone by now, by retention or by hand.
     if (!tools_.files.Stat(source_.directory / backup::ManifestName(id)).ok()) continue;
     // A store that only creates objects refuses for ever the name of an upload that was cut off.
-    if (destination_.put_only && has_copied &&
+    if (!round.destination.abilities().can_repair && has_copied &&
         (copied.code() == Code::kPermissionDenied || copied.code() == Code::kUnknown)) {
       round.ledger.skipped[id] = ToSingleLine(copied.message());
       if (Marks::Of(local.Find(id)->holds, "").IsPinned(tools_.clock.Now()))
@@ -302,7 +302,7 @@ Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Ro
 }
 
 Status DestinationCopier::ApplyRetention(Round& round) {
-  if (!destination_.retention || destination_.put_only) return {};
+  if (!destination_.retention || !round.destination.abilities().can_delete) return {};
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kFiles));
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
                           store_.summary().Read(backup::Freshness::kFiles));

@@ -89,7 +89,8 @@ Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, Round
   if (copy == nullptr) return std::string("it is deleted");
   Ledger& ledger = round.ledger;
   const backup::Brief* backup = local->Find(fault.id);
-  const bool can_copy = backup != nullptr && backup->verified() && !destination_.put_only;
+  const bool can_copy =
+      backup != nullptr && backup->verified() && round.destination.abilities().can_repair;
   // Without a retention here, rules of the store or another machine delete the old copies.
   const bool is_promised = IsHeld(ledger.WithMarks(*copy), *local, tools_.clock.Now()) ||
                            (destination_.retention && !store_.WasFound(fault.id));

@@ -11,6 +11,7 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/snapshot/report.h"
 #include "exporter/snapshot/verify.h"
@@ -93,8 +94,9 @@ Status Contradiction(const std::string& name, const std::string& what) {
 Result<std::string> ProveCopy(const Rclone& rclone, const std::string& name, const Packed& packed,
                               const config::DestinationConfig& destination,
                               const Deadline& deadline) {
+  const bool must_read = AbilitiesOf(destination).must_read;
   const auto stat = rclone.Stat(name, deadline);
-  if (IsRefused(stat.status()) && destination.put_only) return std::string();
+  if (IsRefused(stat.status()) && !must_read) return std::string();
   if (!stat.ok()) return stat.error();
   if (!*stat) return Contradiction(name, "the file is missing");
   WARDEN_ASSIGN_OR_RETURN(const Proof proof, Prove(**stat, packed));
@@ -102,7 +104,7 @@ Result<std::string> ProveCopy(const Rclone& rclone, const std::string& name, con
     return std::string("hash");
   }
   const Result<std::string> whole = rclone.HashWhole(name, deadline);
-  if (IsRefused(whole.status()) && destination.put_only) return std::string();
+  if (IsRefused(whole.status()) && !must_read) return std::string();
   if (!whole.ok()) return whole.error();
   if (*whole != packed.digests.sha256) return Contradiction(name, "its SHA-256 is " + *whole);
   return std::string("full");

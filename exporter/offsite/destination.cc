@@ -18,9 +18,13 @@
 namespace warden::offsite {
 namespace {
 
-Rclone MetaOf(config::DestinationConfig destination) {
-  destination.remote = AsDirectory(destination.remote).append(kMetaName);
+Rclone FolderOf(config::DestinationConfig destination, std::string_view folder) {
+  if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
   return MakeRclone(destination);
+}
+
+Rclone MetaOf(const config::DestinationConfig& destination) {
+  return FolderOf(destination, kMetaName);
 }
 
 // The backup directory can be read-only for a reader, and a service can have no other directory.
@@ -79,6 +83,18 @@ Result<Texts> ReadFromRemote(const Rclone& meta, const CopySource& source, Files
 Destination::Destination(CopySource source, config::DestinationConfig config, Files& files)
     : source_(std::move(source)), config_(std::move(config)), files_(files) {}
 
+Result<Rclone> Destination::Open(std::string_view folder) const {
+  const DestinationStore store(files_, source_.directory, config_.name);
+  WARDEN_RETURN_IF_ERROR(CheckIsMounted(config_, store, files_));
+  return FolderOf(config_, folder);
+}
+
+Status Destination::Admit(std::optional<std::uint64_t> cluster_id, const Deadline& deadline) {
+  WARDEN_RETURN_IF_ERROR(Open("").status());
+  WARDEN_RETURN_IF_ERROR(Look(deadline));
+  return cluster_id ? CheckOwner(*cluster_id, deadline) : Status();
+}
+
 Status Destination::ReadRecords(const Deadline& deadline) {
   const Result<Texts> texts = config_.remote.starts_with('/')
                                   ? ReadFromShare(config_.remote, deadline)
@@ -94,7 +110,8 @@ Status Destination::Look(const Deadline& deadline) {
   const Status read = ReadRecords(deadline);
   can_read_ = read.ok();
   // Stores that accept only uploads refuse other requests in many ways.
-  const bool is_forbidden = IsRefused(read) || (config_.put_only && read.code() == Code::kUnknown);
+  const bool is_forbidden =
+      IsRefused(read) || (!abilities().must_read && read.code() == Code::kUnknown);
   return is_forbidden ? Status() : read.WithContext("read the records of the destination");
 }
 

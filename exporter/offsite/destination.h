@@ -1,10 +1,13 @@
-// A destination as a repository: this class reads its records (description.h), decides whether a
-// cluster may write there, and adds records. Backups and the archive use the same rule.
+// A destination as a repository, for backups and for the archive. It knows its abilities, reads its
+// records (description.h), decides whether a cluster may write there, and adds records.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/copy.h"
 #include "exporter/offsite/description.h"
 
@@ -14,6 +17,15 @@ namespace warden::offsite {
 class Destination {
  public:
   Destination(CopySource source, config::DestinationConfig config, Files& files);
+
+  const config::DestinationConfig& config() const { return config_; }
+  const CopySource& source() const { return source_; }
+  Abilities abilities() const { return AbilitiesOf(config_); }
+  // Gives access to the files in a folder. kUnavailable: the disk that had the copies is not
+  // mounted, so a file would be written to another disk.
+  Result<Rclone> Open(std::string_view folder) const;
+  // Open, Look and CheckOwner together. Without an id, the owner is not checked.
+  Status Admit(std::optional<std::uint64_t> cluster_id, const Deadline& deadline);
 
   // Reads the records. Also succeeds if the credentials may not read; see can_read().
   Status Look(const Deadline& deadline);

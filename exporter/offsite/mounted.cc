@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "exporter/backup/changes.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/copy.h"
 #include "exporter/offsite/share.h"
 
@@ -108,7 +109,7 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
                                     std::string(kForgetAll)};
   }
   // A directory that may not be listed can still take copies.
-  if (!entries.ok() || destination.put_only) return {};
+  if (!entries.ok() || !AbilitiesOf(destination).must_read) return {};
   // On the same disk as before, others may have deleted ours.
   const bool is_same_disk = mounted.ok() && *mounted == known.mount_point;
   if (HasCopy(*entries, *summary, is_same_disk)) return {};

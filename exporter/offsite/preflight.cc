@@ -8,6 +8,7 @@
 #include "exporter/base/host.h"
 #include "exporter/base/process.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/copy.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/pack.h"
@@ -137,7 +138,7 @@ std::vector<std::string> FindObstacles(const std::vector<config::ClusterConfig>&
 
 Status TryDestination(const config::DestinationConfig& destination, Files& files,
                       const Deadline& deadline) {
-  if (destination.put_only)
+  if (!AbilitiesOf(destination).can_delete)
     return {Code::kUnimplemented, "files at the destination cannot be removed"};
   if (IsAbsent(destination, files)) return {Code::kNotFound, destination.remote + " is missing"};
   const std::string content = "etcd-warden was here: " + ProcessName() + "\n";

@@ -153,8 +153,8 @@ warden_test(year_test SLOW
   DEPENDS warden_backup)
 
 warden_test(offsite_test
-  SOURCES offsite/copier_test.cc offsite/destination_test.cc offsite/fetch_test.cc
-          offsite/mounted_test.cc offsite/pack_test.cc
+  SOURCES offsite/copier_test.cc offsite/copy_round_test.cc offsite/destination_test.cc
+          offsite/fetch_test.cc offsite/mounted_test.cc offsite/pack_test.cc
           offsite/rclone_errors_test.cc offsite/rclone_test.cc offsite/rebuild_test.cc
           offsite/rebuild_trouble_test.cc offsite/repair_test.cc offsite/render_test.cc
           offsite/unpacked_test.cc

@@ -1,0 +1,22 @@
+// What etcd-warden may do at a destination. Code asks for the ability that it needs, and not for
+// the setting that takes it away.
+#pragma once
+
+#include "exporter/config/backup_config.h"
+
+namespace warden::offsite {
+
+struct Abilities {
+  bool can_delete = true;
+  // A damaged file can be uploaded again under its name. Otherwise each upload gets a new name.
+  bool can_repair = true;
+  // A refused listing or read is a fault. Otherwise it only makes the copies unknown.
+  bool must_read = true;
+};
+
+inline Abilities AbilitiesOf(const config::DestinationConfig& destination) {
+  if (!destination.put_only) return {};
+  return {.can_delete = false, .can_repair = false, .must_read = false};
+}
+
+}  // namespace warden::offsite
