@@ -8,6 +8,7 @@
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/recovery_point/archive_report.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/verify.h"
@@ -15,11 +16,6 @@
 
 namespace warden::cli {
 namespace {
-
-// Without --destination, so much of the copies is read. The next call continues with the next copy.
-constexpr std::uint64_t kReadBytesMax = std::uint64_t{256} << 20;
-
-using Faults = std::vector<offsite::CopyFault>;
 
 struct BackupVerifyFlags {
   ConfigFlags target;
@@ -58,27 +54,16 @@ bool AddArchive(const std::vector<recovery_point::VerifiedArchive>& places, std:
 bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
                const config::DestinationConfig& destination, const recovery_point::Tools& tools,
                std::vector<Row>& rows, Json& json) {
-  const bool reads_all = !flags.destination.empty();
-  const auto inspection = recovery_point::VerifyCopies(
-      cluster, destination, reads_all ? offsite::InspectOptions().bytes_max : kReadBytesMax,
-      flags.dry_run.given(), tools);
-  if (!inspection.ok() && destination.put_only && !reads_all) {
-    tools.progress.Note("the copies at " + destination.name +
-                        " are not checked: " + inspection.error().message());
-    return true;
-  }
-  if (inspection.ok() && inspection->listed == 0 && !reads_all) return true;
-  std::vector<std::string> findings;
-  if (!inspection.ok()) findings = {"cannot be checked: " + inspection.error().message()};
-  for (const offsite::CopyFault& fault : inspection.ok() ? inspection->faults : Faults())
-    findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
-  if (inspection.ok() && reads_all && findings.empty() && inspection->read < inspection->listed)
-    findings = {offsite::CountCopies(inspection->listed - inspection->read) + " cannot be read"};
+  const auto verified = recovery_point::VerifyCopies(
+      cluster, destination,
+      {.reads_all = !flags.destination.empty(), .is_preview = flags.dry_run.given()}, tools);
+  if (!verified) return true;
+  const auto& [inspection, findings] = *verified;
   const std::string id = "copies at " + destination.name;
   const std::string finding = ToSingleLine(Join(findings, "; "), 2048);
-  const std::string size = inspection.ok() ? std::to_string(inspection->listed) + " listed, " +
-                                                 std::to_string(inspection->read) + " read"
-                                           : "";
+  const std::string size = inspection ? std::to_string(inspection->listed) + " listed, " +
+                                            std::to_string(inspection->read) + " read"
+                                      : "";
   rows.push_back({id, size, finding.empty() ? "ok" : finding});
   json.push_back({{"id", id}, {"ok", findings.empty()}, {"finding", finding}});
   return findings.empty();
@@ -98,7 +83,8 @@ int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfi
   std::vector<Row> rows;
   Json json = Json::array();
   const bool are_copies_ok = AddCopies(flags, cluster, destination, recovery, rows, json);
-  const bool only_reads = flags.target.has_place() || destination.put_only || flags.dry_run.given();
+  const bool only_reads = flags.target.has_place() ||
+                          !offsite::AbilitiesOf(destination).can_repair || flags.dry_run.given();
   const bool is_archive_ok =
       AddArchive(only_reads ? std::vector{recovery_point::ReadArchiveAt(
                                   cluster, destination.name,

@@ -80,14 +80,8 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Place
   const offsite::DestinationStore known(tools.files, cluster.backup->directory, destination);
   WARDEN_RETURN_IF_ERROR(
       offsite::CheckIsMounted(*FindDestination(*cluster.backup, destination), known, tools.files));
-  WARDEN_ASSIGN_OR_RETURN(const auto scratch,
-                          TemporaryDirectory::Create(tools.files, ScratchDirectory()));
-  WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster,
-                                                                   .destination = destination,
-                                                                   .fetch = fetch,
-                                                                   .scratch = scratch->path(),
-                                                                   .reads_catalogue = false},
-                                                                  tools));
+  WARDEN_ASSIGN_OR_RETURN(const auto states,
+                          ArchivedStates::OpenOnly(cluster, destination, fetch, tools));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* copies, states->Backups());
   const archive::ArchiveReader& reader = states->reader();
   const std::string not_used = "not used at " + destination + ": ";
@@ -149,7 +143,8 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const 
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     if (!only.empty() && only != destination.name) continue;
     add(destination.name);
-    if (!only.empty() || !destination.put_only || places.back().failure.ok()) continue;
+    if (!only.empty() || offsite::AbilitiesOf(destination).must_read || places.back().failure.ok())
+      continue;
     tools.progress.Note(destination.name +
                         " is not listed, because it is put_only and cannot be read: " +
                         places.back().failure.message());
@@ -172,7 +167,7 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
   std::vector<VerifiedArchive> places(1);
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     if (!only.empty() && only != destination.name) continue;
-    if (destination.put_only) {
+    if (!offsite::AbilitiesOf(destination).can_repair) {
       tools.progress.Note("the archive at " + destination.name +
                           " is not checked: it is put_only; --destination " + destination.name +
                           " reads it");

@@ -18,6 +18,21 @@
 
 namespace warden::recovery_point {
 
+Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
+    const config::ClusterConfig& cluster, const std::string& destination,
+    const offsite::FetchOptions& fetch, const Tools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(auto scratch,
+                          TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+  WARDEN_ASSIGN_OR_RETURN(auto states, Open({.cluster = cluster,
+                                             .destination = destination,
+                                             .fetch = fetch,
+                                             .scratch = scratch->path(),
+                                             .reads_catalogue = false},
+                                            tools));
+  states->scratch_ = std::move(scratch);
+  return states;
+}
+
 ArchivedStates::ArchivedStates(ArchiveAccess access, Tools tools)
     : access_(std::move(access)),
       tools_(std::move(tools)),

@@ -11,6 +11,7 @@
 #include "exporter/archive/moment.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/base/scratch_file.h"
+#include "exporter/base/temporary_directory.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/manifests.h"
@@ -37,6 +38,11 @@ struct ArchiveAccess {
 class ArchivedStates {
  public:
   static Result<std::unique_ptr<ArchivedStates>> Open(ArchiveAccess access, const Tools& tools);
+  // Reads only the destination, as a new machine would, and fetches into a temporary directory.
+  static Result<std::unique_ptr<ArchivedStates>> OpenOnly(const config::ClusterConfig& cluster,
+                                                          const std::string& destination,
+                                                          const offsite::FetchOptions& fetch,
+                                                          const Tools& tools);
   ArchivedStates(ArchiveAccess access, Tools tools);
 
   const archive::ArchiveReader& reader() const { return *reader_; }
@@ -85,6 +91,7 @@ class ArchivedStates {
                       const Result<archive::FoundMoment>& found) const;
   Result<archive::Base> FetchBase(const backup::Manifest& backup);
 
+  std::unique_ptr<TemporaryDirectory> scratch_;  // only of OpenOnly
   ArchiveAccess access_;
   const Tools tools_;
   const Files::Path catalogue_;

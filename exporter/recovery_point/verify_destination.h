@@ -1,7 +1,9 @@
 // The part of `backup verify` that concerns the copies of backups at one destination.
 #pragma once
 
-#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
@@ -11,12 +13,21 @@
 
 namespace warden::recovery_point {
 
-// Compares all recorded copies with the listing, and reads at most so many bytes. Unless it is a
-// preview, a wrong copy loses its record, so that the backup is copied again.
-Result<offsite::CopyInspection> VerifyCopies(const config::ClusterConfig& cluster,
-                                             const config::DestinationConfig& destination,
-                                             std::uint64_t bytes_max, bool is_preview,
-                                             const Tools& tools);
+struct CopiesToVerify {
+  bool reads_all = false;   // otherwise the next 256 MiB
+  bool is_preview = false;  // otherwise a wrong copy loses its record, and is made again
+};
+
+struct VerifiedCopies {
+  std::optional<offsite::CopyInspection> inspection;  // nullopt: the destination cannot be read
+  std::vector<std::string> findings = {};
+};
+
+// Compares all recorded copies with the listing, and reads some. Returns nullopt if only a part was
+// asked for, and there is no copy or the credentials need not read.
+std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
+                                           const config::DestinationConfig& destination,
+                                           const CopiesToVerify& options, const Tools& tools);
 
 // Reads every segment at the destination as a new machine would, and repairs nothing.
 VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::string& destination,
