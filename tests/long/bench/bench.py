@@ -15,6 +15,7 @@ import age  # noqa: E402
 import archive  # noqa: E402
 import archive_deletion  # noqa: E402
 import burst  # noqa: E402
+import fetch  # noqa: E402
 import fleet  # noqa: E402
 import history  # noqa: E402
 import proof  # noqa: E402
@@ -44,6 +45,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "proof": proof.run,
     "puts": puts.run,
     "restore": restore.run,
+    "fetch": fetch.run,
     "archive": archive.run,
     "archive-deletion": archive_deletion.run,
     "archive-restore": archive.restore,

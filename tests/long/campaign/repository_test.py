@@ -7,7 +7,7 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab import known, runner, ssh
+from lab import known, minio, runner, ssh
 from lab.history import Put
 from lab.installation import Installation
 from lab.machine import START_LIMIT, Result
@@ -50,9 +50,12 @@ class LostMachine(Scenario):
 
     def play(self, report: Report) -> None:
         world = World(self.installation, report)
-        cluster, [warden], variables = world.cluster, world.wardens, world.destination.variables
+        cluster, [warden] = world.cluster, world.wardens
+        bucket = minio.PROGRAMS and minio.Minio(Path(minio.PROGRAMS), is_locked=self.is_put_only)
+        if bucket:
+            world.destination.variables = bucket.variables
         world.destination.init_flags = [PLACE, "--encrypt", *["--put-only"] * self.is_put_only]
-        warden.terminal.prefix += variables
+        warden.terminal.prefix += world.destination.variables
         world.start(is_monitored=False)
         write_until_copied(world, warden)
         first_versions = self.read_destination(world)
@@ -70,6 +73,7 @@ class LostMachine(Scenario):
             self.recover(world, kept, floor)
         now = self.read_destination(world)
         changed = [name for name, old in first_versions.items() if now.get(name, old) != old]
+        changed += bucket.list_rewritten() if bucket else []
         report.judge("no-harm", f"{changed} have other content now" if changed else None)
 
     def recover(self, world: World, kept: str, floor: int) -> None:
