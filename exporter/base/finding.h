@@ -1,11 +1,14 @@
-// What was found about one thing, for people. The status page, `doctor`, the checks before and
-// after a restore, and drills all report findings.
+// What was found about one thing, for people. The diagnosis, the status page, `doctor`, the checks
+// before and after a restore, and drills all report findings.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "exporter/base/cause.h"
 #include "exporter/base/clock.h"
 
 namespace warden {
@@ -21,6 +24,7 @@ enum class Severity {  // the worst last
 std::string_view SeverityName(Severity severity);  // "ok", "note", "not checked", ...
 
 struct Finding {
+  Cause cause = Cause::kNone;
   Severity severity = Severity::kOk;
   std::string subject = {};                // "endpoint https://10.0.0.11:2379", "space", "leader"
   std::string found = {};                  // in one line
@@ -30,8 +34,12 @@ struct Finding {
   std::vector<std::string> problems = {};  // one by one, where there can be several
   Nanoseconds took{};                      // how long it took to find out
   bool may_pass_later = false;             // by itself, as when a member starts
-  std::string cause = {};                  // of the diagnosis, as the metric label spells it
-  std::string member = {};                 // that the diagnosis names
+  // The member that the diagnosis names; 0 and empty if it names none.
+  std::uint64_t member_id = 0;
+  std::string member = {};
+  std::string peer = {};               // the other end of a link
+  bool is_of_member = false;           // false: it is about the cluster, even if it names a member
+  std::optional<WallTime> since = {};  // only a daemon knows when a finding began
 
   bool ok() const { return severity < Severity::kUnknown; }
   friend bool operator==(const Finding&, const Finding&) = default;

@@ -20,11 +20,11 @@ constexpr Seconds kAskTimeout{3};
 // The remedy for the faults of a member; empty if none is known.
 std::string AdviseOn(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict) {
   if (!member.remedies.empty()) return Join(member.remedies, "; ");
-  for (const diagnosis::Finding& finding : verdict.findings) {
-    if (finding.cause == diagnosis::Cause::kAlarmNoSpace) {
+  for (const Finding& finding : verdict.findings) {
+    if (finding.cause == Cause::kAlarmNoSpace) {
       return "free space and end the alarm with `etcd-warden defragment`";
     }
-    if (finding.cause == diagnosis::Cause::kAlarmCorrupt) {
+    if (finding.cause == Cause::kAlarmCorrupt) {
       return "when all members have the same data, end the alarm with `etcdctl alarm disarm`";
     }
     const bool is_own = finding.member_id == member.id || !finding.is_of_member;

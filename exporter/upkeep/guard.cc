@@ -72,8 +72,8 @@ bool IsCorrupt(const StatusMap& answers) {
 }
 
 bool Hangs(const diagnosis::Verdict& verdict, std::uint64_t id) {
-  return std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& each) {
-    return each.member_id == id && each.cause == diagnosis::Cause::kCallHangs;
+  return std::ranges::any_of(verdict.findings, [&](const Finding& each) {
+    return each.member_id == id && each.cause == Cause::kCallHangs;
   });
 }
 

@@ -83,8 +83,8 @@ std::optional<FoundFault> JudgeAnswers(const Look& look, const etcd::Member& mem
     return {{Fault::kSilent, "it answers, but " + own->faults.front() + see_status}};
   }
   // Its files can look abandoned, for example during a defragmentation.
-  if (std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& each) {
-        return each.member_id == member.id && each.cause == diagnosis::Cause::kCallHangs;
+  if (std::ranges::any_of(verdict.findings, [&](const Finding& each) {
+        return each.member_id == member.id && each.cause == Cause::kCallHangs;
       })) {
     return {{Fault::kSilent, "its etcd accepts connections, but does not answer" + see_status}};
   }

@@ -5,6 +5,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/loss_record.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
@@ -123,6 +124,14 @@ Result<std::optional<std::uint64_t>> AdoptCluster(Files& files, const Files::Pat
   adopted.at = now;
   if (adopted.cluster_id != adopted.from && !options.is_preview) {
     WARDEN_RETURN_IF_ERROR(backup::AddRestored(files, catalogue, adopted));
+  }
+  const Result<backup::LossRecord> record = backup::LoadLossRecord(files, catalogue);
+  // Another tool can restore a cluster under its old id.
+  const bool is_accepted =
+      adopted.cluster_id == adopted.from ||
+      (record.ok() && record->loss && record->loss->found.cluster_id == adopted.cluster_id);
+  if (is_accepted && !options.is_preview) {
+    WARDEN_RETURN_IF_ERROR(backup::SaveLossRecord(files, catalogue, {.settled = now}));
   }
   return std::optional(adopted.cluster_id);
 }

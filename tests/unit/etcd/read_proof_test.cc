@@ -55,7 +55,7 @@ TEST_F(ReadProofs, ThroughAProxyShowNoMembers) {
   for (FakeEtcd& member : members_) member.SetMembers(testing::MakeMemberListResponse({0}));
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = See()});
   EXPECT_EQ(verdict.voters, 0);
-  EXPECT_NE(verdict.findings.at(0).text.find("gRPC proxy"), std::string::npos);
+  EXPECT_NE(verdict.findings.at(0).found.find("gRPC proxy"), std::string::npos);
 }
 
 TEST_F(ReadProofs, NeedNoLogin) {
@@ -128,7 +128,7 @@ TEST_F(ReadProofs, FromANewTermRenewTheAnswersOfTheOldOne) {
   }
 
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = observation->Wait()});
-  EXPECT_FALSE(verdict.Has(diagnosis::Cause::kSplitView));
+  EXPECT_FALSE(verdict.Has(Cause::kSplitView));
   EXPECT_EQ(verdict.leader_id, 2U);
 }
 

@@ -4,9 +4,10 @@
 
 #include <string_view>
 
-namespace warden::diagnosis {
+namespace warden {
 
 enum class Cause {
+  kNone,  // of a finding that is not from the diagnosis
   // The member does not answer.
   kNoConnection,
   kHandshakeRefused,
@@ -21,7 +22,10 @@ enum class Cause {
   kNoLeader,
   kNoQuorum,
   kReadFails,
+  kNoNewConnections,
   // The member may still work.
+  kRestarts,
+  kProcessorStarved,
   kDiskSlow,
   kLinkCut,
   kLinkSlow,
@@ -30,6 +34,7 @@ enum class Cause {
   kSlowRequests,
   kFailingRequests,
   kWatchersGrow,
+  kWatchersBehind,
   kLeasesGrow,
   kMemoryLow,
   kDescriptorsLow,
@@ -47,7 +52,9 @@ enum class Cause {
   kRoleConflict,
   kWrongCluster,
   kNotListed,
+  kDuplicateMember,
   // The whole cluster.
+  kDataLost,
   kClusterUnreachable,
   kWritesStall,
   kNoTolerance,
@@ -59,12 +66,14 @@ enum class Cause {
   // A check could not be made.
   kUserRefused,
   kNotCovered,
+  kOnlyLoopback,
   kReadUnknown,
   kMetricsUnreadable,
   kQuotaUnknown,
 };
-inline constexpr int kCauseCount = static_cast<int>(Cause::kQuotaUnknown) + 1;
+inline constexpr Cause kLastCause = Cause::kQuotaUnknown;
+inline constexpr int kCauseCount = static_cast<int>(kLastCause) + 1;
 
-std::string_view CauseName(Cause cause);  // "no_connection", "disk_hangs", ...
+std::string_view CauseName(Cause cause);  // "no_connection", "disk_hangs", ...; "" for kNone
 
-}  // namespace warden::diagnosis
+}  // namespace warden

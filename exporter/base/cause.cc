@@ -1,11 +1,12 @@
-#include "exporter/diagnosis/cause.h"
+#include "exporter/base/cause.h"
 
 #include <array>
 
-namespace warden::diagnosis {
+namespace warden {
 
 std::string_view CauseName(Cause cause) {
-  static constexpr auto kNames = std::to_array<std::string_view>({"no_connection",
+  static constexpr auto kNames = std::to_array<std::string_view>({"",
+                                                                  "no_connection",
                                                                   "handshake_refused",
                                                                   "call_hangs",
                                                                   "not_started",
@@ -17,6 +18,9 @@ std::string_view CauseName(Cause cause) {
                                                                   "no_leader",
                                                                   "no_quorum",
                                                                   "read_fails",
+                                                                  "no_new_connections",
+                                                                  "restarts",
+                                                                  "processor_starved",
                                                                   "disk_slow",
                                                                   "link_cut",
                                                                   "link_slow",
@@ -25,6 +29,7 @@ std::string_view CauseName(Cause cause) {
                                                                   "slow_requests",
                                                                   "failing_requests",
                                                                   "watchers_grow",
+                                                                  "watchers_behind",
                                                                   "leases_grow",
                                                                   "memory_low",
                                                                   "descriptors_low",
@@ -42,6 +47,8 @@ std::string_view CauseName(Cause cause) {
                                                                   "role_conflict",
                                                                   "wrong_cluster",
                                                                   "not_listed",
+                                                                  "duplicate_member",
+                                                                  "data_lost",
                                                                   "cluster_unreachable",
                                                                   "writes_stall",
                                                                   "no_tolerance",
@@ -52,6 +59,7 @@ std::string_view CauseName(Cause cause) {
                                                                   "kine",
                                                                   "user_refused",
                                                                   "not_covered",
+                                                                  "only_loopback",
                                                                   "read_unknown",
                                                                   "metrics_unreadable",
                                                                   "quota_unknown"});
@@ -59,4 +67,4 @@ std::string_view CauseName(Cause cause) {
   return kNames.at(static_cast<std::size_t>(cause));
 }
 
-}  // namespace warden::diagnosis
+}  // namespace warden
