@@ -35,6 +35,22 @@ clusters:
         - http://10.0.0.12:2381
         - http://10.0.0.13:2381
       proxy: true                           # passes the pages on to Prometheus, which finds them at /sd/members
+    limits:                                 # of the findings, for the page and the alerts; these are the defaults
+      quota_warning_percent: 80
+      quota_critical_percent: 95
+      lag_entries: 1000
+      elections: 4                          # within 15 minutes
+      restarts: 4                           # of one member, within 15 minutes
+      watchers: 5000                        # steady growth that counts as a leak
+      leases: 1000
+      descriptors_percent: 80
+      failed_calls_percent: 1
+      slow_requests_per_minute: 6
+      mean_sync: 100ms
+      slow_sync: 500ms                      # one of a hundred may take longer
+      slow_commit: 250ms
+      slow_round_trip: 150ms
+      slow_call: 500ms
     backup:                                 # without this section: no backups of this cluster
       directory: /var/lib/etcd-warden/prod  # only for this cluster; `serve` creates the directory
       manifest_key_file: secrets/manifest-keys  # signs manifests; make a key with: openssl rand -hex 32

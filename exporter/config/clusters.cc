@@ -129,6 +129,7 @@ constexpr Field<ClusterConfig> kClusterFields[] = {
     {"auth", false, ReadClusterAuth},
     {"hashkv", false, ReadHashKv},
     {"member_metrics", false, ReadMemberMetrics},
+    {"limits", false, ReadLimits},
     {"backup", false, ReadBackup},
     {"space", false, ReadSpace},
     {"quota_backend_bytes", false, ReadQuota},
@@ -220,6 +221,7 @@ void AppendClusterKeys(std::vector<std::string>& keys) {
   AppendAuthKeys(keys, "clusters[].auth.backup.");
   AppendKeys(keys, "clusters[].hashkv.", kHashKvFields);
   AppendMemberMetricsKeys(keys, "clusters[].member_metrics.");
+  AppendLimitKeys(keys, "clusters[].limits.");
   AppendBackupKeys(keys, "clusters[].backup.");
   AppendSpaceKeys(keys, "clusters[].space.");
 }

@@ -13,6 +13,7 @@
 #include "exporter/config/allowed_targets.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/config/endpoint.h"
+#include "exporter/config/limits_config.h"
 #include "exporter/config/member_metrics_config.h"
 #include "exporter/config/space_config.h"
 #include "exporter/config/webhook_config.h"
@@ -57,6 +58,7 @@ struct ClusterConfig {
   std::optional<int> expected_members;
   std::optional<HashKvConfig> hashkv;
   MemberMetricsConfig member_metrics;
+  LimitsConfig limits = {};
   std::optional<BackupConfig> backup;
   // nullopt: nothing frees space in the databases. Only together with `backup`.
   std::optional<SpaceConfig> space;

@@ -42,6 +42,10 @@ void ReadMemberMetrics(Reading& reading, const TreeNode& node, ClusterConfig& cl
 void CheckMemberMetrics(Reading& reading, const TreeNode& node, const ClusterConfig& cluster);
 void AppendMemberMetricsKeys(std::vector<std::string>& keys, const std::string& prefix);
 
+// In limits.cc: clusters[].limits.
+void ReadLimits(Reading& reading, const TreeNode& node, ClusterConfig& cluster);
+void AppendLimitKeys(std::vector<std::string>& keys, const std::string& prefix);
+
 // In retention.cc.
 RetentionConfig ReadRetention(Reading& reading, const TreeNode& node);
 // Warns of a class that a schedule makes and no rule names.

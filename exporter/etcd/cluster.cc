@@ -159,7 +159,8 @@ ClusterOptions OptionsOf(const config::ClusterConfig& config) {
           .auth = config.auth,
           .backup_auth = config.backup_auth,
           .on_token_refresh = {},
-          .member_metrics = config.member_metrics};
+          .member_metrics = config.member_metrics,
+          .limits = config.limits};
 }
 
 std::unique_ptr<Cluster> MakeCluster(const ClusterOptions& options, const Clock& clock) {

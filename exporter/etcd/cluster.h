@@ -116,6 +116,7 @@ struct ClusterOptions {
   std::optional<config::AuthConfig> backup_auth;  // for Snapshot and HashKv; nullopt: `auth`
   std::function<void()> on_token_refresh;  // told of every Authenticate that is sent; may be empty
   config::MemberMetricsConfig member_metrics;
+  config::LimitsConfig limits = {};
 };
 
 ClusterOptions OptionsOf(const config::ClusterConfig& config);

@@ -32,6 +32,7 @@ constexpr auto kScalars = std::to_array<Scalar>({
     {"etcd_debugging_mvcc_current_revision", &MemberMetrics::revision},
     {"etcd_debugging_mvcc_compact_revision", &MemberMetrics::compact_revision},
     {"etcd_debugging_mvcc_watcher_total", &MemberMetrics::watchers},
+    {"etcd_debugging_mvcc_slow_watcher_total", &MemberMetrics::slow_watchers, false},
     {"etcd_debugging_lease_granted_total", &MemberMetrics::leases_granted},
     {"etcd_debugging_lease_revoked_total", &MemberMetrics::leases_revoked},
     {"etcd_disk_defrag_inflight", &MemberMetrics::defragmenting, false},
@@ -80,14 +81,16 @@ std::optional<Sample> ParseSample(std::string_view line) {
 
 class PageParser {
  public:
+  explicit PageParser(const config::LimitsConfig& limits) : limits_(limits) {}
+
   void Add(const Sample& sample) {
     const std::string_view name = sample.name;
     if (name.starts_with("grpc_server_handl")) return AddCall(sample);
     if (name.starts_with("etcd_disk_wal_fsync_duration_seconds")) {
-      return AddDuration(sample, kSlowSyncSeconds, metrics_.syncs);
+      return AddDuration(sample, ToSeconds(limits_.slow_sync), metrics_.syncs);
     }
     if (name.starts_with("etcd_disk_backend_commit_duration_seconds")) {
-      return AddDuration(sample, kSlowCommitSeconds, metrics_.commits);
+      return AddDuration(sample, ToSeconds(limits_.slow_commit), metrics_.commits);
     }
     if (name == "etcd_server_id") {
       metrics_.member_id = ParseNumber<std::uint64_t>(sample.Label("server_id"), 16).value_or(0);
@@ -102,7 +105,7 @@ class PageParser {
     } else if (name == "etcd_network_peer_received_bytes_total") {
       Peer(sample.Label("From")).received_bytes = sample.value;
     } else if (name.starts_with("etcd_network_peer_round_trip_time_seconds")) {
-      AddDuration(sample, kSlowRoundTripSeconds, Peer(sample.Label("To")).round_trips);
+      AddDuration(sample, ToSeconds(limits_.slow_round_trip), Peer(sample.Label("To")).round_trips);
     } else if (const auto* found = std::ranges::find(kScalars, name, &Scalar::name);
                found != kScalars.end()) {
       metrics_.*found->field = sample.value;
@@ -152,7 +155,7 @@ class PageParser {
     if (!is_total) {
       Durations unused;
       const auto called = metrics_.calls.find(method);
-      return AddDuration(sample, kSlowCallSeconds,
+      return AddDuration(sample, ToSeconds(limits_.slow_call),
                          called == metrics_.calls.end() ? unused : called->second.durations);
     }
     if (metrics_.calls.size() >= kEntriesMax) return;
@@ -163,6 +166,7 @@ class PageParser {
     }
   }
 
+  const config::LimitsConfig& limits_;
   MemberMetrics metrics_;
   // Of the current histogram: the last bound, and the samples up to this bound or the limit.
   double bound_ = 0;
@@ -172,8 +176,9 @@ class PageParser {
 
 }  // namespace
 
-Result<MemberMetrics> ParseMemberMetrics(std::string_view page) {
-  PageParser parser;
+Result<MemberMetrics> ParseMemberMetrics(std::string_view page,
+                                         const config::LimitsConfig& limits) {
+  PageParser parser(limits);
   while (!page.empty()) {
     const std::string_view line = page.substr(0, page.find('\n'));
     page.remove_prefix(std::min(page.size(), line.size() + 1));

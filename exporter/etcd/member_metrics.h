@@ -11,23 +11,18 @@
 
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
+#include "exporter/config/limits_config.h"
 
 namespace warden::etcd {
 
 // The value of a figure that the page does not have. Every comparison with it is false.
 inline constexpr double kAbsent = std::numeric_limits<double>::quiet_NaN();
 
-// The durations above which the alerts of alerts/native.libsonnet count a sample as slow.
-inline constexpr double kSlowSyncSeconds = 0.5;
-inline constexpr double kSlowCommitSeconds = 0.25;
-inline constexpr double kSlowRoundTripSeconds = 0.15;
-inline constexpr double kSlowCallSeconds = 0.5;
-
 // A histogram of durations, since the start of etcd or between two readings.
 struct Durations {
   double count = 0;
   double seconds = 0;
-  double slow = 0;      // interpolated within a bucket, as Prometheus does for a quantile
+  double slow = 0;      // above the limit; interpolated within a bucket, as Prometheus does
   double sluggish = 0;  // above 64 ms, which is the bound of a bucket
 
   double Mean() const { return count > 0 ? seconds / count : kAbsent; }
@@ -69,6 +64,7 @@ struct MemberMetrics {
   double revision = kAbsent;
   double compact_revision = kAbsent;
   double watchers = kAbsent;
+  double slow_watchers = kAbsent;  // they have not got the newest events yet
   double leases_granted = kAbsent;
   double leases_revoked = kAbsent;
   double defragmenting = kAbsent;
@@ -96,7 +92,8 @@ struct MemberMetrics {
 };
 
 // Fails if the text is not the page of an etcd. Lines that cannot be read are skipped.
-Result<MemberMetrics> ParseMemberMetrics(std::string_view page);
+Result<MemberMetrics> ParseMemberMetrics(std::string_view page,
+                                         const config::LimitsConfig& limits = {});
 
 // One attempt to read the page of the member behind an endpoint.
 struct MetricsReading {

@@ -18,7 +18,7 @@ std::vector<config::Endpoint> AtPort(const std::string& scheme, const std::strin
 }
 
 MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& server,
-                      const Deadline& deadline) {
+                      const config::LimitsConfig& limits, const Deadline& deadline) {
   http_client::Response response = client.Get(server, "/metrics", deadline);
   MetricsPage page{.reading = {.url = server.url + "/metrics",
                                .was_connected = response.was_connected,
@@ -26,7 +26,7 @@ MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& serve
                                .clock_offset = response.clock_offset}};
   if (response.body.ok()) {
     page.text = *std::move(response.body);
-    page.reading.metrics = ParseMemberMetrics(page.text);
+    page.reading.metrics = ParseMemberMetrics(page.text, limits);
   } else {
     page.reading.metrics = response.body.error();
   }
@@ -58,7 +58,7 @@ MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& opti
   MetricsPage page{
       .reading = {.metrics = Status(Code::kFailedPrecondition, "member_metrics.enabled is false")}};
   for (const config::Endpoint& server : FindMetricsServers(options, endpoint)) {
-    MetricsPage fetched = FetchFrom(client, server, deadline);
+    MetricsPage fetched = FetchFrom(client, server, options.limits, deadline);
     fetched.reading.is_at_client_port = server == endpoint;
     const Code code = fetched.reading.metrics.status().code();
     const bool is_last =

@@ -76,7 +76,7 @@ TEST_F(BadConfigFile, HasUnknownOrDuplicateKeys) {
       {Cluster("    <<: {tls: {}}\n"),
        {"4:5: clusters[0].<<: unknown key; known here: name, endpoints, discover, "
         "expected_members, tls, auth, hashkv, "
-        "member_metrics, backup, space, quota_backend_bytes"}},
+        "member_metrics, limits, backup, space, quota_backend_bytes"}},
       {Cluster("scrape: {}\nscrape: {}\n"),
        {"5:1: scrape: the key is given twice, first on line 4"}},
   });
