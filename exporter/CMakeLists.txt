@@ -38,7 +38,8 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES act_as_owner.cc aes.cc background.cc base64.cc channel.cc clock.cc crc32c.cc descriptors.cc environment.cc files.cc finding.cc
+  SOURCES act_as_owner.cc aes.cc background.cc base64.cc cause.cc channel.cc clock.cc crc32c.cc descriptors.cc environment.cc
+          files.cc finding.cc
           host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc
           memory_file.cc open_directory.cc
           posix_file.cc process.cc prompt.cc record.cc record_store.cc redact.cc resolver.cc scratch_file.cc temporary_directory.cc
@@ -51,7 +52,7 @@ warden_module(config
   LAYER ground
   USES base
   SOURCES access.cc allowed_targets.cc attest_policy.cc backup.cc clusters.cc config.cc cron.cc
-          destinations.cc drill.cc endpoint.cc fields.cc loader.cc matcher.cc matcher_list.cc
+          destinations.cc drill.cc endpoint.cc fields.cc limits.cc loader.cc matcher.cc matcher_list.cc
           member_metrics.cc probe.cc problems.cc retention.cc shown.cc space.cc spelling.cc
           time_zone.cc timing.cc tls_names.cc typed_time.cc warnings.cc web.cc web_fields.cc web_tls.cc
           webhook.cc yaml.cc yaml_advice.cc
@@ -123,9 +124,10 @@ warden_module(etcd
 
 warden_module(diagnosis
   LAYER observation
-  USES base etcd
-  SOURCES cause.cc cluster.cc diagnose.cc disks.cc endpoints.cc failures.cc history.cc links.cc load.cc
-          members.cc readings.cc storage.cc verdict.cc)
+  USES base config etcd
+  SOURCES alert_table.cc announce.cc cluster.cc data_loss.cc diagnose.cc disks.cc endpoints.cc failures.cc
+          growth.cc history.cc incident.cc incident_log.cc links.cc load.cc members.cc readings.cc servers.cc
+          slow_links.cc storage.cc verdict.cc)
 
 warden_module(machine
   LAYER observation
@@ -150,8 +152,8 @@ warden_module(metrics
 warden_module(collector
   LAYER observation
   USES base config diagnosis etcd metrics
-  SOURCES budget.cc certificates.cc checkup.cc cluster.cc findings.cc hashkv.cc members.cc monitor.cc
-          observer.cc reachability.cc render.cc)
+  SOURCES budget.cc certificates.cc checkup.cc cluster.cc findings.cc hashkv.cc incidents.cc members.cc
+          monitor.cc observer.cc reachability.cc render.cc)
 
 warden_module(snapshot
   LAYER stores
@@ -162,8 +164,8 @@ warden_module(snapshot
 warden_module(backup
   LAYER stores
   USES base config diagnosis etcd kubernetes metrics snapshot
-  SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc manifest.cc
-          manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc resources.cc retention.cc
+  SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc loss_record.cc
+          manifest.cc manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc resources.cc retention.cc
           revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           timeline.cc worker.cc)
 
@@ -179,8 +181,8 @@ warden_module(offsite
 warden_module(archive
   LAYER stores
   USES backup base bbolt config datadir etcd kubernetes metrics mvcc offsite snapshot
-  SOURCES activity.cc archiver.cc assemble.cc bases.cc chain.cc copies.cc copy_names.cc copy_records.cc
-          coverage.cc deleted.cc
+  SOURCES activity.cc archiver.cc assemble.cc bases.cc branches.cc chain.cc copies.cc copy_names.cc
+          copy_records.cc coverage.cc deleted.cc
           destination.cc destination_check.cc destination_merge.cc eras.cc folders.cc follower.cc history.cc
           incidents.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
@@ -241,8 +243,8 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis drill etcd machine offsite upkeep
-  SOURCES assess.cc assess_backups.cc cluster.cc disk_reader.cc facts.cc)
+  USES archive backup base collector config diagnosis drill etcd machine offsite snapshot upkeep
+  SOURCES assess.cc assess_backups.cc cluster.cc data_watch.cc disk_reader.cc facts.cc incident_store.cc)
 
 warden_module(http
   LAYER faces
@@ -260,8 +262,8 @@ warden_module(webhook
 warden_module(page
   LAYER faces
   USES base diagnosis etcd health
-  SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc json.cc marks.cc
-          members.cc overview.cc page.cc timeline.cc)
+  SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc incidents.cc json.cc
+          marks.cc members.cc overview.cc page.cc timeline.cc)
 # Its files become one source.
 set(page_assets ${CMAKE_CURRENT_BINARY_DIR}/page_assets.cc)
 add_custom_command(
@@ -280,7 +282,7 @@ set(manual_pages ${manual_texts} deploy/container/README.md deploy/debian/README
                  deploy/etcd-warden.example.yaml deploy/kubernetes/static-pod.yaml
                  deploy/kubernetes/values.yaml deploy/quickstart/README.md alerts/README.md
                  alerts/alertmanager.yml alerts/etcd-native.rules.yml alerts/etcd-warden.rules.yml
-                 dashboards/README.md)
+                 alerts/inhibit-rules.yml dashboards/README.md)
 list(JOIN manual_pages "," manual_list)
 list(TRANSFORM manual_pages PREPEND ${PROJECT_SOURCE_DIR}/)
 set(manual_source ${CMAKE_CURRENT_BINARY_DIR}/manual_pages.cc)
@@ -301,8 +303,8 @@ warden_module(doctor
   LAYER faces
   USES archive backup base collector config diagnosis drill etcd health http http_client machine mvcc offsite
        snapshot upkeep
-  SOURCES access.cc backups.cc certificates.cc cluster.cc daemon.cc examine.cc members.cc overview.cc
-          repository.cc setup.cc snippets.cc)
+  SOURCES access.cc backups.cc certificates.cc checkup.cc cluster.cc daemon.cc examine.cc members.cc overview.cc
+          repository.cc running_daemon.cc setup.cc snippets.cc)
 
 warden_module(setup
   LAYER faces
@@ -339,7 +341,7 @@ add_dependencies(warden_app warden_revision)
 
 warden_module(cli
   LAYER faces
-  USES app backup base collector config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
+  USES app backup base config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
        mvcc offsite recover recovery_point restore setup snapshot upkeep
   SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
           backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc

@@ -37,7 +37,7 @@ void CheckQuorum(const Context& context) {
   if (std::ranges::all_of(context.subjects, is_silent)) {
     context.AddForCluster({.cause = Cause::kClusterUnreachable,
                            .severity = Severity::kError,
-                           .text = "no endpoint answers",
+                           .found = "no endpoint answers",
                            .alert = "EtcdClusterUnreachable"});
   } else if (verdict.has_quorum == false ||
              (!verdict.has_quorum && verdict.voters > 0 && tolerance < 0)) {
@@ -50,14 +50,14 @@ void CheckQuorum(const Context& context) {
     }
     context.AddForCluster({.cause = Cause::kNoQuorum,
                            .severity = Severity::kError,
-                           .text = std::move(text),
+                           .found = std::move(text),
                            .alert = "EtcdQuorumLost"});
   } else if (verdict.voters > 2 && tolerance <= 0) {
     context.AddForCluster(
         {.cause = Cause::kNoTolerance,
-         .text = (tolerance == 0 ? "the cluster will lose its quorum if one more voter fails"
-                                 : "a read proves a quorum, but too few voters serve clients") +
-                 NameAbsentVoters(verdict),
+         .found = (tolerance == 0 ? "the cluster will lose its quorum if one more voter fails"
+                                  : "a read proves a quorum, but too few voters serve clients") +
+                  NameAbsentVoters(verdict),
          .alert = "EtcdNoFaultTolerance"});
   }
 }
@@ -70,16 +70,17 @@ void CheckWrites(const Context& context) {
     const auto& status = subject.member.status;
     if (!subject.member.works() || metrics == nullptr || !status || subject.is_stranger) continue;
     const std::optional<SteadyTime> since = subject.readings->StalledSince();
-    const SteadyTime now =
-        std::max(context.evidence.view.began, subject.readings->last()->finished);
-    if (!since || now - *since < kStallMin ||
-        static_cast<double>(status->raft_index) > metrics->committed) {
+    if (!since || static_cast<double>(status->raft_index) > metrics->committed) continue;
+    // One reading can show a write in the moment before its end.
+    const SteadyTime now = subject.readings->last()->finished;
+    if (now - *since < kStallMin) {
+      context.verdict.needs_readings |= context.evidence.view.began - *since >= kStallMin;
       continue;
     }
     context.Add(subject, {.cause = Cause::kWritesStall,
                           .severity = Severity::kError,
-                          .text = "takes no writes: they wait, and no entry was committed for " +
-                                  Span(now - *since) + ", although reads succeed",
+                          .found = "takes no writes: they wait, and no entry was committed for " +
+                                   Span(now - *since) + ", although reads succeed",
                           .advice = "the network probably loses large packets; check the MTU "
                                     "between the members, and then their disks",
                           .alert = "EtcdWritesStalled"});
@@ -109,7 +110,9 @@ void CheckElections(const Context& context) {
   }
   for (const Subject& subject : context.subjects)
     count = std::max(count, CountSeenChanges(subject));
-  if (count < kElectionsMax) return;
+  if (count < context.limits().elections) return;
+  const std::deque<Election>& elections = context.evidence.history->timeline.elections;
+  if (!elections.empty() && context.evidence.view.began - elections.back().at > kWindow) return;
   const auto most =
       std::ranges::max_element(losses, {}, [](const auto& each) { return each.second; });
   const MemberVerdict* loser = most == losses.end() ? nullptr : context.verdict.Find(most->first);
@@ -120,7 +123,7 @@ void CheckElections(const Context& context) {
             " of them";
   }
   context.AddForCluster({.cause = Cause::kElections,
-                         .text = std::move(text),
+                         .found = std::move(text),
                          .advice = "look at the disk, the processor and the links of the member "
                                    "that loses the leadership",
                          .alert = "EtcdFrequentLeaderChanges"},
@@ -150,9 +153,9 @@ void CheckAgreement(const Context& context) {
     if (!has_other_leader && !has_other_list) continue;
     context.AddForCluster(
         {.cause = Cause::kSplitView,
-         .text = subject.member.Label() +
-                 (has_other_list ? " has another member list than " + first->member.Label()
-                                 : " follows another leader in the same term"),
+         .found = subject.member.Label() +
+                  (has_other_list ? " has another member list than " + first->member.Label()
+                                  : " follows another leader in the same term"),
          .alert = "EtcdSplitView"},
         &subject.member);
   }
@@ -166,26 +169,26 @@ void CheckMembership(const Context& context) {
     ++listed;
     if (member.status && member.status->is_learner != member.listed->is_learner) {
       context.Add(subject, {.cause = Cause::kRoleConflict,
-                            .text = "has another role than the member list says",
+                            .found = "has another role than the member list says",
                             .alert = "EtcdLearnerRoleConflict"});
     } else if (member.listed->is_learner) {
       context.Add(subject, {.cause = Cause::kLearner,
                             .severity = Severity::kNote,
-                            .text = "is a learner and has no vote",
+                            .found = "is a learner and has no vote",
                             .alert = "EtcdLearnerStuck"});
     }
   }
   const std::optional<int>& expected = context.evidence.expected_members;
   if (listed > 0 && expected && listed != *expected) {
     context.AddForCluster({.cause = Cause::kMemberCount,
-                           .text = "the cluster has " +
-                                   Count(static_cast<std::uint64_t>(listed), "member") +
-                                   " instead of the configured " + std::to_string(*expected),
+                           .found = "the cluster has " +
+                                    Count(static_cast<std::uint64_t>(listed), "member") +
+                                    " instead of the configured " + std::to_string(*expected),
                            .alert = "EtcdMembersUnexpected"});
   } else if (context.verdict.voters > 0 && context.verdict.voters % 2 == 0) {
     context.AddForCluster({.cause = Cause::kMemberCount,
                            .severity = Severity::kNote,
-                           .text = "the cluster has an even number of voters",
+                           .found = "the cluster has an even number of voters",
                            .alert = "EtcdEvenVoters"});
   }
 }
@@ -213,20 +216,20 @@ void CheckVersions(const Context& context) {
     if (fault.empty()) continue;
     context.Add(subject,
                 {.cause = Cause::kVersionUnsafe,
-                 .text = "runs etcd " + status->version + ", which " + fault,
+                 .found = "runs etcd " + status->version + ", which " + fault,
                  .advice = "upgrade to the newest patch release, at least to 3.4.22 or 3.5.6",
                  .alert = "EtcdMemberAtRisk"});
   }
   if (versions.size() > 1) {
     context.AddForCluster({.cause = Cause::kVersionChange,
                            .severity = Severity::kNote,
-                           .text = "the members run different versions: " +
-                                   Join({versions.begin(), versions.end()}, ", "),
+                           .found = "the members run different versions: " +
+                                    Join({versions.begin(), versions.end()}, ", "),
                            .alert = "EtcdVersionSkew"});
   } else if (is_downgrade) {
     context.AddForCluster({.cause = Cause::kVersionChange,
                            .severity = Severity::kNote,
-                           .text = "a downgrade of the cluster is in progress",
+                           .found = "a downgrade of the cluster is in progress",
                            .alert = "EtcdDowngradeInProgress"});
   }
 }
@@ -241,8 +244,10 @@ void CountVoters(const Context& context) {
         member.status ? member.status->is_learner : member.listed && !member.is_voter();
     // An endpoint outside of a known list may be a removed member, or a server of another cluster.
     const bool counts = member.listed || member.status || !context.subjects.front().member.listed;
-    if (counts && !is_learner && !subject.is_stranger && subject.was_checked()) {
-      verdict.has_quorum = verdict.has_quorum.value_or(false) || member.works();
+    if (counts && !is_learner && !subject.is_stranger && subject.was_checked() &&
+        !member.is_hidden) {
+      verdict.has_quorum =
+          verdict.has_quorum.value_or(false) || member.works() || subject.takes_no_connections;
     }
     if (!member.is_voter()) continue;
     ++verdict.voters;

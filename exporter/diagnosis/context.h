@@ -14,6 +14,7 @@ struct Subject {
   MemberVerdict& member;
   const etcd::EndpointView* answer = nullptr;  // nullptr: no endpoint leads to the member
   const Readings* readings = nullptr;          // nullptr: its page was never asked for
+  bool takes_no_connections = false;           // only the old connection works
   bool is_stranger = false;                    // it belongs to another cluster
 
   // The newest figures if they are current, and otherwise nullptr.
@@ -29,8 +30,12 @@ struct Context {
   Verdict& verdict;
   std::vector<Subject> subjects;
 
-  // Adds a finding whose text continues the name of the member. A critical finding is also a fault
-  // of the member.
+  const config::LimitsConfig& limits() const { return evidence.limits; }
+  // Returns nullptr if the page behind the endpoint was never asked for.
+  const Readings* ReadingsOf(const etcd::EndpointView& endpoint) const;
+
+  // Adds a finding whose text continues the name of the member. Without a severity, a finding is a
+  // warning. A critical finding is also a fault of the member.
   void Add(const Subject& subject, Finding finding) const;
   // Adds a finding that is a fault of the member at any severity.
   void AddFault(const Subject& subject, Finding finding) const;
@@ -49,9 +54,19 @@ void ExplainFailures(const Context& context);
 std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject);
 // Whether the member has sent raft messages to any peer, which a frozen raft loop cannot do.
 bool SendsRaftMessages(const Subject& subject, const Interval& interval);
+// Whether the process of the member has run for a moment at the time of a reading.
+bool WasRunning(const Subject& subject, WallTime time);
 void CheckLinks(const Context& context);
+// slow_links.cc: whether the member is the only one that answers the probes of its peers slowly.
+bool IsSlowForAllPeers(const Context& context, const Subject& subject);
+void CheckSlowLinks(const Context& context);
+// servers.cc: restarts, and servers that share a member id.
+void CheckServers(const Context& context);
+// growth.cc: the time until the database is full; nullopt if that is far away or unknown.
+std::optional<Seconds> ForecastByLastHour(const Context& context, const MemberVerdict& member);
+std::optional<Seconds> ForecastByLastMinutes(const Context& context, const MemberVerdict& member);
 // disks.cc. Returns nullopt if the disk of the member is not known to be slow.
-std::optional<Finding> FindSlowDisk(const Subject& subject);
+std::optional<Finding> FindSlowDisk(const Context& context, const Subject& subject);
 void CheckDisks(const Context& context);
 // load.cc: requests, leaks, memory, descriptors and the clock.
 void CheckLoad(const Context& context);

@@ -45,10 +45,10 @@ void AddUnreadPages(const Context& context) {
     }
     Finding finding{.cause = Cause::kMetricsUnreadable, .severity = Severity::kNotChecked};
     if (const std::string reason = ExplainUnreadPage(subject); !reason.empty()) {
-      finding.text = "is not checked for its disk, links, load and clock: " + reason;
+      finding.found = "is not checked for its disk, links, load and clock: " + reason;
     } else if (!subject.metrics()->missing.empty()) {
-      finding.text = "is checked only in part: its metrics page lacks " +
-                     std::string(subject.metrics()->missing);
+      finding.found = "is checked only in part: its metrics page lacks " +
+                      std::string(subject.metrics()->missing);
     } else {
       continue;
     }
@@ -65,16 +65,39 @@ void AddUnreadPages(const Context& context) {
 
 void Append(const Context& context, const Subject& subject, Finding finding, bool is_fault) {
   MemberVerdict& member = subject.member;
+  if (finding.severity == Severity::kOk) finding.severity = Severity::kWarning;
   if (is_fault || finding.severity >= Severity::kWarning) {
-    (is_fault ? member.faults : member.warnings).push_back(finding.text);
+    (is_fault ? member.faults : member.warnings).push_back(finding.found);
     if (!finding.advice.empty()) member.remedies.push_back(finding.advice);
   }
   finding.is_of_member = true;
-  finding.text = member.Label() + " " + finding.text;
+  finding.found = member.Label() + " " + finding.found;
   context.AddForCluster(std::move(finding), &member);
 }
 
+void AddRemembered(const Context& context, Finding finding) {
+  for (Finding& own : context.verdict.findings) {
+    if (own.cause != finding.cause || own.member != finding.member || own.peer != finding.peer)
+      continue;
+    if (finding.since) own.since = finding.since;
+    own.severity = std::max(own.severity, finding.severity);
+    return;
+  }
+  const auto subject = std::ranges::find_if(context.subjects, [&](const Subject& each) {
+    return each.member.Label() == finding.member && finding.found.starts_with(finding.member + " ");
+  });
+  if (subject == context.subjects.end()) return context.AddForCluster(std::move(finding));
+  finding.found.erase(0, finding.member.size() + 1);
+  context.Add(*subject, std::move(finding));
+}
+
 }  // namespace
+
+const Readings* Context::ReadingsOf(const etcd::EndpointView& endpoint) const {
+  if (evidence.history == nullptr) return nullptr;
+  const auto found = evidence.history->readings.find(endpoint.endpoint.url);
+  return found == evidence.history->readings.end() ? nullptr : &found->second;
+}
 
 void Context::Add(const Subject& subject, Finding finding) const {
   const bool is_fault = finding.severity == Severity::kError;
@@ -86,6 +109,7 @@ void Context::AddFault(const Subject& subject, Finding finding) const {
 }
 
 void Context::AddForCluster(Finding finding, const MemberVerdict* named) const {
+  if (finding.severity == Severity::kOk) finding.severity = Severity::kWarning;
   if (named != nullptr) {
     finding.member_id = named->id;
     finding.member = named->Label();
@@ -121,8 +145,8 @@ Verdict Diagnose(const Evidence& evidence) {
     ExplainFailures(context);
     context.AddForCluster({.cause = Cause::kKine,
                            .severity = Severity::kNote,
-                           .text = "the server is kine and not etcd: it has no members and no "
-                                   "raft, so only reads are checked",
+                           .found = "the server is kine and not etcd: it has no members and no "
+                                    "raft, so only reads are checked",
                            .advice = "back up and monitor the SQL database behind kine with the "
                                      "tools of this database"});
   } else {
@@ -131,10 +155,13 @@ Verdict Diagnose(const Evidence& evidence) {
     CheckStorage(context);
     CheckDisks(context);
     CheckLinks(context);
+    CheckSlowLinks(context);
+    CheckServers(context);
     CheckLoad(context);
     CheckCluster(context);
     AddUnreadPages(context);
   }
+  for (const Finding& finding : evidence.remembered) AddRemembered(context, finding);
   std::ranges::stable_sort(verdict.findings, std::greater(), &Finding::severity);
   return verdict;
 }

@@ -27,11 +27,15 @@ struct Evidence {
   // Returns a sentence about the keys that fill the database, or an empty text. Is called only
   // for a database near its quota.
   std::function<std::string()> describe_largest = {};
+  config::LimitsConfig limits = {};
+  // Findings that need more than this view: lost data, and what a running daemon knows. Each is
+  // added unless the view shows it, too.
+  Findings remembered = {};
 };
 
 Verdict Diagnose(const Evidence& evidence);
 
 // Whether another reading could show a fault that the readings so far only suggest.
-bool NeedsAnotherReading(const Readings& readings);
+bool NeedsAnotherReading(const Readings& readings, const config::LimitsConfig& limits = {});
 
 }  // namespace warden::diagnosis

@@ -4,6 +4,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/config/limits_config.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 
@@ -24,7 +25,7 @@ bool IsSlow(const Durations& durations, double mean) {
 
 Finding MakeDiskFinding(std::string text, std::string alert) {
   return {.cause = Cause::kDiskSlow,
-          .text = "has a slow disk: " + std::move(text),
+          .found = "has a slow disk: " + std::move(text),
           .advice = kDiskAdvice,
           .alert = std::move(alert)};
 }
@@ -35,12 +36,42 @@ std::string DescribeSlowShare(const Durations& all, const std::string& what, dou
          " in " + Span(span) + " took more than " + FormatLatency(limit);
 }
 
+std::optional<Finding> FindOccasionalStalls(const Context& context, const Subject& subject) {
+  const std::optional<Interval> window = subject.readings->Window();
+  if (!window) return std::nullopt;
+  const Durations syncs = window->now.syncs - window->before.syncs;
+  const Durations commits = window->now.commits - window->before.commits;
+  if (syncs.slow > kSlowShare * syncs.count) {
+    const double limit = ToSeconds(context.limits().slow_sync);
+    return MakeDiskFinding(DescribeSlowShare(syncs, "syncs", limit, window->span),
+                           "EtcdWalFsyncSlow");
+  }
+  if (!(commits.slow > kSlowShare * commits.count)) return std::nullopt;
+  const double limit = ToSeconds(context.limits().slow_commit);
+  return MakeDiskFinding(DescribeSlowShare(commits, "commits", limit, window->span),
+                         "EtcdBackendCommitSlow");
+}
+
+// The probes between members touch no disk, and a sync needs no network. If both are slow, the
+// process itself waits.
+Finding BlameProcessor(const Finding& disk) {
+  return {
+      .cause = Cause::kProcessorStarved,
+      .severity = disk.severity,
+      .found = "probably gets too little processor time: it answers all its peers slowly, and " +
+               disk.found.substr(disk.found.find(": ") + 2),
+      .advice =
+          "look at the load and the steal time of the machine with `top`, at its swap, "
+          "and at the processor limit of etcd",
+      .alert = "EtcdMemberAtRisk"};
+}
+
 }  // namespace
 
-std::optional<Finding> FindSlowDisk(const Subject& subject) {
+std::optional<Finding> FindSlowDisk(const Context& context, const Subject& subject) {
   if (subject.metrics() == nullptr) return std::nullopt;
   const Durations syncs = subject.readings->RecentDurations(&MemberMetrics::syncs);
-  if (IsSlow(syncs, kDiskSlowSeconds)) {
+  if (IsSlow(syncs, ToSeconds(context.limits().mean_sync))) {
     Finding finding = MakeDiskFinding(
         "a sync takes " + FormatLatency(syncs.Mean()) + ", the mean of " + FormatCount(syncs.count),
         "EtcdMemberAtRisk");
@@ -49,7 +80,7 @@ std::optional<Finding> FindSlowDisk(const Subject& subject) {
     return finding;
   }
   const Durations commits = subject.readings->RecentDurations(&MemberMetrics::commits);
-  if (IsSlow(commits, etcd::kSlowCommitSeconds) && commits.slow >= 2) {
+  if (IsSlow(commits, ToSeconds(context.limits().slow_commit)) && commits.slow >= 2) {
     return MakeDiskFinding("a commit to its database takes " + FormatLatency(commits.Mean()) +
                                ", the mean of " + FormatCount(commits.count),
                            "EtcdMemberAtRisk");
@@ -64,28 +95,22 @@ void CheckDisks(const Context& context) {
     const bool is_unexplained =
         subject.member.works() || subject.member.state == MemberState::kUnknown;
     if (!is_unexplained || subject.metrics() == nullptr || subject.is_stranger) continue;
-    if (std::optional<Finding> finding = FindSlowDisk(subject)) {
+    std::optional<Finding> finding = FindSlowDisk(context, subject);
+    const bool is_steady = finding.has_value();
+    if (!is_steady) finding = FindOccasionalStalls(context, subject);
+    if (!finding) continue;
+    if (IsSlowForAllPeers(context, subject)) {
+      context.Add(subject, BlameProcessor(*finding));
+    } else if (is_steady) {
       slow.emplace_back(&subject, *std::move(finding));
-    } else if (const std::optional<Interval> window = subject.readings->Window()) {
-      const Durations syncs = window->now.syncs - window->before.syncs;
-      const Durations commits = window->now.commits - window->before.commits;
-      if (syncs.slow > kSlowShare * syncs.count) {
-        context.Add(
-            subject,
-            MakeDiskFinding(DescribeSlowShare(syncs, "syncs", etcd::kSlowSyncSeconds, window->span),
-                            "EtcdWalFsyncSlow"));
-      } else if (commits.slow > kSlowShare * commits.count) {
-        context.Add(subject,
-                    MakeDiskFinding(DescribeSlowShare(commits, "commits", etcd::kSlowCommitSeconds,
-                                                      window->span),
-                                    "EtcdBackendCommitSlow"));
-      }
+    } else {
+      context.Add(subject, *std::move(finding));
     }
   }
   const bool are_all_slow = slow.size() > 1 && std::ssize(slow) >= context.verdict.voters;
   for (auto& [subject, finding] : slow) {
     if (are_all_slow) {
-      finding.text += ". The disks of all members are slow";
+      finding.found += ". The disks of all members are slow";
       finding.advice =
           "the members probably share their storage, or it is too slow for etcd; " + finding.advice;
     }
@@ -93,14 +118,15 @@ void CheckDisks(const Context& context) {
   }
 }
 
-bool NeedsAnotherReading(const Readings& readings) {
+bool NeedsAnotherReading(const Readings& readings, const config::LimitsConfig& limits) {
   if (!readings.attempt().metrics.ok()) return false;
   const std::optional<Interval> longest = readings.Longest();
   if (!longest || longest->now.has_leader == 0) return true;
   const std::optional<SteadyTime> stalled = readings.StalledSince();
   if (stalled && *stalled < readings.last()->finished) return true;
   const Durations syncs = longest->now.syncs - longest->before.syncs;
-  if (syncs.count > 0) return syncs.Mean() >= kDiskSlowSeconds && !IsSlow(syncs, kDiskSlowSeconds);
+  const double mean = ToSeconds(limits.mean_sync);
+  if (syncs.count > 0) return syncs.Mean() >= mean && !IsSlow(syncs, mean);
   // A sync may be running.
   return longest->now.pending > 0 ||
          longest->now.syncs.slow > kSlowShare * longest->now.syncs.count;

@@ -35,15 +35,15 @@ bool RefusesHandshake(const Context& context, const Subject& subject) {
 Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& member) {
   if (member.name.empty()) {
     return {.cause = Cause::kNotStarted,
-            .text = "was added to the cluster but never started",
+            .found = "was added to the cluster but never started",
             .alert = "EtcdMemberUnstarted"};
   }
   Finding finding{.cause = Cause::kNoConnection,
-                  .text = "is unreachable: the member has no usable client URL",
+                  .found = "is unreachable: the member has no usable client URL",
                   .alert = "EtcdMemberUnreachable"};
   for (const etcd::EndpointView& endpoint : context.evidence.view.endpoints) {
     if (std::ranges::count(member.client_urls, endpoint.endpoint.url) == 0) continue;
-    finding.text = "is unreachable: another member answers at " + endpoint.endpoint.url;
+    finding.found = "is unreachable: another member answers at " + endpoint.endpoint.url;
   }
   return finding;
 }
@@ -54,25 +54,25 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
   const etcd::RpcError& error =
       etcd::IsAnswered(answer.status) ? *answer.read->error : *answer.status.error;
   Finding finding{.cause = Cause::kNoConnection,
-                  .text = "is unreachable: " + error.message,
+                  .found = "is unreachable: " + error.message,
                   .advice = error.remedy,
                   .alert = subject.member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
   if (error.reason == etcd::Reason::kTls) {
     finding.cause = Cause::kHandshakeRefused;
   } else if (etcd::SaysNoAnswer(error) && RefusesHandshake(context, subject)) {
     finding.cause = Cause::kHandshakeRefused;
-    finding.text = "is unreachable: " + subject.readings->attempt().metrics.error().message();
+    finding.found = "is unreachable: " + subject.readings->attempt().metrics.error().message();
     finding.advice = etcd::RemedyFor(etcd::TlsFault::kOther);
   } else if (etcd::SaysNoAnswer(error) && AcceptsConnections(context, subject, error)) {
     finding.cause = Cause::kCallHangs;
-    finding.text = "accepts connections, but gives no answer in time";
+    finding.found = "accepts connections, but gives no answer in time";
     finding.advice =
         "etcd is probably frozen, or has just started and waits for a quorum or for the leader's "
         "database; read the log of this member";
     if (const auto link = FindCutLinks(context, subject);
         link && link->cause == Cause::kPeerCertificateExpired) {
       finding.cause = link->cause;
-      finding.text += ": " + link->text;
+      finding.found += ": " + link->found;
       finding.advice = link->advice;
     }
   }
@@ -82,7 +82,7 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
 Finding ExplainUnknown(const Subject& subject) {
   if (subject.answer == nullptr) {
     return {.cause = Cause::kNotCovered,
-            .text = "cannot be checked: no endpoint reaches this member",
+            .found = "cannot be checked: no endpoint reaches this member",
             .advice = "add its client URL to the endpoints, or set `discover: true`",
             .alert = "EtcdMemberNotCovered"};
   }
@@ -91,9 +91,9 @@ Finding ExplainUnknown(const Subject& subject) {
   const bool is_late = error && etcd::SaysNoAnswer(*error);
   return {.cause = Cause::kReadUnknown,
           .severity = Severity::kUnknown,
-          .text = "cannot be checked: " + (is_late ? "the read had less than a second"
-                                           : error ? error->message
-                                                   : "no read was sent"),
+          .found = "cannot be checked: " + (is_late ? "the read had less than a second"
+                                            : error ? error->message
+                                                    : "no read was sent"),
           .advice = is_late ? "raise the time limit of the command or of the scrape" : "",
           .alert = "EtcdCheckDisabled"};
 }
@@ -104,10 +104,10 @@ std::optional<Finding> FindStuckApply(const Subject& subject, const Interval& re
                         recent.Increase(&etcd::MemberMetrics::applied) == 0;
   if (!is_stuck) return std::nullopt;
   return Finding{.cause = Cause::kApplyStuck,
-                 .text = "it is stuck, and has applied no raft entry for " +
-                         Span(subject.readings->WithoutApply()) + " (committed " +
-                         FormatCount(recent.now.committed) + ", applied " +
-                         FormatCount(recent.now.applied) + ")",
+                 .found = "it is stuck, and has applied no raft entry for " +
+                          Span(subject.readings->WithoutApply()) + " (committed " +
+                          FormatCount(recent.now.committed) + ", applied " +
+                          FormatCount(recent.now.applied) + ")",
                  .advice = "a commit to its database or a write to its log probably hangs; " +
                            std::string(kLookAtDisk)};
 }
@@ -158,7 +158,7 @@ std::optional<Finding> FindHungDisk(const Context& context, const Subject& subje
   } else if (is_behind) {
     text += ", while the other members have committed new entries";
   }
-  return Finding{.cause = Cause::kDiskHangs, .text = std::move(text), .advice = kLookAtDisk};
+  return Finding{.cause = Cause::kDiskHangs, .found = std::move(text), .advice = kLookAtDisk};
 }
 
 std::optional<Finding> FindStuckReplication(const Context& context, const Subject& subject,
@@ -169,8 +169,8 @@ std::optional<Finding> FindStuckReplication(const Context& context, const Subjec
   if (!is_stuck) return std::nullopt;
   return Finding{
       .cause = Cause::kReplicationStuck,
-      .text = "it answers the leader's heartbeats, but gets no entries, and is " +
-              std::to_string(*subject.member.lag) + " behind",
+      .found = "it answers the leader's heartbeats, but gets no entries, and is " +
+               std::to_string(*subject.member.lag) + " behind",
       .advice = "the network probably loses large packets; check the MTU between the members"};
 }
 
@@ -179,12 +179,12 @@ std::optional<Finding> ExplainByPage(const Context& context, const Subject& subj
     return FindCutLinks(context, subject);
   if (subject.metrics()->defragmenting == 1) {
     return Finding{.cause = Cause::kDefragmenting,
-                   .text = "it defragments its database",
+                   .found = "it defragments its database",
                    .advice = "wait for the end, and take no other member away meanwhile"};
   }
   if (subject.metrics()->receiving_snapshots > 0) {
     return Finding{.cause = Cause::kReceivingSnapshot,
-                   .text = "it receives the leader's database, because it was far behind",
+                   .found = "it receives the leader's database, because it was far behind",
                    .advice = "wait for the end; a restart would begin the transfer again"};
   }
   const std::optional<Interval> recent = subject.readings->Recent();
@@ -198,9 +198,9 @@ std::optional<Finding> ExplainByPage(const Context& context, const Subject& subj
     found = FindHungDisk(context, subject, *recent);
     if (!found) found = FindStuckReplication(context, subject, *recent);
   }
-  std::optional<Finding> slow = FindSlowDisk(subject);
+  std::optional<Finding> slow = FindSlowDisk(context, subject);
   if (!slow || (found && idle >= kStandstill)) return found;
-  slow->text = "it " + slow->text;
+  slow->found = "it " + slow->found;
   return slow;
 }
 
@@ -209,23 +209,23 @@ Finding ExplainByCalls(const Context& context, const Subject& subject) {
   const etcd::EndpointView& answer = *subject.answer;
   if (!etcd::IsAnswered(answer.status)) {
     return {.cause = Cause::kApplyStuck,
-            .text = "it is reachable but stuck: it answers other requests, but not Status",
+            .found = "it is reachable but stuck: it answers other requests, but not Status",
             .advice = "its database is probably blocked; " + std::string(kLookAtDisk)};
   }
   const bool lacks_leader = status ? status->leader_id == 0 && !context.verdict.is_kine
                                    : answer.read->error->reason == etcd::Reason::kNoLeader;
   if (lacks_leader) {
     if (context.verdict.has_quorum != true)
-      return {.cause = Cause::kNoQuorum, .text = "it has no leader"};
+      return {.cause = Cause::kNoQuorum, .found = "it has no leader"};
     return {.cause = Cause::kNoLeader,
-            .text = "it has no leader",
+            .found = "it has no leader",
             .advice = "its links to the other members are probably cut; check the peer port, and " +
                       std::string(kLookAtLog)};
   }
   if (answer.read->ok()) {
     return {
         .cause = Cause::kLagging,
-        .text = "it is " + std::to_string(subject.member.lag.value_or(0)) + " raft entries behind",
+        .found = "it is " + std::to_string(subject.member.lag.value_or(0)) + " raft entries behind",
         .advice = "wait until this learner has caught up"};
   }
   std::string text = etcd::SaysNoAnswer(*answer.read->error)
@@ -237,24 +237,56 @@ Finding ExplainByCalls(const Context& context, const Subject& subject) {
     text += ", and it still calls itself the leader of the older term " +
             std::to_string(status->raft_term);
   }
-  if (WaitsForOthers(context, subject)) return {.cause = Cause::kNoQuorum, .text = std::move(text)};
+  if (WaitsForOthers(context, subject))
+    return {.cause = Cause::kNoQuorum, .found = std::move(text)};
   return {.cause = Cause::kReadFails,
-          .text = std::move(text),
+          .found = std::move(text),
           .advice = "its disk or its links have probably failed; " + std::string(kLookAtLog)};
+}
+
+void AddHidden(const Context& context, const Subject& subject) {
+  const std::string why = "cannot be asked from here, because it serves only its own machine";
+  const MemberState state = subject.member.state;
+  if (state == MemberState::kUnreachable) {
+    context.AddFault(subject,
+                     {.cause = Cause::kNoConnection,
+                      .found = "is unreachable for its peers, and " + why,
+                      .advice = "check whether its machine and etcd run, and its peer port",
+                      .alert = "EtcdMemberUnreachable"});
+  } else if (state == MemberState::kWorks) {
+    context.Add(subject,
+                {.cause = Cause::kOnlyLoopback,
+                 .severity = Severity::kNote,
+                 .found = why + "; it counts as working, because a peer is connected to it"});
+  } else {
+    context.AddFault(subject, {.cause = Cause::kOnlyLoopback,
+                               .severity = Severity::kUnknown,
+                               .found = why + ", and no working peer reports on it",
+                               .advice = "make the metrics page of the local member readable",
+                               .alert = "EtcdCheckDisabled"});
+  }
 }
 
 void AddFailure(const Context& context, const Subject& subject) {
   std::optional<Finding> by_page;
-  if (!context.verdict.is_kine) by_page = ExplainByPage(context, subject);
+  if (subject.takes_no_connections) {
+    by_page = Finding{.cause = Cause::kNoNewConnections,
+                      .found = "it takes no new connections, although an old connection works",
+                      .advice =
+                          "check the firewall in front of its client port, and look for \"too many "
+                          "open files\" in its log"};
+  } else if (!context.verdict.is_kine) {
+    by_page = ExplainByPage(context, subject);
+  }
   Finding finding = by_page ? *std::move(by_page) : ExplainByCalls(context, subject);
-  finding.text = "does not work: " + finding.text;
+  finding.found = "does not work: " + finding.found;
   if (finding.cause == Cause::kNoQuorum) {  // the cluster has the one finding for all members
-    subject.member.faults.push_back(std::move(finding.text));
+    subject.member.faults.push_back(std::move(finding.found));
     return;
   }
   const Verdict& verdict = context.verdict;
   if (verdict.has_quorum == true && verdict.voters > 0 && verdict.FailureTolerance() >= 0) {
-    finding.text +=
+    finding.found +=
         verdict.voters_working == 1
             ? ". The other member has a quorum"
             : ". The other " + std::to_string(verdict.voters_working) + " members have a quorum";
@@ -276,20 +308,20 @@ void AddOutsider(const Context& context, const Subject& subject) {
     context.AddFault(subject,
                      {.cause = Cause::kUserRefused,
                       .severity = Severity::kUnknown,
-                      .text = "refuses the user of etcd-warden: " + answer.status.error->message,
+                      .found = "refuses the user of etcd-warden: " + answer.status.error->message,
                       .alert = "EtcdWardenAuthFailing"});
   } else if (subject.is_stranger) {
     context.AddFault(subject, {.cause = Cause::kWrongCluster,
-                               .text = "belongs to another cluster, " +
-                                       FormatId(etcd::IdentityOf(answer)->cluster_id),
+                               .found = "belongs to another cluster, " +
+                                        FormatId(etcd::IdentityOf(answer)->cluster_id),
                                .alert = "EtcdEndpointWrongCluster"});
   } else if (answer.status.ok() && !subject.member.listed && !context.verdict.is_kine) {
     const bool has_failed = answer.member_list && answer.member_list->error;
-    context.AddFault(
-        subject, {.cause = Cause::kNotListed,
-                  .text = has_failed ? "sends no member list: " + answer.member_list->error->message
-                                     : "is not in the member list",
-                  .alert = "EtcdEndpointNotMember"});
+    context.AddFault(subject, {.cause = Cause::kNotListed,
+                               .found = has_failed ? "sends no member list: " +
+                                                         answer.member_list->error->message
+                                                   : "is not in the member list",
+                               .alert = "EtcdEndpointNotMember"});
   }
 }
 
@@ -298,7 +330,8 @@ void AddOutsider(const Context& context, const Subject& subject) {
 void ExplainFailures(const Context& context) {
   for (const Subject& subject : context.subjects) {
     if (subject.answer != nullptr) AddOutsider(context, subject);
-    if (subject.is_stranger) continue;
+    if (subject.member.is_hidden) AddHidden(context, subject);
+    if (subject.is_stranger || subject.member.is_hidden) continue;
     switch (subject.member.state) {
       case MemberState::kWorks:
         break;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace warden::diagnosis {
 namespace {
@@ -83,11 +84,28 @@ void History::AddElection(const Verdict& verdict, const etcd::ClusterView& view)
   term_ = verdict.term;
 }
 
+void History::AddBeginnings(Findings& findings) const {
+  for (Finding& finding : findings) {
+    const auto open = std::ranges::find_if(timeline.events, [&](const Event& event) {
+      return !event.ended && IsSameFinding(event.finding, finding);
+    });
+    if (!finding.since && open != timeline.events.end()) finding.since = open->began;
+  }
+}
+
 void History::Add(const Verdict& verdict, const etcd::ClusterView& view) {
   if (view.began < newest_) return;
   newest_ = view.began;
   const WallTime now = view.started;
   AddEvents(timeline.events, verdict, now);
+  incidents.Add(verdict, now);
+  std::map<std::string, SteadyTime> working;
+  for (const etcd::EndpointView& endpoint : view.endpoints) {
+    if (!endpoint.read || !endpoint.read->ok()) continue;
+    const auto known = working_since.find(endpoint.endpoint.url);
+    working[endpoint.endpoint.url] = known == working_since.end() ? view.began : known->second;
+  }
+  working_since = std::move(working);
   AddElection(verdict, view);
   auto& elections = timeline.elections;
   while (!elections.empty() &&

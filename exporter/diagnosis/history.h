@@ -8,19 +8,13 @@
 #include <optional>
 #include <string>
 
+#include "exporter/diagnosis/incident_log.h"
 #include "exporter/diagnosis/readings.h"
 #include "exporter/diagnosis/verdict.h"
 
 namespace warden::diagnosis {
 
 inline constexpr Seconds kHistorySpan{3600};
-
-// A finding from its first to its last appearance, with its worst severity.
-struct Event {
-  Finding finding;
-  WallTime began{};
-  std::optional<WallTime> ended;  // nullopt: the finding still holds
-};
 
 struct Election {
   SteadyTime at{};
@@ -49,11 +43,15 @@ struct Timeline {
 struct History {
   std::map<std::string, Readings> readings;                  // by the URL of the endpoint
   std::map<std::uint64_t, WallTime> peer_certificate_until;  // by the id of the member
+  std::map<std::string, SteadyTime> working_since;  // reads have succeeded since; by the URL
   Timeline timeline;
+  IncidentLog incidents;
 
   // Adds the verdict about a view to the timeline, and forgets what is older than an hour. Ignores
   // a view that began before the last view.
   void Add(const Verdict& verdict, const etcd::ClusterView& view);
+  // Sets the time since which each finding holds.
+  void AddBeginnings(Findings& findings) const;
 
  private:
   void AddElection(const Verdict& verdict, const etcd::ClusterView& view);

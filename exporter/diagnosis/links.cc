@@ -7,7 +7,6 @@
 #include "exporter/base/version.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/context.h"
-#include "exporter/diagnosis/thresholds.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -16,13 +15,6 @@ namespace {
 constexpr double kConnectSeconds = 5;
 // The pages of two members are not read at exactly the same moment.
 constexpr Milliseconds kReadingSkew{250};
-
-// Whether the process of `subject` has run for a moment at the time of a reading.
-bool WasRunning(const Subject& subject, WallTime time) {
-  const etcd::MemberMetrics* metrics = subject.metrics();
-  const Seconds offset = subject.member.figures.clock_offset.value_or(Seconds(0));
-  return metrics != nullptr && metrics->started + kConnectSeconds < ToUnixSeconds(time + offset);
-}
 
 // Whether `from` has lost its connection to `to`, although both were running.
 bool HasLost(const Subject& from, const Subject& to) {
@@ -68,8 +60,8 @@ std::optional<Finding> FindExpiredCertificate(const Context& context, const Subj
     return std::nullopt;
   }
   return Finding{.cause = Cause::kPeerCertificateExpired,
-                 .text = "the peer certificate of " + subject.member.Label() + " expired on " +
-                         Absolute(until->second) + " UTC",
+                 .found = "the peer certificate of " + subject.member.Label() + " expired on " +
+                          Absolute(until->second) + " UTC",
                  .advice =
                      "renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm "
                      "certs renew etcd-peer`"};
@@ -87,10 +79,10 @@ Finding DescribeCut(const Context& context, const Subject& subject,
   const std::string cut = names.size() == 1 ? "its link to " + names.front() + " is cut"
                                             : "its links to " + Join(names, " and ") + " are cut";
   if (finding) {
-    finding->text = cut + ", because " + finding->text;
+    finding->found = cut + ", because " + finding->found;
   } else {
     finding = Finding{.cause = Cause::kLinkCut,
-                      .text = cut,
+                      .found = cut,
                       .advice =
                           "check the network and the firewalls for the peer port in both "
                           "directions, and the peer certificates"};
@@ -99,46 +91,25 @@ Finding DescribeCut(const Context& context, const Subject& subject,
   return *finding;
 }
 
-// The alerts on etcd's own metrics look at the same five minutes.
-void CheckQuality(const Context& context, const Subject& subject, const Subject& other) {
-  const auto window = subject.metrics() == nullptr ? std::nullopt : subject.readings->Window();
-  if (!window) return;
-  const auto before = window->before.peers.find(other.member.id);
-  const auto now = window->now.peers.find(other.member.id);
-  if (before == window->before.peers.end() || now == window->now.peers.end()) return;
-  const etcd::Durations trips = now->second.round_trips - before->second.round_trips;
-  const double lost = now->second.send_failures - before->second.send_failures;
-  const std::string name = other.member.Label();
-  Finding finding{.cause = Cause::kLinkSlow,
-                  .advice = "check the network between the two members",
-                  .peer = name};
-  // A restart of the other member explains lost messages.
-  if (lost / ToSeconds(window->span) > kSendFailuresPerSecond &&
-      WasRunning(other, subject.readings->attempt().time - window->span)) {
-    finding.text =
-        "has lost " + FormatCount(lost) + " messages to " + name + " in " + Span(window->span);
-    finding.alert = "EtcdPeerSendFailing";
-  } else if (trips.slow > kSlowShare * trips.count) {
-    finding.text = "has slow round trips to " + name + ": " + FormatLatency(trips.Mean()) +
-                   " on average in " + Span(window->span);
-    finding.alert = "EtcdPeerRoundTripSlow";
-  } else {
-    return;
-  }
-  context.Add(subject, std::move(finding));
-}
-
 }  // namespace
+
+bool WasRunning(const Subject& subject, WallTime time) {
+  const etcd::MemberMetrics* metrics = subject.metrics();
+  const Seconds offset = subject.member.figures.clock_offset.value_or(Seconds(0));
+  return metrics != nullptr && metrics->started + kConnectSeconds < ToUnixSeconds(time + offset);
+}
 
 std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject) {
   // A slow disk delays the page, so its counters cannot be compared with those of other members.
-  const bool are_counters_current = !FindSlowDisk(subject);
+  const bool are_counters_current = !FindSlowDisk(context, subject);
   const auto is_cut = [&](const Subject& from, const Subject& to) {
     return HasLost(from, to) || (are_counters_current && LosesMessages(from, to));
   };
   std::vector<const Subject*> peers;
   for (const Subject& other : context.subjects) {
-    if (&other == &subject || !other.member.listed || !other.was_checked()) continue;
+    if (&other == &subject || !other.member.listed || !other.was_checked() ||
+        other.member.is_hidden)
+      continue;
     if (is_cut(subject, other) || is_cut(other, subject)) peers.push_back(&other);
   }
   if (!peers.empty()) return DescribeCut(context, subject, peers);
@@ -161,11 +132,10 @@ void CheckLinks(const Context& context) {
     if (!subject.member.listed || !subject.member.works()) continue;
     for (const Subject& other : context.subjects) {
       if (&other == &subject || !other.member.listed || !other.member.works()) continue;
-      if (!HasLostTwice(subject, other) && !HasLostTwice(other, subject)) {
-        CheckQuality(context, subject, other);
-      } else if (ComesBefore(subject.member.Label(), other.member.Label())) {
+      const bool is_cut = HasLostTwice(subject, other) || HasLostTwice(other, subject);
+      if (is_cut && ComesBefore(subject.member.Label(), other.member.Label())) {
         Finding finding = DescribeCut(context, subject, {&other});
-        finding.text = "works, but " + finding.text;
+        finding.found = "works, but " + finding.found;
         finding.alert = "EtcdMemberAtRisk";
         context.verdict.cut_links.emplace_back(subject.member.id, other.member.id);
         context.Add(subject, std::move(finding));

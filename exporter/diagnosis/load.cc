@@ -17,100 +17,166 @@ constexpr const char* kFindRequests =
 constexpr double kLargeAnswerBytes = 1e6;
 constexpr double kHeapShare = 0.9;
 constexpr Seconds kRestartRemembered{900};
+constexpr double kFarSeconds = 0.03;
+constexpr double kCriticalFailureFactor = 5;
+
+bool HasManySlowRequests(const Context& context, const Interval& interval) {
+  return interval.Rate(&Metrics::slow_requests) * 60 > context.limits().slow_requests_per_minute;
+}
+
+// etcd counts the wait for the quorum as a part of each read, so distance makes every read slow.
+bool IsFarFromQuorum(const Context& context, const Interval& window) {
+  int near = 1;
+  for (const auto& [id, peer] : window.now.peers) {
+    const MemberVerdict* member = context.verdict.Find(id);
+    if (member == nullptr || !member->is_voter()) continue;
+    const bool is_far =
+        (peer.round_trips - window.before.Peer(id).round_trips).Mean() > kFarSeconds;
+    if (is_far && id == context.verdict.leader_id) return true;
+    if (!is_far) ++near;
+  }
+  return !window.now.peers.empty() && near <= context.verdict.voters / 2;
+}
 
 // A slow disk makes all requests slow. Expensive reads also send much data.
-std::optional<Finding> FindExpensiveRequests(const Subject& subject) {
+std::optional<Finding> FindExpensiveRequests(const Context& context, const Subject& subject) {
   const std::optional<Interval> recent = subject.readings->Recent();
-  if (!recent || FindSlowDisk(subject)) return std::nullopt;
+  if (!recent || FindSlowDisk(context, subject)) return std::nullopt;
   const double slow = recent->Increase(&Metrics::slow_requests);
   const double bytes = recent->Increase(&Metrics::sent_bytes);
-  const bool is_expensive =
-      slow >= 2 && recent->Rate(&Metrics::slow_requests) > kSlowRequestsPerSecond &&
-      recent->Increase(&Metrics::ranges) >= slow && bytes >= slow * kLargeAnswerBytes;
+  const bool is_expensive = slow >= 2 && HasManySlowRequests(context, *recent) &&
+                            recent->Increase(&Metrics::ranges) >= slow &&
+                            bytes >= slow * kLargeAnswerBytes;
   if (!is_expensive) return std::nullopt;
   return Finding{.cause = Cause::kExpensiveRequests,
-                 .text = "probably serves expensive reads: in " + Span(recent->span) + ", " +
-                         FormatCount(slow) + " requests took more than 100 ms, and it sent " +
-                         FormatSize(bytes) + " to clients",
+                 .found = "probably serves expensive reads: in " + Span(recent->span) + ", " +
+                          FormatCount(slow) + " requests took more than 100 ms, and it sent " +
+                          FormatSize(bytes) + " to clients",
                  .advice = kFindRequests,
                  .alert = kAtRisk};
 }
 
-std::optional<Finding> FindBadCalls(const Interval& window) {
-  for (const auto& [method, now] : window.now.calls) {
-    const auto earlier = window.before.calls.find(method);
-    const auto before =
-        earlier == window.before.calls.end() ? etcd::CallMetrics() : earlier->second;
-    const double all = now.all - before.all;
-    if (all / ToSeconds(window.span) <= kCallsPerSecondMin) continue;
+etcd::CallMetrics CallsWithin(const Interval& interval, const std::string& method) {
+  const auto calls_of = [&](const Metrics& metrics) {
+    const auto found = metrics.calls.find(method);
+    return found == metrics.calls.end() ? etcd::CallMetrics() : found->second;
+  };
+  const etcd::CallMetrics now = calls_of(interval.now);
+  const etcd::CallMetrics before = calls_of(interval.before);
+  return {now.all - before.all, now.failed - before.failed, now.durations - before.durations};
+}
+
+// Returns the worst finding about a method. A burst of errors that is over stays a warning.
+std::optional<Finding> FindBadCalls(const Context& context, const Interval& window,
+                                    const Interval& lately) {
+  std::optional<Finding> found;
+  for (const auto& [method, unused] : window.now.calls) {
+    const etcd::CallMetrics calls = CallsWithin(window, method);
+    // Clients with a user name call Authenticate also where authentication is off.
+    if (calls.all / ToSeconds(window.span) <= kCallsPerSecondMin || method == "Authenticate")
+      continue;
     const std::string of_all =
-        " of " + FormatCount(all) + " " + method + " calls in " + Span(window.span);
-    if (const double failed = now.failed - before.failed; failed > kFailedShare * all) {
-      return Finding{.cause = Cause::kFailingRequests,
-                     .text = "has failed " + FormatCount(failed) + of_all,
-                     .alert = "EtcdGrpcErrors"};
-    }
-    const etcd::Durations durations = now.durations - before.durations;
-    const bool is_always_slow = method == "Defragment" || method == "Compact" ||
-                                method == "Status" || method.starts_with("Hash");
-    if (!is_always_slow && durations.slow > kSlowShare * durations.count) {
-      return Finding{.cause = Cause::kSlowRequests,
-                     .text = "needed more than 500 ms for " + FormatCount(durations.slow) + of_all,
-                     .alert = "EtcdGrpcSlow"};
+        " of " + FormatCount(calls.all) + " " + method + " calls in " + Span(window.span);
+    const double allowed = context.limits().failed_calls_percent * calls.all / 100;
+    const bool is_always_slow = method == "Defragment" || method == "Compact" || method == "Lock" ||
+                                method == "Campaign" || method == "Status" ||
+                                method.starts_with("Hash");
+    if (calls.failed > allowed) {
+      found = Finding{.cause = Cause::kFailingRequests,
+                      .found = "has failed " + FormatCount(calls.failed) + of_all,
+                      .advice = "read the log of this member",
+                      .alert = "EtcdGrpcErrors"};
+      if (calls.failed > kCriticalFailureFactor * allowed &&
+          CallsWithin(lately, method).failed > 0) {
+        found->alert = "EtcdGrpcErrorsHigh";
+        return found;
+      }
+    } else if (!found && !is_always_slow &&
+               calls.durations.slow > kSlowShare * calls.durations.count) {
+      found = Finding{.cause = Cause::kSlowRequests,
+                      .found = "needed more than " +
+                               FormatLatency(ToSeconds(context.limits().slow_call)) + " for " +
+                               FormatCount(calls.durations.slow) + of_all,
+                      .advice = kFindRequests,
+                      .alert = "EtcdGrpcSlow"};
     }
   }
-  return std::nullopt;
+  return found;
 }
 
 // The conditions of the alerts on etcd's own metrics. One finding is enough for one member.
-std::optional<Finding> FindBadRequests(const Subject& subject) {
-  if (auto expensive = FindExpensiveRequests(subject)) return expensive;
+std::optional<Finding> FindBadRequests(const Context& context, const Subject& subject) {
+  const std::optional<Interval> window = subject.readings->Window();
+  const std::optional<Interval> lately = subject.readings->Lately();
+  std::optional<Finding> calls = window ? FindBadCalls(context, *window, *lately) : std::nullopt;
+  if (calls && calls->alert == "EtcdGrpcErrorsHigh") return calls;
+  if (auto expensive = FindExpensiveRequests(context, subject)) return expensive;
   const std::optional<Interval> recent = subject.readings->Recent();
   if (recent && std::min(recent->before.pending, recent->now.pending) > kPendingProposals) {
     return Finding{
         .cause = Cause::kSlowRequests,
-        .text = "has " + FormatCount(recent->now.pending) + " writes that wait for their commit",
+        .found = "has " + FormatCount(recent->now.pending) + " writes that wait for their commit",
         .alert = "EtcdProposalsPending"};
   }
-  const std::optional<Interval> window = subject.readings->Window();
   if (!window) return std::nullopt;
   if (const double failed = window->Increase(&Metrics::failed_proposals);
-      failed > kFailedProposals) {
+      failed > kFailedProposals && lately->Increase(&Metrics::failed_proposals) > 0) {
     return Finding{
         .cause = Cause::kFailingRequests,
-        .text = "has given up " + FormatCount(failed) + " writes in " + Span(window->span),
+        .found = "has given up " + FormatCount(failed) + " writes in " + Span(window->span),
         .alert = "EtcdProposalsFailing"};
   }
-  if (window->Rate(&Metrics::slow_requests) > kSlowRequestsPerSecond) {
+  if (HasManySlowRequests(context, *window) && !IsFarFromQuorum(context, *window)) {
     return Finding{.cause = Cause::kSlowRequests,
-                   .text = "needed more than 100 ms for " +
-                           FormatCount(window->Increase(&Metrics::slow_requests)) +
-                           " requests in " + Span(window->span),
+                   .found = "needed more than 100 ms for " +
+                            FormatCount(window->Increase(&Metrics::slow_requests)) +
+                            " requests in " + Span(window->span),
                    .advice = kFindRequests,
                    .alert = "EtcdSlowApplies"};
   }
-  return FindBadCalls(*window);
+  return calls;
+}
+
+// A watcher that begins in the past is behind for a moment, so two readings must show it.
+void CheckWatchers(const Context& context, const Subject& subject) {
+  const std::optional<Interval> recent = subject.readings->Recent();
+  const std::optional<Interval> lately = subject.readings->Lately();
+  if (!recent || !lately || lately->span < Seconds(10) ||
+      !(std::min({lately->before.slow_watchers, recent->before.slow_watchers,
+                  recent->now.slow_watchers}) > 0))
+    return;
+  context.Add(
+      subject,
+      {.cause = Cause::kWatchersBehind,
+       .found = "has watchers that fall behind: " + FormatCount(recent->now.slow_watchers) +
+                " of " + FormatCount(recent->now.watchers) + " get their events late",
+       .advice = "look for a client that does not read its events, or that watches "
+                 "more than its connection carries: `ss -tn sport = :2379` shows a full Send-Q",
+       .alert = kAtRisk});
 }
 
 void CheckLeak(const Context& context, const Subject& subject, Cause cause, const Growth& growth) {
   const bool is_watchers = cause == Cause::kWatchersGrow;
   const std::string what = is_watchers ? "watchers" : "leases";
-  const double limit = is_watchers ? kLeakedWatchers : kLeakedLeases;
+  const double limit = is_watchers ? context.limits().watchers : context.limits().leases;
   Finding finding{.cause = cause,
                   .advice = is_watchers
                                 ? "look for a client that opens watches and never cancels them"
                                 : "list them with `etcdctl lease list`, and look for a client "
                                   "that grants leases and never revokes them"};
   const Nanoseconds span = subject.readings->last()->finished - growth.since;
-  if (growth.rises >= 2 && growth.now - growth.from >= limit && growth.now >= 2 * growth.from) {
-    finding.text = "probably has a client that leaks " + what +
-                   ": their number has only grown for " + Span(span) + ", from " +
-                   FormatCount(growth.from) + " to " + FormatCount(growth.now);
+  const bool is_leak =
+      growth.rises >= 2 && growth.now - std::max(growth.from, growth.level) >= limit &&
+      growth.now >= 2 * growth.from && growth.Continues(subject.readings->last()->finished);
+  if (is_leak) {
+    finding.found = "probably has a client that leaks " + what +
+                    ": their number has only grown for " + Span(span) + ", from " +
+                    FormatCount(growth.from) + " to " + FormatCount(growth.now);
     finding.alert = kAtRisk;
   } else if (growth.now >= 2 * limit && !subject.readings->Window()) {
     finding.severity = Severity::kNote;
-    finding.text = "has " + FormatCount(growth.now) + " " + what +
-                   "; only a daemon that runs for some minutes can tell whether they leak";
+    finding.found = "has " + FormatCount(growth.now) + " " + what +
+                    "; only a daemon that runs for some minutes can tell whether they leak";
   } else {
     return;
   }
@@ -125,8 +191,8 @@ std::optional<Finding> FindLowMemory(const Context& context, const Subject& subj
       .alert = kAtRisk};
   const Metrics* metrics = subject.metrics();
   if (metrics != nullptr && metrics->heap_bytes > kHeapShare * metrics->heap_limit_bytes) {
-    finding.text = "has too little memory: its heap has " + FormatSize(metrics->heap_bytes) +
-                   ", and GOMEMLIMIT is " + FormatSize(metrics->heap_limit_bytes);
+    finding.found = "has too little memory: its heap has " + FormatSize(metrics->heap_bytes) +
+                    ", and GOMEMLIMIT is " + FormatSize(metrics->heap_limit_bytes);
     finding.advice = "raise GOMEMLIMIT and the memory limit of etcd";
     return finding;
   }
@@ -138,7 +204,7 @@ std::optional<Finding> FindLowMemory(const Context& context, const Subject& subj
   // An orderly restart after a heavy load looks the same, so a member that is back gets no alert.
   if (!is_gone)
     finding = {.cause = finding.cause, .severity = Severity::kNote, .advice = finding.advice};
-  finding.text =
+  finding.found =
       "may have been killed for lack of memory: before its process ended, its memory grew from " +
       FormatSize(growth->from_bytes) + " to " + FormatSize(growth->to_bytes);
   return finding;
@@ -148,13 +214,13 @@ void CheckFiles(const Context& context, const Subject& subject) {
   // A member without descriptors cannot send its page any more, so the last reading counts.
   const etcd::MetricsReading& last = *subject.readings->last();
   const Metrics& metrics = *last.metrics;
-  if (!(metrics.open_files > kFilesShare * metrics.files_max) ||
+  if (!(metrics.open_files * 100 > context.limits().descriptors_percent * metrics.files_max) ||
       context.evidence.view.began - last.finished > kWindow) {
     return;
   }
   context.Add(subject, {.cause = Cause::kDescriptorsLow,
-                        .text = "uses " + FormatCount(metrics.open_files) + " of its " +
-                                FormatCount(metrics.files_max) + " file descriptors",
+                        .found = "uses " + FormatCount(metrics.open_files) + " of its " +
+                                 FormatCount(metrics.files_max) + " file descriptors",
                         .advice = "raise LimitNOFILE of etcd, or find the client with so many "
                                   "connections: `ss -tn sport = :2379`",
                         .alert = kAtRisk});
@@ -175,7 +241,7 @@ void CheckClocks(const Context& context) {
     context.Add(
         subject,
         {.cause = Cause::kClockOff,
-         .text =
+         .found =
              "has a clock that is at least " + Span(std::chrono::abs(offset)) +
              (offset > Seconds(0) ? " ahead of" : " behind") + " this machine" +
              (are_all_off ? ". All members differ, so the clock of this machine is probably wrong"
@@ -195,7 +261,8 @@ void CheckLoad(const Context& context) {
     if (auto finding = FindLowMemory(context, subject)) context.Add(subject, *std::move(finding));
     CheckFiles(context, subject);
     if (subject.metrics() == nullptr || !subject.member.works()) continue;
-    if (auto finding = FindBadRequests(subject)) context.Add(subject, *std::move(finding));
+    if (auto finding = FindBadRequests(context, subject)) context.Add(subject, *std::move(finding));
+    CheckWatchers(context, subject);
     CheckLeak(context, subject, Cause::kWatchersGrow, subject.readings->watchers());
     if (has_checked_leases) continue;  // all members have the same leases
     CheckLeak(context, subject, Cause::kLeasesGrow, subject.readings->leases());

@@ -14,13 +14,7 @@ using etcd::EndpointView;
 
 // A read that had less time than this proves nothing by its time-out.
 constexpr Seconds kFairChance{1};
-
-const Readings* FindReadings(const Context& context, const EndpointView& endpoint) {
-  const History* history = context.evidence.history;
-  if (history == nullptr) return nullptr;
-  const auto found = history->readings.find(endpoint.endpoint.url);
-  return found == history->readings.end() ? nullptr : &found->second;
-}
+constexpr Seconds kClosedMin{10};
 
 bool HasAddress(const etcd::Member& member, const EndpointView& endpoint) {
   const std::string address = etcd::AddressOf(endpoint.endpoint.url);
@@ -36,7 +30,7 @@ int Rate(const Context& context, const etcd::Member& member, const EndpointView&
     }
     return 3 + (endpoint.status.ok() ? 1 : 0) + (endpoint.read && endpoint.read->ok() ? 2 : 0);
   }
-  const Readings* readings = FindReadings(context, endpoint);
+  const Readings* readings = context.ReadingsOf(endpoint);
   const bool had_its_page = readings != nullptr && readings->last() != nullptr &&
                             readings->last()->metrics->member_id == member.id;
   if (!had_its_page && !HasAddress(member, endpoint)) return 0;
@@ -95,6 +89,7 @@ Figures FiguresOf(const Context& context, const Readings& readings, std::uint64_
           .is_current = true,
           .sync_seconds = readings.RecentDurations(&etcd::MemberMetrics::syncs).Mean(),
           .commit_seconds = readings.RecentDurations(&etcd::MemberMetrics::commits).Mean(),
+          .started = last->metrics->started,
           .watchers = last->metrics->watchers,
           .leases = last->metrics->Leases(),
           .compact_revision = std::max(last->metrics->compact_revision, 0.0),
@@ -114,7 +109,7 @@ void AddSubject(Context& context, MemberVerdict member, const EndpointView* answ
       added.id = identity->member_id;
       subject.is_stranger = identity->cluster_id != context.verdict.cluster_id;
     }
-    subject.readings = FindReadings(context, *answer);
+    subject.readings = context.ReadingsOf(*answer);
     if (subject.readings != nullptr)
       added.figures = FiguresOf(context, *subject.readings, added.id);
     if (added.status) quota = added.status->quota_bytes;
@@ -174,6 +169,40 @@ void FindLeaderAndLag(const Context& context) {
   }
 }
 
+// The old connection must have worked all the time, or a restart would look the same.
+bool TakesNoConnections(const Context& context, const Subject& subject) {
+  if (subject.readings == nullptr || !subject.readings->closed()) return false;
+  const Readings::Period closed = *subject.readings->closed();
+  const auto& working = context.evidence.history->working_since;
+  const auto since = working.find(subject.answer->endpoint.url);
+  return since != working.end() &&
+         closed.until - std::max(since->second, closed.from) >= kClosedMin;
+}
+
+bool IsLoopbackUrl(const std::string& url) {
+  const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
+  const auto address = endpoint.ok() ? config::AddressOf(*endpoint) : std::nullopt;
+  return address && (address->host == "localhost" || address->host == "::1" ||
+                     address->host.starts_with("127."));
+}
+
+// k0s lets each member serve only the clients on its own machine.
+bool IsHiddenByDesign(const etcd::Member& member) {
+  return !member.client_urls.empty() && std::ranges::all_of(member.client_urls, IsLoopbackUrl) &&
+         std::ranges::none_of(member.peer_urls, IsLoopbackUrl);
+}
+
+MemberState AskPeers(const Context& context, const MemberVerdict& member) {
+  MemberState state = MemberState::kUnknown;
+  for (const Subject& peer : context.subjects) {
+    if (peer.metrics() == nullptr || !peer.member.answers || peer.is_stranger) continue;
+    if (peer.metrics()->Peer(member.id).is_active)
+      return peer.member.works() ? MemberState::kWorks : MemberState::kUnknown;
+    if (WasRunning(peer, peer.readings->attempt().time)) state = MemberState::kUnreachable;
+  }
+  return state;
+}
+
 }  // namespace
 
 void FindMembers(Context& context) {
@@ -185,10 +214,12 @@ void FindMembers(Context& context) {
   const bool is_given = evidence.members != nullptr && !context.verdict.is_kine;
   int unidentified = MatchEndpoints(context, is_given ? *evidence.members : agreed);
   FindLeaderAndLag(context);
-  for (const Subject& subject : context.subjects) {
+  for (Subject& subject : context.subjects) {
     MemberVerdict& member = subject.member;
     if (subject.answer != nullptr) {
       member.state = StateOf(context, subject);
+      subject.takes_no_connections = member.works() && TakesNoConnections(context, subject);
+      if (subject.takes_no_connections) member.state = MemberState::kFails;
       member.answers =
           member.state == MemberState::kFails || etcd::IsAnswered(subject.answer->status);
       continue;
@@ -197,9 +228,15 @@ void FindMembers(Context& context) {
     const bool is_displaced = std::ranges::any_of(
         evidence.view.endpoints,
         [&](const EndpointView& endpoint) { return HasAddress(*member.listed, endpoint); });
-    if (member.listed->name.empty() || is_displaced || unidentified-- > 0) {
+    const bool is_hidden = IsHiddenByDesign(*member.listed);
+    if (member.listed->name.empty() || (is_displaced && !is_hidden) || unidentified-- > 0) {
       member.state = MemberState::kUnreachable;
+    } else {
+      member.is_hidden = is_hidden;
     }
+  }
+  for (const Subject& subject : context.subjects) {
+    if (subject.member.is_hidden) subject.member.state = AskPeers(context, subject.member);
   }
 }
 

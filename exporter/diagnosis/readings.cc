@@ -14,6 +14,8 @@ constexpr std::size_t kDenseReadings = 4;
 constexpr Seconds kSparseSpacing{50};
 constexpr Milliseconds kIntervalMin{500};
 constexpr Seconds kRecentMax{60};
+constexpr Seconds kLately{120};
+constexpr std::size_t kRestartsKept = 100;
 constexpr double kClearChange = 0.05;
 constexpr double kSteepBytes = 200e6;
 
@@ -29,7 +31,7 @@ bool IsSameProcess(const etcd::MemberMetrics& before, const etcd::MemberMetrics&
 void Growth::Add(double value, SteadyTime at) {
   const bool continues = value >= mark * (1 - kClearChange) && at - marked < std::chrono::hours(1);
   if (!continues) {
-    *this = {.from = value, .now = value, .mark = value, .since = at, .marked = at};
+    *this = {.from = value, .now = value, .mark = value, .since = at, .marked = at, .level = level};
     return;
   }
   now = value;
@@ -39,19 +41,34 @@ void Growth::Add(double value, SteadyTime at) {
   ++rises;
 }
 
+void Growth::Reset() {
+  *this = {.level = std::fmax(level, now)};
+}
+
+bool Growth::Continues(SteadyTime at) const {
+  return at - marked < std::max<Nanoseconds>(kLately, (marked - since) / 2);
+}
+
 void Readings::Add(const etcd::MetricsReading& reading) {
   if (reading.finished < attempt_.finished) return;
   attempt_ = reading;
   if (!reading.metrics.ok()) return;
+  closed_.reset();
   const etcd::MemberMetrics& now = *reading.metrics;
   if (!kept_.empty() && !IsSameProcess(*kept_.back().metrics, now)) {
     if (const auto growth = SteepMemoryGrowth()) before_restart_ = growth;
+    // Behind a load balancer, another member answers next.
+    if (kept_.back().metrics->member_id == now.member_id) restarts_.push_back(reading.finished);
+    if (restarts_.size() > kRestartsKept) restarts_.pop_front();
     kept_.clear();
   }
   while (!kept_.empty() && reading.finished - kept_.front().finished > kWindow + kSparseSpacing) {
     kept_.pop_front();
   }
-  if (kept_.empty()) watchers_ = leases_ = Growth();
+  if (kept_.empty()) {
+    watchers_.Reset();
+    leases_.Reset();
+  }
   if (kept_.empty() || kept_.back().metrics->syncs.count != now.syncs.count) {
     synced_ = reading.finished;
   }
@@ -64,6 +81,14 @@ void Readings::Add(const etcd::MetricsReading& reading) {
   if (leaving->finished - std::prev(leaving)->finished < kSparseSpacing) kept_.erase(leaving);
 }
 
+void Readings::NotePort(bool is_closed, SteadyTime at) {
+  if (!is_closed || kept_.empty()) {
+    closed_.reset();
+  } else {
+    closed_ = {.from = closed_ ? closed_->from : at, .until = at};
+  }
+}
+
 Interval Readings::Since(const etcd::MetricsReading& before) const {
   return {*before.metrics, *kept_.back().metrics, kept_.back().finished - before.finished};
 }
@@ -73,6 +98,13 @@ std::optional<Interval> Readings::Recent() const {
     if (Since(*before).span >= kIntervalMin) return Since(*before);
   }
   return std::nullopt;
+}
+
+std::optional<Interval> Readings::Lately() const {
+  for (auto before = kept_.rbegin(); before != kept_.rend(); ++before) {
+    if (Since(*before).span >= kLately) return Since(*before);
+  }
+  return Longest();
 }
 
 std::optional<Interval> Readings::Longest() const {

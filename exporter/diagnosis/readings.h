@@ -29,8 +29,13 @@ struct Growth {
   SteadyTime since{};
   SteadyTime marked{};
   int rises = 0;
+  double level = 0;  // the highest value before a restart, which clients may only regain
 
   void Add(double value, SteadyTime at);
+  // Begins anew, as after a restart.
+  void Reset();
+  // Whether the figure still rises, by the pace that it has had.
+  bool Continues(SteadyTime at) const;
 };
 
 // The resident memory of a process at two readings.
@@ -53,6 +58,8 @@ class Readings {
   std::optional<Interval> Recent() const;
   // From the oldest reading, if about five minutes are between the two.
   std::optional<Interval> Window() const;
+  // About the last two minutes.
+  std::optional<Interval> Lately() const;
   // From the oldest reading, however young it is.
   std::optional<Interval> Longest() const;
   // From the first to the last reading within this period.
@@ -69,6 +76,17 @@ class Readings {
   Nanoseconds WithoutSync() const { return kept_.back().finished - synced_; }
   Nanoseconds WithoutApply() const { return kept_.back().finished - applied_; }
 
+  // When the readings have first shown each new process, the oldest first.
+  const std::deque<SteadyTime>& restarts() const { return restarts_; }
+  // Says whether the client port has served a request on a new connection.
+  void NotePort(bool is_closed, SteadyTime at);
+  struct Period {
+    SteadyTime from;
+    SteadyTime until;
+  };
+  // The attempts that have found the client port closed, although it was open before.
+  const std::optional<Period>& closed() const { return closed_; }
+
   const Growth& watchers() const { return watchers_; }
   const Growth& leases() const { return leases_; }
   // Set if the memory had grown steeply up to the last reading.
@@ -83,6 +101,8 @@ class Readings {
   std::deque<etcd::MetricsReading> kept_;  // of one process, the oldest first; all have succeeded
   SteadyTime synced_{};
   SteadyTime applied_{};
+  std::deque<SteadyTime> restarts_;
+  std::optional<Period> closed_;
   Growth watchers_;
   Growth leases_;
   std::optional<MemoryGrowth> before_restart_;

@@ -13,8 +13,7 @@ namespace {
 constexpr double kFreeShare = 0.3;
 constexpr double kVersionsPerKey = 3;
 constexpr double kOldVersionsMin = 50;
-constexpr Seconds kForecastMin{600};
-constexpr std::chrono::hours kForecastAhead{48};
+constexpr int kSizeWorthALookPercent = 20;
 
 bool HasOwnStatus(const Subject& subject) {
   return subject.member.status && !subject.is_stranger;
@@ -30,7 +29,7 @@ void AddAlarm(const Context& context, const etcd::Alarm& alarm) {
   const bool is_full = alarm.type == etcd::AlarmType::kNoSpace;
   context.AddForCluster({.cause = is_full ? Cause::kAlarmNoSpace : Cause::kAlarmCorrupt,
                          .severity = Severity::kError,
-                         .text = "the cluster takes no writes: " + name,
+                         .found = "the cluster takes no writes: " + name,
                          .alert = is_full ? "EtcdAlarmNoSpace" : "EtcdAlarmCorrupt"},
                         owner);
   for (const Subject& subject : context.subjects) {
@@ -61,7 +60,7 @@ Finding ExplainSize(const Subject& subject) {
   const double free = file - static_cast<double>(status.db_in_use_bytes);
   if (free > kFreeShare * file) {
     return {.cause = Cause::kFreePages,
-            .text = ": " + FormatSize(free) + " of " + FormatSize(file) + " are free pages",
+            .found = ": " + FormatSize(free) + " of " + FormatSize(file) + " are free pages",
             .advice = "run `etcd-warden defragment`"};
   }
   const etcd::MemberMetrics* metrics = subject.metrics();
@@ -72,35 +71,51 @@ Finding ExplainSize(const Subject& subject) {
   const double revisions = metrics->revision - compacted;
   if (revisions >= kOldVersionsMin && revisions >= kVersionsPerKey * metrics->keys) {
     return {.cause = Cause::kNoCompaction,
-            .text = (compacted == 0 ? ": it was never compacted, and keeps "
-                                    : ", probably because it is seldom compacted: it keeps ") +
-                    FormatCount(revisions) + " revisions for " +
-                    Count(static_cast<std::uint64_t>(std::max(metrics->keys, 0.0)), "key"),
+            .found = (compacted == 0 ? ": it was never compacted, and keeps "
+                                     : ", probably because it is seldom compacted: it keeps ") +
+                     FormatCount(revisions) + " revisions for " +
+                     Count(static_cast<std::uint64_t>(std::max(metrics->keys, 0.0)), "key"),
             .advice =
                 "set --auto-compaction-retention of etcd, or check the compaction of the API "
                 "server; then run `etcd-warden defragment`"};
   }
   return {
       .cause = Cause::kQuotaNear,
-      .text = ", with " + FormatCount(metrics->keys) + " keys",
+      .found = ", with " + FormatCount(metrics->keys) + " keys",
       .advice = "find the largest keys with `etcd-warden keys top --space`, or raise the quota"};
 }
 
-// The time until the data reaches the quota, if it grows as in the last hour.
-std::optional<Nanoseconds> Forecast(const Context& context, const MemberVerdict& member) {
-  if (context.evidence.history == nullptr) return std::nullopt;
-  const auto& all = context.evidence.history->timeline.samples;
-  const auto samples = all.find(member.id);
-  if (samples == all.end() || samples->second.empty()) return std::nullopt;
-  const Sample& first = samples->second.front();
-  const Nanoseconds span = context.evidence.view.started - first.time;
-  const auto in_use = static_cast<double>(member.status->db_in_use_bytes);
-  const double grown = in_use - first.in_use_bytes;
-  const double seconds =
-      ToSeconds(span) * (static_cast<double>(*member.quota.bytes) - in_use) / grown;
-  if (span < kForecastMin || !(grown > 0 && seconds < ToSeconds(kForecastAhead)))
-    return std::nullopt;
-  return Seconds(static_cast<std::int64_t>(std::max(seconds, 0.0)));
+// Sets the alert and the severity. Returns false if the size needs no attention.
+bool WeighSize(const Context& context, const MemberVerdict& member, Finding& finding) {
+  const auto quota = static_cast<double>(*member.quota.bytes);
+  const auto file = static_cast<double>(member.status->db_bytes);
+  const double used = file / quota;
+  const double free = file - static_cast<double>(member.status->db_in_use_bytes);
+  const std::optional<Seconds> soon = ForecastByLastMinutes(context, member);
+  const std::optional<Seconds> later = soon ? std::nullopt : ForecastByLastHour(context, member);
+  if (soon) finding.found += ". At the growth of the last minutes, it is full in " + Span(*soon);
+  if (used * 100 >= context.limits().quota_critical_percent) {
+    finding.severity = Severity::kError;
+    finding.alert = "EtcdQuotaCritical";
+  } else if (soon) {
+    finding.alert = "EtcdDatabaseFilling";
+  } else if (used * 100 >= context.limits().quota_warning_percent) {
+    finding.alert = "EtcdQuotaHigh";
+  } else if (used <= kQuotaProjectedFrom) {
+    return false;
+  } else if (finding.cause == Cause::kNoCompaction) {
+    finding.alert = "EtcdMemberAtRisk";
+  } else if (later) {
+    finding.severity = Severity::kNote;
+    finding.alert = "EtcdQuotaProjected";
+  } else if (used > kDefragmentationUsed && free > kDefragmentationFree * quota) {
+    finding.severity = Severity::kNote;
+    finding.alert = "EtcdDefragmentationRecommended";
+  } else {
+    return false;
+  }
+  if (later) finding.found += ". At the growth of the last hour, it is full in " + Span(*later);
+  return true;
 }
 
 void CheckQuota(const Context& context, const Subject& subject) {
@@ -109,39 +124,23 @@ void CheckQuota(const Context& context, const Subject& subject) {
     context.Add(subject,
                 {.cause = Cause::kQuotaUnknown,
                  .severity = Severity::kNotChecked,
-                 .text = "has an unknown quota, so no alert can warn before its database is full",
+                 .found = "has an unknown quota, so no alert can warn before its database is full",
                  .advice = "make its metrics page readable, or set `quota_backend_bytes` of "
                            "the cluster to the value of etcd's flag --quota-backend-bytes",
                  .alert = "EtcdCheckDisabled"});
   }
   if (!member.quota.bytes) return;
-  const auto quota = static_cast<double>(*member.quota.bytes);
-  const auto file = static_cast<double>(member.status->db_bytes);
-  const double used = file / quota;
-  if (used <= kQuotaProjectedFrom) return;
+  const double used =
+      static_cast<double>(member.status->db_bytes) / static_cast<double>(*member.quota.bytes);
+  if (used * 100 < std::min(kSizeWorthALookPercent, context.limits().quota_warning_percent)) return;
   Finding finding = ExplainSize(subject);
-  finding.text = "uses " + std::to_string(static_cast<std::int64_t>(used * 100)) +
-                 " % of its quota" + finding.text;
-  const double free = file - static_cast<double>(member.status->db_in_use_bytes);
-  if (used >= kQuotaHigh) {
-    finding.severity = used >= kQuotaCritical ? Severity::kError : Severity::kWarning;
-    finding.alert = used >= kQuotaCritical ? "EtcdQuotaCritical" : "EtcdQuotaHigh";
-  } else if (const auto left = Forecast(context, member)) {
-    finding.severity = Severity::kNote;
-    finding.text += ". At the growth of the last hour, it is full in " + Span(*left);
-    finding.alert = "EtcdQuotaProjected";
-  } else if (used > kDefragmentationUsed && free > kDefragmentationFree * quota) {
-    finding.severity = Severity::kNote;
-    finding.alert = "EtcdDefragmentationRecommended";
-  } else if (finding.cause == Cause::kNoCompaction) {
-    finding.alert = "EtcdMemberAtRisk";
-  } else {
-    return;
-  }
+  finding.found = "uses " + std::to_string(static_cast<std::int64_t>(used * 100)) +
+                  " % of its quota" + finding.found;
+  if (!WeighSize(context, member, finding)) return;
   const auto& describe_largest = context.evidence.describe_largest;
   if (finding.cause != Cause::kFreePages && describe_largest) {
     if (const std::string largest = describe_largest(); !largest.empty()) {
-      finding.text += ". " + largest;
+      finding.found += ". " + largest;
     }
   }
   context.Add(subject, std::move(finding));
@@ -151,15 +150,15 @@ void CheckData(const Context& context, const Subject& subject, std::int64_t newe
   const MemberVerdict& member = subject.member;
   const std::uint64_t lag = member.lag.value_or(0);
   const std::int64_t missing = newest_revision - member.status->revision;
-  if (lag > kLagEntries && member.works()) {
+  if (lag > static_cast<std::uint64_t>(context.limits().lag_entries) && member.works()) {
     context.Add(subject, {.cause = Cause::kLagging,
-                          .text = "is " + std::to_string(lag) + " raft entries behind",
+                          .found = "is " + std::to_string(lag) + " raft entries behind",
                           .alert = "EtcdMemberLagging"});
   } else if (missing > kDivergenceRevisions && lag < kDivergenceEntries) {
     context.Add(subject, {.cause = Cause::kDataDiffers,
                           .severity = Severity::kError,
-                          .text = "is " + std::to_string(missing) +
-                                  " revisions behind, although it has applied the same raft log",
+                          .found = "is " + std::to_string(missing) +
+                                   " revisions behind, although it has applied the same raft log",
                           .alert = "EtcdRevisionDivergence"});
   }
 }
@@ -171,11 +170,12 @@ void CheckSizes(const Context& context, const std::vector<const Subject*>& subje
   const auto [smallest, largest] = std::ranges::minmax(subjects, {}, in_use);
   if (in_use(largest) <= kSizeSkewBytes || in_use(largest) <= kSizeSkewRatio * in_use(smallest))
     return;
-  context.Add(*largest, {.cause = Cause::kSizeSkew,
-                         .text = "uses " + FormatSize(in_use(largest)) + " of its database, but " +
-                                 smallest->member.Label() + " only " + FormatSize(in_use(smallest)),
-                         .alert = "EtcdDatabaseSizeSkew",
-                         .peer = smallest->member.Label()});
+  context.Add(*largest,
+              {.cause = Cause::kSizeSkew,
+               .found = "uses " + FormatSize(in_use(largest)) + " of its database, but " +
+                        smallest->member.Label() + " only " + FormatSize(in_use(smallest)),
+               .alert = "EtcdDatabaseSizeSkew",
+               .peer = smallest->member.Label()});
 }
 
 }  // namespace
@@ -190,7 +190,7 @@ void CheckStorage(const Context& context) {
       context.Add(subject,
                   {.cause = Cause::kDataDiffers,
                    .severity = Severity::kError,
-                   .text = "had other data than the majority in the last consistency check",
+                   .found = "had other data than the majority in the last consistency check",
                    .alert = "EtcdHashMismatch"});
     }
     if (!HasOwnStatus(subject)) continue;

@@ -54,6 +54,12 @@ int Verdict::FailureTolerance() const {
   return tolerance;
 }
 
+bool Verdict::IsToleranceKnown() const {
+  return std::ranges::none_of(members, [](const MemberVerdict& member) {
+    return member.is_hidden && member.is_voter() && member.state == MemberState::kUnknown;
+  });
+}
+
 const MemberVerdict* Verdict::Find(std::uint64_t member_id) const {
   const auto found = std::ranges::find_if(members, [&](const MemberVerdict& member) {
     return member.id == member_id && (!member.status || member.status->cluster_id == cluster_id);

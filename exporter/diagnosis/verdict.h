@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "exporter/base/finding.h"
-#include "exporter/diagnosis/cause.h"
 #include "exporter/etcd/member_metrics.h"
 #include "exporter/etcd/quota.h"
 #include "exporter/etcd/view.h"
@@ -25,19 +24,6 @@ enum class MemberState {
 };
 std::string_view StateName(MemberState state);  // "works", "fails", "unreachable", "unknown"
 
-struct Finding {
-  Cause cause = Cause::kReadFails;
-  // kError is critical. kNotChecked is a check that is switched off for lack of data.
-  Severity severity = Severity::kWarning;
-  std::string text;    // a sentence with the member, the cause and the evidence
-  std::string advice;  // the next thing to look at
-  std::string alert;   // the alert that fires if the finding lasts
-  // The member that the finding names; 0 and empty if it names none.
-  std::uint64_t member_id = 0;
-  std::string member;
-  std::string peer;           // the other end of a link
-  bool is_of_member = false;  // false: it is about the cluster, even if it names a member
-};
 std::string_view LevelName(Severity severity);  // "critical", "warning", "note", "unknown"
 
 // The figures of the newest reading of a member's metrics page; etcd::kAbsent if unknown.
@@ -46,6 +32,7 @@ struct Figures {
   bool is_current = false;                // the last attempt succeeded, and is not too old
   double sync_seconds = etcd::kAbsent;    // the mean between the last readings
   double commit_seconds = etcd::kAbsent;  // the same
+  double started = etcd::kAbsent;         // the Unix time at which the process began
   double watchers = etcd::kAbsent;
   double leases = etcd::kAbsent;
   double compact_revision = etcd::kAbsent;
@@ -60,6 +47,7 @@ struct MemberVerdict {
   std::optional<etcd::ServerCertificate> certificate;
   MemberState state = MemberState::kUnknown;
   bool answers = false;              // it has answered a request, also with a refusal
+  bool is_hidden = false;            // it serves only its own machine; its peers decide its state
   bool is_leader = false;            // in the newest term
   std::optional<std::uint64_t> lag;  // committed raft entries that the member has not applied
   etcd::Quota quota;
@@ -90,11 +78,14 @@ struct Verdict {
   std::optional<bool> has_quorum;
   // The ids of working members that have no connection to each other.
   std::vector<std::pair<std::uint64_t, std::uint64_t>> cut_links;
-  std::vector<Finding> findings;  // the worst first
+  Findings findings;            // the worst first
+  bool needs_readings = false;  // new readings of the pages could confirm a suspicion
 
   // The working voters that can fail before the quorum is lost; negative if too few work. A leader
   // needs links to a quorum, so cut links lower the number.
   int FailureTolerance() const;
+  // False if a voter cannot be asked by design, and no peer reports on it.
+  bool IsToleranceKnown() const;
   // nullptr if the cluster has no such member.
   const MemberVerdict* Find(std::uint64_t member_id) const;
   bool Works(std::uint64_t member_id) const;

@@ -62,7 +62,7 @@ warden_test(config_test
           config/config_test.cc config/cron_property_test.cc config/cron_test.cc
           config/default_rules_test.cc config/deployed_test.cc config/drill_config_test.cc
           config/endpoint_test.cc config/inputs_test.cc config/matcher_list_test.cc config/matcher_test.cc
-          config/member_metrics_test.cc
+          config/limits_test.cc config/member_metrics_test.cc
           config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc config/typed_time_test.cc
           config/warnings_test.cc config/web_test.cc config/yaml_test.cc
   DEPENDS warden_config PkgConfig::CRYPT)
@@ -79,8 +79,9 @@ warden_test(etcd_test
   DEPENDS warden_diagnosis)
 
 warden_test(diagnosis_test
-  SOURCES diagnosis/causes_test.cc diagnosis/history_test.cc diagnosis/states_test.cc
-  DEPENDS warden_diagnosis)
+  SOURCES diagnosis/alert_table_test.cc diagnosis/causes_test.cc diagnosis/history_test.cc
+          diagnosis/incident_log_test.cc diagnosis/states_test.cc
+  DEPENDS warden_diagnosis yaml-cpp::yaml-cpp)
 
 warden_test(bbolt_test
   SOURCES bbolt/bucket_test.cc bbolt/database_test.cc bbolt/findings_test.cc bbolt/freelist_test.cc
@@ -183,8 +184,8 @@ warden_test(machine_test
   DEPENDS warden_machine warden_test_databases)
 
 warden_test(recovery_point_test
-  SOURCES recovery_point/recovery_point_test.cc recovery_point/target_test.cc
-          recovery_point/verify_test.cc
+  SOURCES recovery_point/other_clusters_test.cc recovery_point/recovery_point_test.cc
+          recovery_point/target_test.cc recovery_point/verify_test.cc
   DEPENDS warden_recovery_point warden_test_databases)
 
 warden_test(restore_test
@@ -219,7 +220,8 @@ warden_test(recover_test
   DEPENDS warden_recover)
 
 warden_test(health_test
-  SOURCES health/assess_backups_test.cc health/disk_reader_test.cc health/assess_test.cc health/thresholds_test.cc
+  SOURCES health/assess_backups_test.cc health/data_watch_test.cc health/disk_reader_test.cc health/assess_test.cc
+          health/thresholds_test.cc
   DEPENDS warden_health warden_test_databases)
 
 warden_test(page_test

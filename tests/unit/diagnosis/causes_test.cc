@@ -32,7 +32,7 @@ class Causes : public ::testing::Test, public testing::Incident {
     }
     return text;
   }
-  std::string Text() const { return verdict.findings.empty() ? "" : verdict.findings[0].text; }
+  std::string Text() const { return verdict.findings.empty() ? "" : verdict.findings[0].found; }
   etcd::MemberStatus& StatusOf(std::size_t index) { return *view.endpoints[index].status.value; }
 
   void Cut(std::size_t one, std::size_t other) {
@@ -200,6 +200,8 @@ TEST_F(Causes, WritesStallAlthoughReadsSucceed) {
   pages[1].pending = 3;
   Pass(kFiveMinutes, [&] { pages[1].committed = pages[1].applied += 1; });
   EXPECT_EQ(Summary(), "") << "a busy member always has waiting writes";
+  view.began += Seconds(60);
+  EXPECT_FALSE(DiagnoseNow().Has(Cause::kWritesStall)) << "one reading can show a running write";
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "writes_stall m2");
   EXPECT_FALSE(verdict.Find(kMemberIds[2])->is_healthy());
@@ -335,10 +337,124 @@ TEST_F(Causes, ThePageOfAnotherMemberIsNoEvidence) {
   EXPECT_EQ(Summary(), "quota_unknown m1, metrics_unreadable m1");
 }
 
+TEST_F(Causes, RestartsAreCounted) {
+  const auto restart = [&] {
+    pages[2] = testing::MakeMetrics(3);
+    pages[2].started = ToUnixSeconds(view.started);
+    Pass(Seconds(90));
+  };
+  for (int count = 0; count < 3; ++count) restart();
+  EXPECT_EQ(Summary(), "");
+  restart();
+  EXPECT_EQ(Text(), "m3 has restarted 4 times within 15 min");
+  Pass(kFiveMinutes);
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, ServersWithOneIdAndOtherNamesAreSeparate) {
+  members = testing::MakeList(1);
+  view = testing::MakeView(1, "3.5.21");
+  view.endpoints.push_back(view.endpoints[0]);
+  view.endpoints[1].endpoint.url = "https://10.0.0.12:2379";
+  history = {};
+  EXPECT_FALSE(DiagnoseNow().Has(Cause::kDuplicateMember)) << "a member may have two addresses";
+  view.endpoints[1].member_list->value->at(0).name = "m2";
+  EXPECT_TRUE(DiagnoseNow().Has(Cause::kDuplicateMember));
+}
+
+TEST_F(Causes, AnOldConnectionDoesNotProveThatAMemberWorks) {
+  sends_page[1] = false;
+  Pass(kTwoReadings);
+  Readings& readings = history.readings[view.endpoints[1].endpoint.url];
+  readings.NotePort(true, view.began - kOneReading);
+  readings.NotePort(true, view.began);
+  verdict = DiagnoseNow();
+  EXPECT_TRUE(Summary().starts_with("no_new_connections m2, no_tolerance")) << Summary();
+}
+
+TEST_F(Causes, WatchersFallBehind) {
+  pages[0].slow_watchers = 0;
+  Pass(kFiveMinutes);
+  pages[0].slow_watchers = 7;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "") << "a watcher that begins in the past is behind for a moment";
+  Pass(kFiveMinutes);
+  EXPECT_EQ(Summary(), "watchers_behind m1");
+}
+
+TEST_F(Causes, WatchersThatReconnectAreNoLeak) {
+  pages[1].watchers = 6000;
+  Pass(kFiveMinutes);
+  pages[1] = testing::MakeMetrics(2);
+  pages[1].started = ToUnixSeconds(view.started);
+  pages[1].watchers = 0;
+  Pass(Seconds(60), [&] { pages[1].watchers += 2000; });
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, SlowLinksNameTheirCommonMember) {
+  const auto slow_down = [&] {
+    for (const std::size_t other : {0U, 1U}) {
+      for (etcd::Durations* trips : {&pages.at(other).peers[kMemberIds[3]].round_trips,
+                                     &pages[2].peers[kMemberIds.at(other + 1)].round_trips})
+        *trips = {trips->count + 1, trips->seconds + 0.3, trips->slow + 1};
+    }
+  };
+  Pass(kFiveMinutes, slow_down);
+  EXPECT_EQ(Summary(), "link_slow m3");
+  sync_seconds[2] = 0.3;
+  Pass(kFiveMinutes, slow_down);
+  EXPECT_EQ(Summary(), "processor_starved m3");
+}
+
+TEST_F(Causes, TheReadsOfADistantMemberAreNoFault) {
+  etcd::Durations& trips = pages[2].peers[kMemberIds[1]].round_trips;
+  Pass(kFiveMinutes, [&] {
+    trips = {trips.count + 1, trips.seconds + 0.062, 0};
+    pages[2].slow_requests += 50;
+  });
+  EXPECT_EQ(Summary(), "");
+}
+
+TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
+  for (etcd::MemberMetrics& page : pages) page.quota_bytes = 100e6;
+  const auto grow = [&](std::int64_t bytes) {
+    for (const std::size_t i : {0U, 1U, 2U})
+      StatusOf(i).db_in_use_bytes = StatusOf(i).db_bytes += bytes;
+  };
+  grow(8'000'000);
+  Pass(Seconds(900));
+  EXPECT_EQ(Summary(), "") << "one large write is no trend";
+  Pass(Seconds(360), [&] { grow(500'000); });
+  ASSERT_FALSE(verdict.findings.empty());
+  EXPECT_EQ(verdict.findings[0].alert, "EtcdDatabaseFilling");
+  EXPECT_NE(Text().find("it is full in 31 min"), std::string::npos) << Text();
+}
+
+TEST_F(Causes, AMemberThatServesOnlyLoopbackIsJudgedByItsPeers) {
+  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
+  view.endpoints.resize(1);
+  testing::SetList(view, members);
+  const auto state = [&] { return DiagnoseNow().Find(kMemberIds[3])->state; };
+  EXPECT_EQ(state(), MemberState::kWorks);
+  history = {};
+  EXPECT_EQ(state(), MemberState::kUnknown);
+  EXPECT_FALSE(DiagnoseNow().IsToleranceKnown());
+}
+
+TEST_F(Causes, TheLimitsCanBeChanged) {
+  sync_seconds[2] = 0.15;
+  Pass(kTwoReadings);
+  EXPECT_EQ(Summary(), "disk_slow m3");
+  limits.mean_sync = Milliseconds(200);
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "");
+}
+
 TEST(CauseName, IsInTheManualForEachCause) {
   std::ifstream file(std::string(WARDEN_SOURCE_DIR) + "/docs/diagnosis.md");
   const std::string manual{std::istreambuf_iterator<char>(file), {}};
-  for (int cause = 0; cause < kCauseCount; ++cause) {
+  for (int cause = 1; cause < kCauseCount; ++cause) {
     const std::string row = "\n| `" + std::string(CauseName(static_cast<Cause>(cause))) + "` |";
     EXPECT_NE(manual.find(row), std::string::npos) << row;
   }

@@ -52,6 +52,7 @@ struct Incident {
   std::array<bool, 3> sends_page = {true, true, true};
   // Between two readings, each member finishes ten syncs of this duration; none if it is 0.
   std::array<double, 3> sync_seconds = {0.002, 0.002, 0.002};
+  config::LimitsConfig limits;
   diagnosis::History history;
   diagnosis::Verdict verdict;
 
@@ -69,8 +70,11 @@ struct Incident {
   }
 
   diagnosis::Verdict DiagnoseNow() const {
-    return diagnosis::Diagnose(
-        {.view = view, .cluster_id = kClusterId, .members = &members, .history = &history});
+    return diagnosis::Diagnose({.view = view,
+                                .cluster_id = kClusterId,
+                                .members = &members,
+                                .history = &history,
+                                .limits = limits});
   }
 
  private:
@@ -84,7 +88,7 @@ struct Incident {
     }
     pages.at(i).commits.count += sync_seconds.at(i) > 0 ? 10 : 0;
     syncs.sluggish += sync_seconds.at(i) > 0.064 ? 10 : 0;
-    syncs.slow += sync_seconds.at(i) > etcd::kSlowSyncSeconds ? 10 : 0;
+    syncs.slow += sync_seconds.at(i) > ToSeconds(limits.slow_sync) ? 10 : 0;
     const std::string& url = view.endpoints.at(i).endpoint.url;
     etcd::MetricsReading reading{.finished = view.began,
                                  .time = view.started,

@@ -1,0 +1,103 @@
+#include "exporter/diagnosis/alert_table.h"
+
+#include <algorithm>
+#include <array>
+
+namespace warden::diagnosis {
+namespace {
+
+using enum Topic;
+
+constexpr std::string_view kNoWrites = "All writes fail.";
+constexpr std::string_view kSlow = "Clients are served, but requests can be slow.";
+constexpr std::string_view kErrors = "Some requests of clients fail.";
+constexpr std::string_view kWrongAnswers = "Clients get different answers from different members.";
+constexpr std::string_view kNearlyFull = "When the database is full, all writes fail.";
+constexpr std::string_view kMemberAway = "Clients of this member wait, or must use another member.";
+
+constexpr std::string_view kRunStatus = "run `etcd-warden status`";
+constexpr std::string_view kReadLog = "read the log of this member";
+constexpr std::string_view kReplace =
+    "find the member with the wrong data with `etcd-warden endpoint hashkv --cluster`, and "
+    "replace it";
+
+constexpr AlertKind Outage(std::string_view name, Topic topic, std::string_view effect,
+                           std::string_view first_step, bool names_member = false) {
+  return {name, topic, Stage::kClusterFails, Urgency::kCritical, names_member, effect, first_step};
+}
+
+constexpr AlertKind Failure(std::string_view name, Topic topic, Urgency urgency,
+                            std::string_view effect, std::string_view first_step,
+                            bool names_member = true) {
+  return {name, topic, Stage::kMemberFails, urgency, names_member, effect, first_step};
+}
+
+constexpr AlertKind Risk(std::string_view name, Topic topic, std::string_view effect,
+                         Urgency urgency = Urgency::kWarning, bool names_member = true) {
+  return {name, topic, Stage::kRisk, urgency, names_member, effect, kRunStatus};
+}
+
+// The alerts of etcd-native.rules.yml come last, because not every Prometheus has this file.
+constexpr auto kAlertTable = std::to_array<AlertKind>({
+    Outage("EtcdDataLost", kData, "Clients work with old or empty data.", kRunStatus),
+    Outage("EtcdAlarmCorrupt", kData, kNoWrites, kReplace, true),
+    Outage("EtcdQuorumLost", kMembers, "All writes and consistent reads fail.",
+           "start the members that are down; if that fails, run `etcd-warden recover --dry-run`"),
+    Outage("EtcdClusterUnreachable", kMembers,
+           "Either the cluster is down, or only etcd-warden cannot reach it.",
+           "check whether etcd runs, and run `etcd-warden doctor`"),
+    Outage("EtcdWritesStalled", kMembers, kNoWrites, kRunStatus),
+    Outage("EtcdAlarmNoSpace", kSpace, "All writes fail; reads and deletions work.",
+           "run `etcd-warden defragment --dry-run`, which says how much space can be freed", true),
+
+    Failure("EtcdEndpointWrongCluster", kMembers, Urgency::kCritical,
+            "Clients of this endpoint get the data of another cluster.",
+            "check the address, and whether this server was started without its data", false),
+    Failure("EtcdSplitView", kData, Urgency::kCritical, kWrongAnswers,
+            "compare `etcd-warden member list` at each endpoint", false),
+    Failure("EtcdHashMismatch", kData, Urgency::kCritical, kWrongAnswers, kReplace, false),
+    Failure("EtcdRevisionDivergence", kData, Urgency::kCritical, kWrongAnswers, kReplace),
+    Failure("EtcdMemberNotWorking", kMembers, Urgency::kCritical, kMemberAway, kReadLog),
+    Failure("EtcdMemberUnreachable", kMembers, Urgency::kRises, kMemberAway,
+            "check whether the machine and etcd run, and read the log of this member"),
+    Failure("EtcdMemberUnstarted", kMembers, Urgency::kRises,
+            "The member counts towards the quorum, but serves no client.",
+            "start the member, or remove it with `etcd-warden member remove`"),
+    Failure("EtcdMemberRestarting", kMembers, Urgency::kWarning,
+            "Each restart interrupts the clients of this member.", kReadLog),
+    Failure("EtcdQuotaCritical", kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
+    Failure("EtcdDatabaseFilling", kSpace, Urgency::kWarning, kNearlyFull, kRunStatus),
+
+    Risk("EtcdQuotaHigh", kSpace, kNearlyFull),
+    Risk("EtcdDatabaseSizeSkew", kData, "The members may have different data.", Urgency::kWarning,
+         false),
+    Risk("EtcdMemberAtRisk", kMembers,
+         "If this continues, requests can be slow, and the member can fail.", Urgency::kRises),
+    Risk("EtcdNoFaultTolerance", kMembers, "Clients are served.", Urgency::kCritical, false),
+    Risk("EtcdFrequentLeaderChanges", kMembers, "Each election stops writes for about a second.",
+         Urgency::kWarning, false),
+    Risk("EtcdMemberLagging", kMembers, "Reads at this member wait, or return old data."),
+    Risk("EtcdWalFsyncSlow", kMembers, kSlow),
+    Risk("EtcdBackendCommitSlow", kMembers, kSlow),
+    Risk("EtcdPeerSendFailing", kMembers, kSlow),
+    Risk("EtcdPeerRoundTripSlow", kMembers, kSlow),
+    Risk("EtcdGrpcErrorsHigh", kMembers, kErrors, Urgency::kCritical),
+    Risk("EtcdProposalsFailing", kMembers, kErrors),
+    Risk("EtcdProposalsPending", kMembers, kSlow),
+    Risk("EtcdGrpcErrors", kMembers, kErrors),
+    Risk("EtcdSlowApplies", kMembers, kSlow),
+    Risk("EtcdGrpcSlow", kMembers, kSlow),
+});
+
+}  // namespace
+
+std::span<const AlertKind> AlertTable() {
+  return kAlertTable;
+}
+
+const AlertKind* FindAlertKind(std::string_view name) {
+  const auto* found = std::ranges::find(kAlertTable, name, &AlertKind::name);
+  return found == kAlertTable.end() ? nullptr : found;
+}
+
+}  // namespace warden::diagnosis

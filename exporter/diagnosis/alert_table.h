@@ -1,0 +1,37 @@
+// The alerts that report incidents, in the order of their precedence. The rules in alerts/ have the
+// same names and severities; tests/unit/diagnosis/alert_table_test.cc compares them.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace warden::diagnosis {
+
+// Faults of different topics are different incidents.
+enum class Topic : std::uint8_t { kMembers, kSpace, kData };
+
+// How far an incident has come. A higher stage is worth another notification.
+enum class Stage : std::uint8_t { kRisk = 1, kMemberFails, kClusterFails };
+
+enum class Urgency : std::uint8_t {
+  kWarning,
+  kRises,  // a warning that is critical if a consequence is critical
+  kCritical,
+};
+
+struct AlertKind {
+  std::string_view name;
+  Topic topic;
+  Stage stage;
+  Urgency urgency;
+  bool names_member;
+  std::string_view effect;      // what it means for clients
+  std::string_view first_step;  // for a finding without advice
+};
+
+std::span<const AlertKind> AlertTable();
+// Returns nullptr for an alert that reports no incident.
+const AlertKind* FindAlertKind(std::string_view name);
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,166 @@
+// Chooses the alert that reports an incident, and words its message.
+//
+// Only the finding with the highest precedence makes its alert due. The alert then stays due while
+// the incident is at least as bad, so that a fault which changes its look does not restart the
+// wait of the rule.
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/diagnosis/alert_table.h"
+#include "exporter/diagnosis/incident_log.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// An alert keeps firing for so long after its stage, so that a short pause sends no message.
+constexpr Seconds kHold{45};
+constexpr Seconds kHoldAfterReturn{300};
+// Each wording is a new series in Prometheus, so the figures in it are renewed less and less often.
+constexpr Seconds kWordingAgeMin{20};
+constexpr std::size_t kEvidenceMax = 4;
+
+const AlertKind& KindOf(const Finding& finding) {
+  return *FindAlertKind(finding.alert);
+}
+
+bool IsCritical(const Finding& finding) {
+  const Urgency urgency = KindOf(finding).urgency;
+  return urgency == Urgency::kCritical ||
+         (urgency == Urgency::kRises && finding.severity == Severity::kError);
+}
+
+std::string AddressOf(const MemberVerdict* member) {
+  if (member == nullptr) return "";
+  if (!member->listed) return member->endpoint;
+  // All replicas of etcd-warden must name the same address.
+  const bool has_own_url = !member->listed->client_urls.empty() && !member->is_hidden;
+  const auto& urls = has_own_url ? member->listed->client_urls : member->listed->peer_urls;
+  return urls.empty() ? member->endpoint : urls.front();
+}
+
+// A name must not change, so only texts that do not begin with a name get a capital letter.
+std::string ToSentence(std::string text, bool begins_with_name) {
+  if (text.empty()) return text;
+  if (!begins_with_name)
+    text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
+  return text + ".";
+}
+
+std::string DescribeWithAddress(const Finding& finding, const Verdict& verdict) {
+  const std::string address = AddressOf(verdict.Find(finding.member_id));
+  if (address.empty() || address == finding.member) return finding.found;
+  if (!finding.found.starts_with(finding.member + " "))
+    return finding.found + " (" + finding.member + " is at " + address + ")";
+  return finding.member + " (" + address + ")" + finding.found.substr(finding.member.size());
+}
+
+std::string DescribeTolerance(const Verdict& verdict) {
+  if (verdict.has_quorum != true || verdict.voters < 2 || !verdict.IsToleranceKnown()) return "";
+  const int tolerance = verdict.FailureTolerance();
+  if (tolerance < 0) return "";
+  if (tolerance == 0) return " The cluster has a quorum, but loses it if one more voter fails.";
+  return " The cluster has a quorum, and " + std::to_string(tolerance) + " more may fail.";
+}
+
+Message WordMessage(const Finding& top, const std::vector<const Finding*>& findings,
+                    const Verdict& verdict) {
+  const AlertKind& kind = KindOf(top);
+  std::vector<std::string> others;
+  for (const Finding* each : findings) {
+    if (each == &top || each->cause == Cause::kNoTolerance || others.size() == kEvidenceMax)
+      continue;
+    others.push_back(ToSentence(DescribeWithAddress(*each, verdict), each->is_of_member));
+  }
+  const bool concerns_members = kind.topic == Topic::kMembers && kind.stage != Stage::kClusterFails;
+  return {.summary = DescribeWithAddress(top, verdict),
+          .evidence = Join(others, " "),
+          .effect = std::string(kind.effect) + (concerns_members ? DescribeTolerance(verdict) : ""),
+          .first_step = top.advice.empty() ? std::string(kind.first_step) : top.advice};
+}
+
+Announcement MakeAnnouncement(const Finding& top, bool is_critical, const Verdict& verdict) {
+  Announcement made{.alert = top.alert, .is_critical = is_critical};
+  if (!KindOf(top).names_member) return made;
+  made.member_id = top.member_id;
+  made.member = top.member;
+  made.address = AddressOf(verdict.Find(top.member_id));
+  if (top.alert == "EtcdMemberAtRisk") {
+    made.cause = CauseName(top.cause);
+    made.peer = top.peer;
+  }
+  return made;
+}
+
+bool IsSameAlert(const Announcement& one, const Announcement& other) {
+  return one.alert == other.alert && one.is_critical == other.is_critical &&
+         one.member_id == other.member_id && one.cause == other.cause && one.peer == other.peer;
+}
+
+// A warning never stands for a critical finding.
+const Finding& ChooseTop(const std::vector<const Finding*>& findings, bool is_critical) {
+  return **std::ranges::find_if(findings, [&](const Finding* each) {
+    return !is_critical || KindOf(*each).urgency != Urgency::kWarning;
+  });
+}
+
+void UpdateAnnouncement(Announcement& announcement, const Announcement& current, Stage stage,
+                        WallTime now) {
+  const AlertKind* kind = FindAlertKind(announcement.alert);
+  if (kind != nullptr && stage >= kind->stage) announcement.held = now;
+  // The rule of EtcdMemberNotWorking waits only half a minute, less than a restart may take.
+  const bool stays_due = announcement.is_due && announcement.held == now &&
+                         current.Rank() >= announcement.Rank() &&
+                         announcement.alert != "EtcdMemberNotWorking";
+  announcement.is_due = stays_due || IsSameAlert(announcement, current);
+}
+
+}  // namespace
+
+void Announce(Incident& incident, const std::vector<const Finding*>& findings,
+              const Verdict& verdict, WallTime now) {
+  std::vector<Announcement>& all = incident.announcements;
+  const Seconds hold = incident.has_returned ? kHoldAfterReturn : kHold;
+  const auto is_over = [&](const Announcement& each) {
+    return std::chrono::abs(now - each.held) > hold;
+  };
+  if (findings.empty()) {
+    for (Announcement& each : all) each.is_due = false;
+    std::erase_if(all, is_over);
+    return;
+  }
+  const bool is_critical =
+      std::ranges::any_of(findings, [](const Finding* each) { return IsCritical(*each); });
+  const Finding& top = ChooseTop(findings, is_critical);
+  const Announcement current = MakeAnnouncement(top, is_critical, verdict);
+  // Both alerts would fire together if the last member follows the others within seconds.
+  const bool is_covered = std::ranges::any_of(all, [&](const Announcement& each) {
+    return IsSameAlert(each, current) ||
+           (each.is_due && each.alert == "EtcdQuorumLost" && top.alert == "EtcdClusterUnreachable");
+  });
+  if (!is_covered) all.push_back(current);
+  for (Announcement& each : all) {
+    UpdateAnnouncement(each, current, KindOf(*findings.front()).stage, now);
+    const AlertKind* kind = FindAlertKind(each.alert);
+    if (kind == nullptr || kind->stage != KindOf(top).stage) continue;
+    const Nanoseconds age_max = std::max<Nanoseconds>(kWordingAgeMin, (now - incident.began) / 3);
+    if (each.subject == top.cause && std::chrono::abs(now - each.worded) < age_max) continue;
+    each.message = WordMessage(top, findings, verdict);
+    each.subject = top.cause;
+    each.worded = now;
+  }
+  std::erase_if(all, is_over);
+  const bool is_worse = current.Rank() > incident.rank;
+  const bool is_better_known = current.Rank() == incident.rank &&
+                               top.cause != incident.worst.cause && !IsSymptom(top) &&
+                               now - incident.began < std::chrono::minutes(10) &&
+                               FindAlertKind(top.alert) <= FindAlertKind(incident.worst.alert);
+  if (!is_worse && !is_better_known) return;
+  incident.rank = current.Rank();
+  incident.worst = top;
+  incident.worst.found = DescribeWithAddress(top, verdict);
+  incident.worst.severity = is_critical ? Severity::kError : Severity::kWarning;
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,70 @@
+// When a database will be full, if it grows as before.
+#include <algorithm>
+#include <cmath>
+
+#include "exporter/diagnosis/context.h"
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr Seconds kForecastMin{600};
+constexpr std::chrono::hours kForecastAhead{48};
+// A steep growth must show in two steps of this length, so that one large write is no trend.
+constexpr Seconds kSteepStep{150};
+constexpr double kSteepFrom = 0.2;  // a share of the quota
+
+const std::deque<Sample>* FindSamples(const Context& context, const MemberVerdict& member) {
+  if (context.evidence.history == nullptr) return nullptr;
+  const auto& all = context.evidence.history->timeline.samples;
+  const auto samples = all.find(member.id);
+  return samples == all.end() || samples->second.empty() ? nullptr : &samples->second;
+}
+
+const Sample* FindSampleBefore(const std::deque<Sample>& samples, WallTime time) {
+  const auto found = std::find_if(samples.rbegin(), samples.rend(), [&](const Sample& each) {
+    return each.time <= time && !std::isnan(each.db_bytes);
+  });
+  return found == samples.rend() ? nullptr : &*found;
+}
+
+std::optional<Seconds> Extrapolate(const Sample& from, double in_use, double quota, WallTime now,
+                                   Seconds ahead) {
+  const double grown = in_use - from.in_use_bytes;
+  const double seconds = ToSeconds(now - from.time) * (quota - in_use) / grown;
+  if (!(grown > 0 && seconds < ToSeconds(ahead))) return std::nullopt;
+  return Seconds(static_cast<std::int64_t>(std::max(seconds, 0.0)));
+}
+
+}  // namespace
+
+std::optional<Seconds> ForecastByLastHour(const Context& context, const MemberVerdict& member) {
+  const std::deque<Sample>* samples = FindSamples(context, member);
+  const WallTime now = context.evidence.view.started;
+  if (samples == nullptr || !member.status || !member.quota.bytes ||
+      now - samples->front().time < kForecastMin)
+    return std::nullopt;
+  return Extrapolate(samples->front(), static_cast<double>(member.status->db_in_use_bytes),
+                     static_cast<double>(*member.quota.bytes), now, kForecastAhead);
+}
+
+// The used space of Kubernetes rises between two compactions, but its file does not.
+std::optional<Seconds> ForecastByLastMinutes(const Context& context, const MemberVerdict& member) {
+  const std::deque<Sample>* samples = FindSamples(context, member);
+  if (samples == nullptr || !member.status || !member.quota.bytes) return std::nullopt;
+  const WallTime now = context.evidence.view.started;
+  const Sample* middle = FindSampleBefore(*samples, now - kSteepStep);
+  const Sample* first =
+      middle == nullptr ? nullptr : FindSampleBefore(*samples, middle->time - kSteepStep);
+  if (first == nullptr) return std::nullopt;
+  const auto file = static_cast<float>(member.status->db_bytes);
+  const auto in_use = static_cast<double>(member.status->db_in_use_bytes);
+  const auto quota = static_cast<double>(*member.quota.bytes);
+  const double earlier = middle->in_use_bytes - first->in_use_bytes;
+  const double later = in_use - middle->in_use_bytes;
+  const bool is_steady =
+      std::min(earlier, later) > std::max(earlier, later) / 10 && file > middle->db_bytes;
+  if (!is_steady || in_use < kSteepFrom * quota) return std::nullopt;
+  return Extrapolate(*first, in_use, quota, now, std::chrono::hours(1));
+}
+
+}  // namespace warden::diagnosis

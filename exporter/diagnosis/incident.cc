@@ -1,0 +1,63 @@
+#include "exporter/diagnosis/incident.h"
+
+#include "exporter/diagnosis/alert_table.h"
+
+namespace warden::diagnosis {
+namespace {
+
+void ListFindingFields(RecordFields& fields, Finding& finding) {
+  fields("cause", Named{finding.cause, CauseName, kLastCause}, Presence::kAdded);
+  fields("severity", Named{finding.severity, SeverityName, Severity::kError});
+  fields("text", finding.found);
+  fields("advice", finding.advice, Presence::kOptional);
+  fields("alert", finding.alert);
+  fields("member", finding.member, Presence::kOptional);
+  fields("member_id", HexId{finding.member_id});
+  fields("peer", finding.peer, Presence::kOptional);
+}
+
+}  // namespace
+
+void Event::ListFields(RecordFields& fields) {
+  ListFindingFields(fields, finding);
+  fields("began", began);
+  fields("ended", ended);
+}
+
+void Message::ListFields(RecordFields& fields) {
+  fields("summary", summary);
+  fields("evidence", evidence);
+  fields("effect", effect);
+  fields("first_step", first_step);
+}
+
+int Announcement::Rank() const {
+  const AlertKind* kind = FindAlertKind(alert);
+  const int stage = kind == nullptr ? 0 : static_cast<int>(kind->stage);
+  return stage + (is_critical ? static_cast<int>(Stage::kClusterFails) : 0);
+}
+
+void Announcement::ListFields(RecordFields& fields) {
+  fields("alert", alert);
+  fields("critical", is_critical);
+  fields("member_id", HexId{member_id});
+  fields("member", member);
+  fields("address", address);
+  fields("cause", cause);
+  fields("peer", peer);
+  fields("message", message);
+}
+
+void Incident::ListFields(RecordFields& fields) {
+  fields("id", id);
+  fields("began", began);
+  fields("seen", seen);
+  fields("ended", ended);
+  fields("returned", has_returned);
+  fields.Object("worst", [&](RecordFields& inner) { ListFindingFields(inner, worst); });
+  fields("rank", rank);
+  fields("events", events);
+  fields("alerts", announcements);
+}
+
+}  // namespace warden::diagnosis

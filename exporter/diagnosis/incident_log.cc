@@ -1,0 +1,183 @@
+#include "exporter/diagnosis/incident_log.h"
+
+#include <algorithm>
+#include <array>
+#include <tuple>
+#include <utility>
+
+#include "exporter/diagnosis/alert_table.h"
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr std::size_t kIncidentsKept = 20;
+constexpr std::size_t kEventsOfAnIncident = 30;
+// Faults of members that begin so closely together count as one incident.
+constexpr std::chrono::minutes kTogether{5};
+// A fault that returns within this time continues its incident.
+constexpr std::chrono::minutes kReturnsWithin{10};
+
+// They neither explain other findings nor follow from them.
+bool StandsAlone(const Finding& finding) {
+  constexpr std::array kAlone = {Cause::kWatchersGrow, Cause::kLeasesGrow, Cause::kClockOff,
+                                 Cause::kVersionUnsafe, Cause::kDataLost};
+  return std::ranges::count(kAlone, finding.cause) > 0;
+}
+
+Topic TopicOf(const Finding& finding) {
+  const AlertKind* kind = FindAlertKind(finding.alert);
+  if (finding.cause == Cause::kNoCompaction) return Topic::kSpace;
+  return kind == nullptr ? Topic::kMembers : kind->topic;
+}
+
+int StageOf(const Finding& finding) {
+  const AlertKind* kind = FindAlertKind(finding.alert);
+  return kind == nullptr ? 0 : static_cast<int>(kind->stage);
+}
+
+bool IsOutage(const Finding& finding) {
+  return StageOf(finding) == static_cast<int>(Stage::kClusterFails);
+}
+
+bool IsSameEvent(const Finding& one, const Finding& other) {
+  return one.cause == other.cause && one.member == other.member;
+}
+
+bool IsRecent(const Event& event, WallTime now) {
+  return !event.ended || std::chrono::abs(now - *event.ended) < kReturnsWithin;
+}
+
+bool BelongsTo(const Finding& finding, const Event& event, WallTime now) {
+  const Finding& known = event.finding;
+  if (!IsRecent(event, now)) return false;
+  if (StandsAlone(finding) || StandsAlone(known)) return finding.cause == known.cause;
+  if (TopicOf(finding) != TopicOf(known)) {
+    // An alarm makes requests fail, and CORRUPT also the reads that check the members.
+    return TopicOf(finding) == Topic::kMembers && !event.ended &&
+           (known.cause == Cause::kAlarmCorrupt ||
+            (known.cause == Cause::kAlarmNoSpace && finding.cause == Cause::kFailingRequests));
+  }
+  if (TopicOf(finding) != Topic::kMembers || IsSymptom(finding) || IsOutage(finding)) return true;
+  if (IsOutage(known) && !event.ended) return true;
+  const bool has_same_member = !finding.member.empty() && finding.member == known.member;
+  return (has_same_member && !IsSymptom(known)) || std::chrono::abs(now - event.began) < kTogether;
+}
+
+// How well the incident explains the finding; a larger value is better.
+std::optional<std::tuple<bool, int, WallTime>> RateIncident(const Incident& incident,
+                                                            const Finding& finding, WallTime now) {
+  bool belongs = false;
+  bool has_it = false;
+  int stage = 0;
+  for (const Event& event : incident.events) {
+    belongs = belongs || BelongsTo(finding, event, now);
+    has_it = has_it || (IsRecent(event, now) && IsSameEvent(finding, event.finding));
+    if (!event.ended) stage = std::max(stage, StageOf(event.finding));
+  }
+  if (!belongs && !has_it) return std::nullopt;
+  // The newest failure is the one that uses up the tolerance.
+  return std::tuple(has_it && finding.cause != Cause::kNoTolerance, stage, incident.began);
+}
+
+// Returns whether the event is new.
+bool AddEvent(Incident& incident, const Finding& finding, WallTime now) {
+  std::vector<Event>& events = incident.events;
+  const auto known = std::ranges::find_if(
+      events, [&](const Event& event) { return IsSameEvent(event.finding, finding); });
+  if (known != events.end()) {
+    if (finding.severity >= known->finding.severity) known->finding = finding;
+    return std::exchange(known->ended, std::nullopt).has_value();
+  }
+  if (events.size() >= kEventsOfAnIncident) events.erase(events.end() - 1);
+  events.push_back({.finding = finding, .began = finding.since.value_or(now)});
+  return true;
+}
+
+std::vector<const Finding*> ListByPrecedence(const Verdict& verdict) {
+  std::vector<const Finding*> findings;
+  for (const Finding& finding : verdict.findings) {
+    const bool is_reported = FindAlertKind(finding.alert) != nullptr;
+    if (is_reported && finding.severity >= Severity::kWarning) findings.push_back(&finding);
+  }
+  std::ranges::stable_sort(findings, {}, [](const Finding* finding) {
+    return std::pair(FindAlertKind(finding->alert), IsSymptom(*finding));
+  });
+  return findings;
+}
+
+}  // namespace
+
+bool IsSymptom(const Finding& finding) {
+  constexpr std::array kSymptoms = {
+      Cause::kNoTolerance,     Cause::kElections,      Cause::kLinkSlow, Cause::kSlowRequests,
+      Cause::kFailingRequests, Cause::kWatchersBehind, Cause::kLagging};
+  return std::ranges::count(kSymptoms, finding.cause) > 0;
+}
+
+std::size_t IncidentLog::Place(const Finding& finding, WallTime now) {
+  std::size_t best = incidents_.size();
+  std::optional<std::tuple<bool, int, WallTime>> best_rate;
+  for (std::size_t i = 0; i < incidents_.size(); ++i) {
+    const auto rate = RateIncident(incidents_[i], finding, now);
+    if (!rate || rate < best_rate) continue;
+    best = i;
+    best_rate = rate;
+  }
+  if (!best_rate) {
+    const auto millis = std::chrono::floor<Milliseconds>(now.time_since_epoch()).count();
+    incidents_.push_back({.id = std::to_string(millis) + "-" + std::to_string(best),
+                          .began = finding.since.value_or(now)});
+  }
+  Incident& incident = incidents_[best];
+  if (std::exchange(incident.ended, std::nullopt)) incident.has_returned = true;
+  incident.seen = now;
+  if (AddEvent(incident, finding, now)) ++changes_;
+  return best;
+}
+
+void IncidentLog::Close(Incident& incident, const std::vector<const Finding*>& findings,
+                        WallTime now) {
+  for (Event& event : incident.events) {
+    const auto is_same = [&](const Finding* each) { return IsSameEvent(*each, event.finding); };
+    if (event.ended || std::ranges::any_of(findings, is_same)) continue;
+    event.ended = now;
+    ++changes_;
+  }
+  if (findings.empty() && !incident.ended) incident.ended = now;
+}
+
+void IncidentLog::Add(const Verdict& verdict, WallTime now) {
+  std::vector<std::vector<const Finding*>> current(incidents_.size());
+  for (const Finding* finding : ListByPrecedence(verdict)) {
+    const std::size_t index = Place(*finding, now);
+    current.resize(incidents_.size());
+    current[index].push_back(finding);
+  }
+  for (std::size_t i = 0; i < incidents_.size(); ++i) {
+    Incident& incident = incidents_[i];
+    const std::size_t alerts = incident.announcements.size();
+    Close(incident, current[i], now);
+    Announce(incident, current[i], verdict, now);
+    if (alerts != incident.announcements.size()) ++changes_;
+  }
+  // Short incidents, such as restarts, must not push out the long ones.
+  while (incidents_.size() > kIncidentsKept) {
+    const auto least = std::ranges::min_element(incidents_, {}, [&](const Incident& each) {
+      const bool is_over = each.ended && now - *each.ended >= kReturnsWithin;
+      return std::tuple(!is_over, each.seen - each.began >= std::chrono::minutes(1), each.began);
+    });
+    if (!least->ended) break;
+    incidents_.erase(least);
+  }
+}
+
+void IncidentLog::Restore(std::vector<Incident> earlier, WallTime now) {
+  if (!incidents_.empty()) return;
+  for (Incident& incident : earlier) {
+    for (Announcement& announcement : incident.announcements) announcement.held = now;
+    if (incident.ended) incident.announcements.clear();
+  }
+  incidents_ = std::move(earlier);
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,90 @@
+// The processes behind the endpoints: restarts, and several servers with one member id.
+#include <algorithm>
+#include <cmath>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+#include "exporter/etcd/membership.h"
+
+namespace warden::diagnosis {
+namespace {
+
+void CheckRestarts(const Context& context, const Subject& subject) {
+  if (subject.readings == nullptr || subject.is_stranger) return;
+  const SteadyTime now = context.evidence.view.began;
+  const std::deque<SteadyTime>& restarts = subject.readings->restarts();
+  const auto count =
+      std::ranges::count_if(restarts, [&](SteadyTime at) { return now - at < kElectionWindow; });
+  if (count < context.limits().restarts || now - restarts.back() > kWindow) return;
+  context.Add(subject, {.cause = Cause::kRestarts,
+                        .found = "has restarted " + std::to_string(count) + " times within " +
+                                 Span(kElectionWindow),
+                        .advice = "read the end of the log of the previous process, and look at "
+                                  "the liveness probe and the memory limit of etcd",
+                        .alert = "EtcdMemberRestarting"});
+}
+
+std::string NameInOwnList(const etcd::EndpointView& endpoint) {
+  if (!endpoint.member_list || !endpoint.member_list->value || !endpoint.status.value) return "";
+  return etcd::MemberName(*endpoint.member_list->value, endpoint.status.value->member_id);
+}
+
+const etcd::MetricsReading* FindOwnPage(const Context& context,
+                                        const etcd::EndpointView& endpoint) {
+  const Readings* readings = context.ReadingsOf(endpoint);
+  if (readings == nullptr || !readings->attempt().metrics.ok() || !endpoint.status.value)
+    return nullptr;
+  const etcd::MetricsReading& reading = readings->attempt();
+  return reading.metrics->member_id == endpoint.status.value->member_id ? &reading : nullptr;
+}
+
+// Whether two processes with different start times have run at the same time.
+bool AreTwoProcesses(const etcd::MetricsReading* one, const etcd::MetricsReading* other) {
+  if (one == nullptr || other == nullptr) return false;
+  // Linux adds the time of the boot in whole seconds, and this time can move by one.
+  const double apart = std::abs(one->metrics->started - other->metrics->started);
+  const bool differ = apart > 1.5 || std::abs(apart - std::round(apart)) > 0.005;
+  const auto time_there = [](const etcd::MetricsReading* reading) {
+    return ToUnixSeconds(reading->time + reading->clock_offset.value_or(Seconds(0)));
+  };
+  return differ && std::min(time_there(one), time_there(other)) >
+                       std::max(one->metrics->started, other->metrics->started) + 2;
+}
+
+// Separate servers that began with the same settings have the same ids.
+void CheckDuplicates(const Context& context, const Subject& subject) {
+  if (subject.answer == nullptr || !subject.member.status || !subject.member.listed) return;
+  const etcd::EndpointView& own = *subject.answer;
+  std::vector<std::string> urls = {own.endpoint.url};
+  for (const etcd::EndpointView& other : context.evidence.view.endpoints) {
+    if (&other == &own || etcd::IdentityOf(other) != etcd::IdentityOf(own)) continue;
+    const std::string own_name = NameInOwnList(own);
+    const std::string other_name = NameInOwnList(other);
+    const bool has_other_name = !own_name.empty() && !other_name.empty() && own_name != other_name;
+    if (has_other_name || AreTwoProcesses(FindOwnPage(context, own), FindOwnPage(context, other)))
+      urls.push_back(other.endpoint.url);
+  }
+  if (urls.size() == 1) return;
+  context.Add(subject,
+              {.cause = Cause::kDuplicateMember,
+               .severity = Severity::kError,
+               .found = "shares its member id with other servers: " + Join(urls, " and ") +
+                        " are separate etcds, each with its own data",
+               .advice = "they were started alone or cloned, and etcd ignores the settings of a "
+                         "cluster once it has data. Choose the server whose data counts, stop "
+                         "the others, and add them again with empty data directories",
+               .alert = "EtcdSplitView"});
+}
+
+}  // namespace
+
+void CheckServers(const Context& context) {
+  for (const Subject& subject : context.subjects) {
+    CheckRestarts(context, subject);
+    CheckDuplicates(context, subject);
+  }
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,123 @@
+// Links that are slow or lose messages, and the member that they have in common.
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/thresholds.h"
+
+namespace warden::diagnosis {
+namespace {
+
+struct SlowLink {
+  const Subject* from;
+  const Subject* to;
+  Finding finding;
+
+  bool Has(const Subject& subject) const { return from == &subject || to == &subject; }
+};
+
+// Looks at five minutes, as the alerts on etcd's own metrics do.
+std::optional<Finding> JudgeLink(const Subject& subject, const Subject& other) {
+  const auto window = subject.metrics() == nullptr ? std::nullopt : subject.readings->Window();
+  const std::uint64_t id = other.member.id;
+  if (!window || !window->before.peers.contains(id) || !window->now.peers.contains(id))
+    return std::nullopt;
+  const etcd::Durations trips =
+      window->now.Peer(id).round_trips - window->before.Peer(id).round_trips;
+  const double lost = window->now.Peer(id).send_failures - window->before.Peer(id).send_failures;
+  const std::string name = other.member.Label();
+  Finding finding{.cause = Cause::kLinkSlow,
+                  .advice = "check the network between the two members",
+                  .peer = name};
+  // A restart of the other member explains lost messages.
+  if (lost / ToSeconds(window->span) > kSendFailuresPerSecond &&
+      WasRunning(other, subject.readings->attempt().time - window->span)) {
+    finding.found =
+        "has lost " + FormatCount(lost) + " messages to " + name + " in " + Span(window->span);
+    finding.alert = "EtcdPeerSendFailing";
+  } else if (trips.slow > kSlowShare * trips.count) {
+    finding.found = "has slow round trips to " + name + ": " + FormatLatency(trips.Mean()) +
+                    " on average in " + Span(window->span);
+    finding.alert = "EtcdPeerRoundTripSlow";
+  } else {
+    return std::nullopt;
+  }
+  return finding;
+}
+
+// Has one entry for each pair of members.
+std::vector<SlowLink> ListSlowLinks(const Context& context) {
+  std::vector<SlowLink> links;
+  for (const Subject& from : context.subjects) {
+    for (const Subject& to : context.subjects) {
+      const auto is_pair = [&](const SlowLink& link) { return link.Has(from) && link.Has(to); };
+      const auto is_cut = [&](const auto& cut) {
+        return std::set{cut.first, cut.second} == std::set{from.member.id, to.member.id};
+      };
+      if (&from == &to || !from.member.listed || !from.member.works() || !to.member.listed ||
+          !to.member.works() || std::ranges::any_of(links, is_pair) ||
+          std::ranges::any_of(context.verdict.cut_links, is_cut))
+        continue;
+      if (auto finding = JudgeLink(from, to)) links.push_back({&from, &to, *std::move(finding)});
+    }
+  }
+  return links;
+}
+
+// Whether the probes of `from` have found `to` slow, in as many readings as there are.
+bool HasSlowProbes(const Subject& from, const Subject& to) {
+  const auto known = from.metrics() == nullptr ? std::nullopt : from.readings->Longest();
+  const std::uint64_t id = to.member.id;
+  return known && (known->now.Peer(id).round_trips - known->before.Peer(id).round_trips).slow >= 1;
+}
+
+}  // namespace
+
+bool IsSlowForAllPeers(const Context& context, const Subject& subject) {
+  int peers = 0;
+  for (const Subject& other : context.subjects) {
+    if (&other == &subject || other.metrics() == nullptr || !other.member.works()) continue;
+    if (!HasSlowProbes(other, subject)) return false;
+    ++peers;
+    // A network that is slow for all members says nothing about this one.
+    for (const Subject& third : context.subjects) {
+      if (&third != &subject && third.member.works() && HasSlowProbes(other, third)) return false;
+    }
+  }
+  return peers >= 2;
+}
+
+void CheckSlowLinks(const Context& context) {
+  std::vector<SlowLink> links = ListSlowLinks(context);
+  const auto culprit = std::ranges::find_if(context.subjects, [&](const Subject& subject) {
+    return links.size() > 1 &&
+           std::ranges::all_of(links, [&](const SlowLink& link) { return link.Has(subject); });
+  });
+  if (culprit == context.subjects.end()) {
+    for (SlowLink& link : links) context.Add(*link.from, std::move(link.finding));
+    return;
+  }
+  const auto is_starved = [&](const Finding& each) {
+    return each.cause == Cause::kProcessorStarved && each.member_id == culprit->member.id;
+  };
+  if (std::ranges::any_of(context.verdict.findings, is_starved)) return;
+  std::vector<std::string> names;
+  names.reserve(links.size());
+  for (const SlowLink& link : links)
+    names.push_back((link.from == &*culprit ? link.to : link.from)->member.Label());
+  std::sort(names.begin(), names.end(), ComesBefore);
+  const SlowLink& example = links.front();
+  context.Add(*culprit,
+              {.cause = Cause::kLinkSlow,
+               .found = "is an end of each slow link, to " + Join(names, " and ") + ": " +
+                        example.from->member.Label() + " " + example.finding.found,
+               .advice = "check the network of this member, and whether it gets processor time. "
+                         "If it is far away by design, raise `limits.slow_round_trip`",
+               .alert = example.finding.alert,
+               .peer = Join(names, ",")});
+}
+
+}  // namespace warden::diagnosis

@@ -1,0 +1,145 @@
+// Which findings are one incident, and which alert may report it.
+#include "exporter/diagnosis/incident_log.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/unit/support/incident.h"
+
+namespace warden::diagnosis {
+namespace {
+
+constexpr Seconds kReading{15};
+constexpr Seconds kMinute{60};
+
+class IncidentLogTest : public ::testing::Test, public testing::Incident {
+ protected:
+  IncidentLogTest() { Pass(kMinute); }
+
+  const std::vector<diagnosis::Incident>& All() const { return history.incidents.incidents(); }
+  std::string DueAlerts() const {
+    std::string names;
+    for (const diagnosis::Incident& incident : All()) {
+      for (const Announcement& each : incident.announcements) {
+        if (!each.is_due) continue;
+        names += (names.empty() ? "" : ", ") + each.alert + (each.is_critical ? "!" : "");
+      }
+    }
+    return names;
+  }
+  void Stop(std::size_t index) {
+    testing::FailStatus(view.endpoints.at(index), etcd::Reason::kConnect);
+    sends_page.at(index) = false;
+  }
+  void StartAll() {
+    view.endpoints = testing::MakeView(3, "3.5.21").endpoints;
+    sends_page = {true, true, true};
+  }
+};
+
+TEST_F(IncidentLogTest, AHealthyClusterHasNoIncident) {
+  Pass(60 * kMinute);
+  EXPECT_TRUE(All().empty());
+}
+
+TEST_F(IncidentLogTest, AMemberThatIsDownHasOneCompleteMessage) {
+  Stop(2);
+  Pass(kMinute);
+  EXPECT_EQ(DueAlerts(), "EtcdMemberUnreachable!");
+  ASSERT_EQ(All().size(), 1U);
+  ASSERT_EQ(All()[0].announcements.size(), 1U);
+  const Message& message = All()[0].announcements[0].message;
+  EXPECT_TRUE(message.summary.starts_with("m3 (https://10.0.0.13:2379) is unreachable"))
+      << message.summary;
+  EXPECT_TRUE(message.effect.ends_with("loses it if one more voter fails.")) << message.effect;
+  EXPECT_FALSE(message.first_step.empty());
+  EXPECT_EQ(All()[0].worst.severity, Severity::kError) << "the page shows the alert's severity";
+}
+
+TEST_F(IncidentLogTest, TheConsequencesOfASlowDiskAreNeverDue) {
+  sync_seconds[1] = 0.7;
+  etcd::CallMetrics& calls = pages[0].calls["Txn"];
+  Pass(10 * kMinute, [&] {
+    pages[1].slow_requests += 50;
+    calls = {.all = calls.all + 100, .failed = calls.failed + 2};
+  });
+  EXPECT_GT(verdict.findings.size(), 2U);
+  EXPECT_EQ(DueAlerts(), "EtcdMemberAtRisk");
+  ASSERT_EQ(All().size(), 1U);
+  EXPECT_EQ(All()[0].worst.cause, Cause::kDiskSlow);
+  // The windows of five minutes show the consequences after the disk has recovered.
+  sync_seconds[1] = 0.002;
+  Pass(7 * kMinute);
+  ASSERT_EQ(All().size(), 1U);
+  EXPECT_TRUE(All()[0].ended);
+  EXPECT_TRUE(All()[0].announcements.empty());
+}
+
+TEST_F(IncidentLogTest, ALostQuorumMakesTheSameIncidentWorse) {
+  Stop(2);
+  Pass(10 * kMinute);
+  const int rank = All().at(0).rank;
+  Stop(1);
+  testing::FailRead(view.endpoints[0]);
+  view.endpoints[0].status.value->leader_id = 0;
+  Pass(kMinute);
+  ASSERT_EQ(All().size(), 1U);
+  EXPECT_GT(All()[0].rank, rank);
+  EXPECT_EQ(All()[0].worst.alert, "EtcdQuorumLost");
+  StartAll();
+  Pass(kReading);
+  EXPECT_EQ(DueAlerts(), "");
+  EXPECT_EQ(All().at(0).ended, view.started);
+}
+
+TEST_F(IncidentLogTest, AFullDatabaseIsNoPartOfAnotherIncident) {
+  Stop(2);
+  pages[0].quota_bytes = 21'300'000;
+  Pass(kMinute);
+  EXPECT_EQ(All().size(), 2U);
+  EXPECT_EQ(DueAlerts(), "EtcdMemberUnreachable!, EtcdQuotaCritical!");
+}
+
+TEST_F(IncidentLogTest, AFaultThatReturnsSoonContinuesItsIncident) {
+  for (const int pause : {2, 15, 1}) {
+    Stop(2);
+    Pass(kMinute);
+    StartAll();
+    Pass(pause * kMinute);
+  }
+  ASSERT_EQ(All().size(), 2U);
+  EXPECT_TRUE(All()[0].has_returned);
+  EXPECT_FALSE(All()[1].has_returned);
+}
+
+TEST_F(IncidentLogTest, ShortIncidentsDoNotPushOutALongOne) {
+  Stop(2);
+  Pass(5 * kMinute);
+  const std::string long_one = All().at(0).id;
+  for (int restart = 0; restart < 30; ++restart) {
+    StartAll();
+    Pass(11 * kMinute);
+    Stop(1);
+    Pass(kReading);
+  }
+  EXPECT_EQ(All().size(), 20U);
+  EXPECT_EQ(All().front().id, long_one);
+}
+
+TEST_F(IncidentLogTest, ANewProcessContinuesAnOpenIncident) {
+  Stop(2);
+  Pass(5 * kMinute);
+  const std::vector<diagnosis::Incident> stored = All();
+  history = {};
+  history.incidents.Restore(stored, view.started);
+  Pass(kMinute);
+  ASSERT_EQ(All().size(), 1U);
+  EXPECT_EQ(All()[0].id, stored.at(0).id);
+  EXPECT_EQ(All()[0].began, stored.at(0).began);
+  EXPECT_EQ(DueAlerts(), "EtcdMemberUnreachable!");
+}
+
+}  // namespace
+}  // namespace warden::diagnosis
