@@ -92,7 +92,8 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                                  .keys = [this] { return ReadKeys(); },
                                  .on_repair = [this] { Wake(); },
                                  .identity_file = drill ? drill->age_identity_file : "",
-                                 .merge_after = config.backup->archive->merge_after};
+                                 .merge_after = config.backup->archive->merge_after,
+                                 .manifest_key_file = config.backup->manifest_key_file};
   for (const config::DestinationConfig& destination : config.backup->destinations) {
     copiers_.push_back(std::make_unique<SegmentCopier>(copier_tools, store_, destination));
     copying_.emplace_back();
@@ -139,7 +140,8 @@ FollowerTools Archiver::MakeFollowerTools() {
           .wake = [this] { following_.Wake(); },
           .on_leases = [this] { leases_.Wake(); },
           .on_change = on_change,
-          .activity = &activity_};
+          .activity = &activity_,
+          .on_other_history = tools_.on_other_history};
 }
 
 DigestKeys Archiver::ReadKeys() const {

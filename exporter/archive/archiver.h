@@ -30,6 +30,7 @@ struct ArchiverTools {
   Files& files;
   const Clock& clock;
   Logger& log;
+  std::function<void(const Recorded&, const std::string&)> on_other_history = {};  // see Follower
 };
 
 // Thread-safe, but for Start.

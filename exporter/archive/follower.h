@@ -45,6 +45,8 @@ struct FollowerTools {
   // The board has another chain, period or complete segment.
   std::function<void(const Recorded& before, const Recorded& now)> on_change = {};
   Activity* activity = nullptr;  // counts the changes
+  // The cluster does not continue what was recorded, for this reason.
+  std::function<void(const Recorded&, const std::string&)> on_other_history = {};
 };
 
 // For one thread.

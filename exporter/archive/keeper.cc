@@ -10,6 +10,7 @@
 #include "exporter/archive/mass_deletion.h"
 #include "exporter/archive/proof.h"
 #include "exporter/backup/changes.h"
+#include "exporter/backup/loss_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 
@@ -95,8 +96,11 @@ Status Keeper::Look(const std::stop_token& stop) {
   reported_holes_ = kept.holes;
   if (inspection.unchecked > 0) Wake();
   KeepStates(archive, inspection.intact_backups, keys, stop);
-  const KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
-                                    tools_.keep_within, tools_.clock.Now());
+  KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
+                              tools_.keep_within, tools_.clock.Now());
+  const bool deletes = !plan.old_segments.empty() || !plan.old_chains.empty();
+  if (deletes && !backup::CheckRetentionMayDelete(tools_.files, tools_.catalogue).ok())
+    plan = {.hold = std::move(plan.hold), .release = {}, .old_segments = {}, .old_chains = {}};
   const Status carried = Carry(plan);
   awaits_range_ = false;
   base_settings_.reset();

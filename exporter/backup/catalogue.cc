@@ -16,10 +16,10 @@ namespace {
 constexpr std::string_view kManifestSuffix = ".json";
 constexpr std::string_view kSnapshotSuffix = ".db";
 // What else stands in the directory.
-constexpr std::array<std::string_view, 14> kOthers = {
-    kJobsName,        kRequestsName,  kCopiesName,    kSpoolName,     kDrillsName,
-    kScratchName,     kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,
-    kChangesLockName, kRestoresName,  kArchiveName,   kSummaryName};
+constexpr std::array<std::string_view, 16> kOthers = {
+    kJobsName,      kRequestsName,  kCopiesName,    kSpoolName,    kDrillsName,      kScratchName,
+    kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,     kChangesLockName, kRestoresName,
+    kArchiveName,   kSummaryName,   kLossName,      kIncidentsName};
 
 std::string WithPartialSuffix(std::string name) {
   return name.append(kPartialSuffix);

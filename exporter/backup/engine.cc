@@ -6,6 +6,7 @@
 #include "exporter/backup/changes.h"
 #include "exporter/backup/events.h"
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/loss_record.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/queue.h"
@@ -366,6 +367,9 @@ void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
          "this time");
     return;
   }
+  if (const Status paused = CheckRetentionMayDelete(tools_.files, catalogue_.directory());
+      !paused.ok())
+    return Note(job, paused.message());
   const SteadyTime start = tools_.clock.Steady();
   const Result<Pruned> pruned =
       Prune(tools_.files, catalogue_.directory(), *config.retention, tools_.clock.Now());

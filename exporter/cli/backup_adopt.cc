@@ -2,6 +2,7 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
@@ -50,9 +51,31 @@ Status AdoptAtDestination(Console& console, const BackupAdoptFlags& flags) {
   return {};
 }
 
+Status AcceptPresentData(Console& console, const BackupAdoptFlags& flags) {
+  BackupTools tools(console);
+  WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.target, console));
+  const Files::Path& directory = target.backup().directory;
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto loss,
+      backup::AcceptLoss(tools.files(), directory, flags.dry_run.given(), tools.clock().Now()));
+  const std::string id = loss ? FormatId(loss->found.cluster_id) : "";
+  const std::string data = loss ? "the data of cluster " + id + " in place of revision " +
+                                      std::to_string(loss->before.revision)
+                                : "the present data, even if it lacks writes of the backups";
+  const std::string rest =
+      loss ? "; retention continues, so pin the earlier backups that you need"
+           : "; no loss was recorded. A cluster with another id needs a plan or --cluster-id";
+  flags.dry_run.Report(
+      console, flags.format.format(), "accepted " + data + rest, "accept " + data + rest,
+      {{"directory", directory.string()}, {"cluster_id", loss ? Json(id) : Json()}});
+  return {};
+}
+
 int RunBackupAdopt(Console& console, const BackupAdoptFlags& flags) {
   if (!flags.destination.empty()) return ExitCode(console, AdoptAtDestination(console, flags));
-  if (flags.file.empty() == flags.cluster_id.empty()) {
+  if (flags.file.empty() && flags.cluster_id.empty())
+    return ExitCode(console, AcceptPresentData(console, flags));
+  if (!flags.file.empty() && !flags.cluster_id.empty()) {
     return Fail(console, kUsage,
                 {Code::kInvalidArgument,
                  "give either the file of the plan or receipt, or --cluster-id ID"});
@@ -109,7 +132,9 @@ Run DeclareBackupAdopt(CLI::App& app) {
       "already.\n"
       "Run this command on the machine that takes the backups if the plan was made on another\n"
       "machine, if the cluster has moved to other addresses, or if another tool restored it.\n"
-      "  etcd-warden backup adopt plan.json");
+      "  etcd-warden backup adopt plan.json\n"
+      "Without arguments, it accepts the present data of a cluster that has lost data or was set\n"
+      "back. This ends the alert EtcdDataLost, and lets retention continue.");
   return [flags](Console& console) { return RunBackupAdopt(console, *flags); };
 }
 

@@ -3,6 +3,7 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/backup/loss_record.h"
 #include "exporter/backup/prune.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
@@ -63,6 +64,9 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   BackupTools tools(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  const Status may_delete =
+      backup::CheckRetentionMayDelete(tools.files(), target->backup().directory);
+  if (!may_delete.ok()) return Fail(console, kFailed, may_delete);
   if (!flags.destination.empty()) return PruneDestination(flags, *target->cluster, tools);
   const config::BackupConfig& config = target->backup();
   if (!config.retention) {

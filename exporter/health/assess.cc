@@ -40,14 +40,19 @@ Member ToMember(const diagnosis::MemberVerdict& verdict) {
 }
 
 void AddVerdict(Cluster& cluster, const diagnosis::Verdict& verdict) {
-  for (const diagnosis::Finding& finding : verdict.findings) {
-    cluster.findings.push_back({.severity = finding.severity,
-                                .subject = std::string(kEtcd),
-                                .found = finding.text,
-                                .advice = finding.advice,
-                                .alert = finding.alert,
-                                .cause = std::string(diagnosis::CauseName(finding.cause)),
-                                .member = finding.member});
+  cluster.findings = verdict.findings;
+  for (Finding& finding : cluster.findings) {
+    finding.subject = kEtcd;
+    // A consequence can make the alert of a finding critical.
+    for (const diagnosis::Incident& incident : cluster.incidents) {
+      const auto is_critical = [&](const diagnosis::Announcement& each) {
+        return each.is_due && each.is_critical && each.alert == finding.alert &&
+               (each.member.empty() || each.member == finding.member) &&
+               (each.cause.empty() || each.cause == CauseName(finding.cause));
+      };
+      if (std::ranges::any_of(incident.announcements, is_critical))
+        finding.severity = Severity::kError;
+    }
   }
   for (const diagnosis::MemberVerdict& member : verdict.members)
     cluster.members.push_back(ToMember(member));
@@ -106,7 +111,7 @@ void AddConsistency(Cluster& cluster, const EtcdFacts& facts) {
                                     .compared = check.finished ? check.compared : 0,
                                     .mismatched = check.finished ? check.mismatched : 0};
   if (!check.finished) return;
-  if (check.mismatched > 0 && !facts.subject.verdict.Has(diagnosis::Cause::kDataDiffers)) {
+  if (check.mismatched > 0 && !facts.subject.verdict.Has(Cause::kDataDiffers)) {
     Add(cluster, Severity::kError,
         "the last consistency check found " +
             Count(static_cast<std::uint64_t>(check.mismatched), "member") +
@@ -121,7 +126,6 @@ void AddConsistency(Cluster& cluster, const EtcdFacts& facts) {
 }
 
 State StateOf(const Cluster& cluster, const diagnosis::Verdict& verdict) {
-  using diagnosis::Cause;
   const auto has = [&](Severity severity) {
     return std::ranges::count(cluster.findings, severity, &Finding::severity) > 0;
   };
@@ -143,6 +147,7 @@ Cluster AssessEtcd(const EtcdFacts& facts) {
                   .quorum_read = verdict.has_quorum,
                   .is_kine = verdict.is_kine};
   if (subject.known && !verdict.is_kine) cluster.listed = subject.known->fetched;
+  cluster.incidents = subject.incidents;
   AddVerdict(cluster, verdict);
   AddAlarms(cluster, subject.view);
   AddCertificates(cluster, subject.certificates, facts.now);

@@ -61,4 +61,21 @@ const Member* Cluster::Leader() const {
   return found == members.end() ? nullptr : &*found;
 }
 
+std::vector<const backup::Brief*> ListBackupsFor(const Cluster& cluster,
+                                                 const diagnosis::Incident& incident) {
+  // Prometheus and Alertmanager can ask for the backup so long after the end.
+  constexpr std::chrono::minutes kAlertDelay{2};
+  std::vector<const backup::Brief*> found;
+  if (!cluster.backups) return found;
+  for (const backup::Brief& backup : cluster.backups->backups()) {
+    if (backup.created < incident.began) break;
+    const auto has_asked = [&](const diagnosis::Event& event) {
+      return backup.asked_by.ends_with(event.finding.alert);
+    };
+    const bool is_in_time = !incident.ended || backup.started < *incident.ended + kAlertDelay;
+    if (is_in_time && std::ranges::any_of(incident.events, has_asked)) found.push_back(&backup);
+  }
+  return found;
+}
+
 }  // namespace warden::health

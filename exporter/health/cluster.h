@@ -112,6 +112,7 @@ struct Cluster {
   std::optional<Consistency> consistency;  // nullopt: it is not configured
   std::deque<diagnosis::Event> events;     // of the last hour; only a daemon has them
   std::deque<diagnosis::Election> elections;
+  std::vector<diagnosis::Incident> incidents = {};  // the oldest first; only a daemon has them
   std::optional<Backups> backups;          // nullopt: no section `backup`
   std::optional<archive::RecentChanges> changes = {};  // only a daemon with an archive has them
 
@@ -121,5 +122,9 @@ struct Cluster {
   bool HasNotes() const;
   const Member* Leader() const;
 };
+
+// The backups that alerts have asked for during the incident, the newest first.
+std::vector<const backup::Brief*> ListBackupsFor(const Cluster& cluster,
+                                                 const diagnosis::Incident& incident);
 
 }  // namespace warden::health

@@ -94,9 +94,14 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
   evidence.describe_largest = [&] {
     return DescribeLargest(config, sources.files, now, sources.last_backups);
   };
+  evidence.limits = config.limits;
+  if (sources.data_watch != nullptr) evidence.remembered = sources.data_watch->findings();
   evidence.mismatched = facts.check.mismatched_ids;
   facts.subject.verdict = sources.monitor != nullptr ? sources.monitor->Diagnose(evidence)
                                                      : diagnosis::Diagnose(evidence);
+  if (sources.monitor != nullptr) facts.subject.incidents = sources.monitor->incidents();
+  if (sources.data_watch != nullptr) sources.data_watch->Note(facts.subject.verdict, view);
+  if (sources.incident_store != nullptr) sources.incident_store->Update();
   if (const auto members = installed.empty() ? std::nullopt : etcd::AgreedMembers(view)) {
     facts.local_members = upkeep::FindLocalMembers(*members, installed);
   }

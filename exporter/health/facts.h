@@ -22,6 +22,8 @@
 #include "exporter/drill/history.h"
 #include "exporter/drill/render.h"
 #include "exporter/drill/worker.h"
+#include "exporter/health/data_watch.h"
+#include "exporter/health/incident_store.h"
 #include "exporter/machine/installed.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/render.h"
@@ -46,6 +48,8 @@ struct Sources {
   const drill::DrillWorker* drills = nullptr;
   drill::DrillHistory* drill_history = nullptr;
   std::function<backup::SummaryPtr()> last_backups = {};  // does not wait for the disk
+  DataWatch* data_watch = nullptr;
+  IncidentStore* incident_store = nullptr;
 };
 
 struct EtcdFacts {

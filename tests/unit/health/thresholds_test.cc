@@ -9,10 +9,13 @@
 #include <string>
 
 #include "exporter/base/text.h"
+#include "exporter/config/limits_config.h"
 #include "exporter/diagnosis/thresholds.h"
 
 namespace warden::health {
 namespace {
+
+constexpr config::LimitsConfig kLimits;
 
 // The value in alerts/config.libsonnet; `section` may be empty.
 std::string Setting(const std::string& section, const std::string& name) {
@@ -37,9 +40,9 @@ Seconds Duration(const std::string& section, const std::string& name) {
 
 TEST(Thresholds, AreThoseOfTheAlerts) {
   constexpr Seconds kDay{24 * 3600};
-  EXPECT_EQ(diagnosis::kLagEntries, Number("lag", "entries"));
-  EXPECT_EQ(diagnosis::kQuotaHigh, Number("quota", "high"));
-  EXPECT_EQ(diagnosis::kQuotaCritical, Number("quota", "critical"));
+  EXPECT_EQ(kLimits.lag_entries, Number("lag", "entries"));
+  EXPECT_EQ(kLimits.quota_warning_percent / 100.0, Number("quota", "high"));
+  EXPECT_EQ(kLimits.quota_critical_percent / 100.0, Number("quota", "critical"));
   EXPECT_EQ(kCertificateWarning / kDay, Number("certificate", "warningDays"));
   EXPECT_EQ(kCertificateCritical / kDay, Number("certificate", "criticalDays"));
   EXPECT_EQ(kHashCheckIntervals, Number("", "hashCheckIntervals"));
@@ -60,21 +63,21 @@ TEST(Thresholds, OfTheDiagnosisAreThoseOfTheAlerts) {
   EXPECT_EQ(diagnosis::kDivergenceRevisions, Number("divergence", "revisions"));
   EXPECT_EQ(diagnosis::kDivergenceEntries, Number("divergence", "entries"));
   EXPECT_EQ(diagnosis::kSizeSkewRatio, Number("sizeSkew", "ratio"));
-  EXPECT_EQ(diagnosis::kElectionsMax, Number("elections", "count"));
+  EXPECT_EQ(kLimits.elections, Number("elections", "count"));
   EXPECT_EQ(diagnosis::kElectionWindow, Duration("elections", "window"));
-  EXPECT_EQ(etcd::kSlowSyncSeconds, Number("fsyncSeconds", "warning"));
+  EXPECT_EQ(ToSeconds(kLimits.slow_sync), Number("fsyncSeconds", "warning"));
   EXPECT_EQ(diagnosis::kDiskCriticalSeconds, Number("fsyncSeconds", "critical"));
-  EXPECT_EQ(diagnosis::kFailedShare, Number("errors", "warning"));
+  EXPECT_EQ(kLimits.failed_calls_percent / 100.0, Number("errors", "warning"));
   for (const auto& [name, limit] :
-       {std::pair("commitSeconds", etcd::kSlowCommitSeconds),
-        std::pair("roundTripSeconds", etcd::kSlowRoundTripSeconds),
-        std::pair("requestSeconds", etcd::kSlowCallSeconds),
+       {std::pair("commitSeconds", ToSeconds(kLimits.slow_commit)),
+        std::pair("roundTripSeconds", ToSeconds(kLimits.slow_round_trip)),
+        std::pair("requestSeconds", ToSeconds(kLimits.slow_call)),
         std::pair("floor", diagnosis::kCallsPerSecondMin),
         std::pair("failedProposals", diagnosis::kFailedProposals),
         std::pair("pendingProposals", diagnosis::kPendingProposals),
         std::pair("peerSendFailures", diagnosis::kSendFailuresPerSecond),
-        std::pair("slowApplies", diagnosis::kSlowRequestsPerSecond),
-        std::pair("files", diagnosis::kFilesShare)}) {
+        std::pair("slowApplies", kLimits.slow_requests_per_minute / 60.0),
+        std::pair("files", kLimits.descriptors_percent / 100.0)}) {
     EXPECT_EQ(limit, Number("", "  " + std::string(name))) << name;
   }
 }

@@ -1,0 +1,106 @@
+#include "exporter/backup/loss_record.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "exporter/backup/catalogue.h"
+#include "exporter/backup/lineage.h"
+#include "exporter/backup/revision_marks.h"
+#include "exporter/backup/summary_cache.h"
+#include "exporter/base/record_store.h"
+
+namespace warden::backup {
+namespace {
+
+// A cluster that has been backed up for so long since it went back has done so on purpose. This
+// concerns only losses that no daemon has recorded.
+constexpr std::chrono::hours kSetBackRemembered{24};
+
+std::optional<RevisionMark> FindRevisionMark(Files& files, const Files::Path& directory,
+                                             std::uint64_t cluster_id) {
+  const Result<std::vector<RevisionMark>> marks = LoadRevisionMarks(files, directory);
+  if (!marks.ok()) return std::nullopt;
+  const auto found = std::ranges::find(*marks, cluster_id, &RevisionMark::cluster_id);
+  if (found == marks->end()) return std::nullopt;
+  return *found;
+}
+
+}  // namespace
+
+Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory) {
+  Result<LossRecord> record = LoadRecord<LossRecord>(files, directory / kLossName);
+  if (record.status().code() == Code::kNotFound) return LossRecord();
+  return record;
+}
+
+Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record) {
+  return SaveRecord(files, directory / kLossName, record);
+}
+
+Status CheckRetentionMayDelete(Files& files, const Files::Path& directory) {
+  const Result<LossRecord> record = LoadLossRecord(files, directory);
+  if (record.ok() && !record->loss) return {};
+  return {Code::kFailedPrecondition,
+          "retention deletes nothing, because " +
+              (record.ok() ? record->loss->evidence
+                           : "it is unknown whether data was lost: " + record.error().message()) +
+              "; run `etcd-warden recover --dry-run`, or accept the present data with "
+              "`etcd-warden backup adopt`"};
+}
+
+Result<std::optional<diagnosis::DataMark>> FindLastMark(Files& files, const Files::Path& directory,
+                                                        const LossRecord& record, WallTime now) {
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
+                          SummaryCache::Of(files, directory)->Read(Freshness::kNames));
+  std::optional<diagnosis::DataMark> last;
+  if (!summary->newest_good) return last;
+  const Manifest& newest = summary->newest_good.value();
+  const auto consider = [&](std::int64_t revision, WallTime at) {
+    const diagnosis::DataMark mark{.cluster_id = newest.cluster_id, .revision = revision, .at = at};
+    const bool is_current = at <= now && at > newest.created - kSetBackRemembered;
+    if (is_current && record.Counts(mark) && (!last || revision > last->revision)) last = mark;
+  };
+  for (const Brief& backup : summary->backups) {
+    // An assembled backup has the data of an earlier time than its own.
+    if (backup.cluster_id == newest.cluster_id && backup.verified() && !backup.is_assembled)
+      consider(backup.revision.value_or(0), backup.created);
+  }
+  if (const auto seen = FindRevisionMark(files, directory, newest.cluster_id))
+    consider(seen->revision, seen->at);
+  return last;
+}
+
+bool IsRestoreOf(Files& files, const Files::Path& directory, const diagnosis::DataMark& before,
+                 const diagnosis::DataMark& found) {
+  const Result<Lineage> lineage = Lineage::Load(files, directory);
+  if (!lineage.ok() ||
+      !lineage->CheckFollows(before.cluster_id, found.cluster_id, found.revision).ok())
+    return false;
+  const bool is_restored_since =
+      std::ranges::any_of(lineage->restores(), [&](const RestoredCluster& each) {
+        return each.cluster_id == found.cluster_id && each.at > before.at;
+      });
+  if (is_restored_since || found.cluster_id == before.cluster_id) return is_restored_since;
+  // The old id also returns if the members of a restored cluster begin empty.
+  const std::optional<RevisionMark> own = FindRevisionMark(files, directory, found.cluster_id);
+  return !own || found.revision >= own->revision;
+}
+
+Result<std::optional<diagnosis::DataLoss>> AcceptLoss(Files& files, const Files::Path& directory,
+                                                      bool is_preview, WallTime now) {
+  const Result<LossRecord> record = LoadLossRecord(files, directory);
+  if (!record.ok() && record.error().code() != Code::kDataLoss) return record.error();
+  const std::optional<diagnosis::DataLoss> loss = record.ok() ? record->loss : std::nullopt;
+  if (is_preview) return loss;
+  if (loss && loss->found.cluster_id != loss->before.cluster_id) {
+    WARDEN_RETURN_IF_ERROR(AddRestored(files, directory,
+                                       {.cluster_id = loss->found.cluster_id,
+                                        .from = loss->before.cluster_id,
+                                        .plan_id = {},
+                                        .at = now}));
+  }
+  WARDEN_RETURN_IF_ERROR(SaveLossRecord(files, directory, {.settled = now}));
+  return loss;
+}
+
+}  // namespace warden::backup

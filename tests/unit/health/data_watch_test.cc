@@ -1,0 +1,168 @@
+// When lost data is reported, and what ends the report.
+#include "exporter/health/data_watch.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "exporter/backup/catalogue.h"
+#include "exporter/backup/lineage.h"
+#include "exporter/diagnosis/diagnose.h"
+#include "tests/unit/support/fake_clock.h"
+#include "tests/unit/support/fake_cluster.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+#include "tests/unit/support/view_builder.h"
+
+namespace warden::health {
+namespace {
+
+using warden::testing::kClusterId;
+using warden::testing::kForeignClusterId;
+
+class DataWatchTest : public ::testing::Test {
+ protected:
+  DataWatchTest() {
+    config_.name = "prod";
+    config_.backup.emplace().directory = dir_.path();
+    watch_ = std::make_unique<DataWatch>(config_, cluster_, files_, clock_, log_);
+    Scrape(5000, 6000);
+  }
+
+  etcd::ClusterView MakeView(std::int64_t revision, std::uint64_t entries, std::uint64_t id) {
+    clock_.Advance(Seconds(15));
+    etcd::ClusterView view = warden::testing::MakeView();
+    view.began = clock_.Steady();
+    view.started = clock_.Now();
+    for (etcd::EndpointView& endpoint : view.endpoints) {
+      etcd::MemberStatus& status = endpoint.status.value.value();
+      status.cluster_id = id;
+      status.revision = revision;
+      status.raft_index = status.raft_applied_index = entries;
+    }
+    return view;
+  }
+  void Scrape(const etcd::ClusterView& view) {
+    watch_->Note(diagnosis::Diagnose({.view = view}), view);
+    watch_->Look({});
+  }
+  void Scrape(std::int64_t revision, std::uint64_t entries, std::uint64_t id = kClusterId) {
+    const etcd::ClusterView view = MakeView(revision, entries, id);
+    cluster_->SetView(view);
+    Scrape(view);
+  }
+  std::string Reported() const {
+    const Findings findings = watch_->findings();
+    return findings.empty() ? "" : findings.front().found;
+  }
+  void RecordRestore(std::uint64_t id, std::int64_t revision) {
+    clock_.Advance(Seconds(1));
+    const backup::RestoredCluster restored{.cluster_id = id,
+                                           .from = kClusterId,
+                                           .revision = revision,
+                                           .plan_id = "plan",
+                                           .at = clock_.Now()};
+    ASSERT_TRUE(backup::AddRestored(files_, dir_.path(), restored).ok());
+  }
+  bool MayPrune() { return backup::CheckRetentionMayDelete(files_, dir_.path()).ok(); }
+
+  warden::testing::TempDir dir_;
+  PosixFiles files_;
+  warden::testing::FakeClock clock_;
+  warden::testing::RecordingLogger log_;
+  config::ClusterConfig config_;
+  std::shared_ptr<warden::testing::FakeCluster> cluster_ =
+      std::make_shared<warden::testing::FakeCluster>();
+  std::unique_ptr<DataWatch> watch_;
+};
+
+TEST_F(DataWatchTest, AnEmptyClusterStaysALossAlthoughItGetsNewWrites) {
+  Scrape(5100, 6100);
+  EXPECT_EQ(Reported(), "");
+  EXPECT_TRUE(MayPrune());
+  Scrape(1, 4);
+  EXPECT_TRUE(Reported().starts_with("the cluster has lost data: it went back to revision 1."));
+  EXPECT_TRUE(Reported().ends_with("the cluster had revision 5100")) << Reported();
+  Scrape(9000, 9500);
+  EXPECT_NE(Reported(), "");
+  EXPECT_FALSE(MayPrune());
+}
+
+TEST_F(DataWatchTest, TheLossSurvivesARestartUntilItIsAccepted) {
+  Scrape(1, 4);
+  watch_ = std::make_unique<DataWatch>(config_, cluster_, files_, clock_, log_);
+  const std::stop_source stop;
+  stop.request_stop();
+  watch_->Start(stop.get_token());
+  EXPECT_NE(Reported(), "");
+  ASSERT_TRUE(backup::AcceptLoss(files_, dir_.path(), true, clock_.Now()).ok());
+  Scrape(2, 5);
+  EXPECT_NE(Reported(), "") << "a preview accepts nothing";
+  ASSERT_TRUE(backup::AcceptLoss(files_, dir_.path(), false, clock_.Now()).ok());
+  Scrape(3, 6);
+  Scrape(4, 7);
+  EXPECT_EQ(Reported(), "");
+  EXPECT_TRUE(MayPrune());
+  Scrape(1, 4);
+  EXPECT_NE(Reported(), "") << "the acceptance does not cover the next loss";
+}
+
+TEST_F(DataWatchTest, ARestoreByAnotherToolIsALossAlsoWithARaisedRevision) {
+  Scrape(1'000'005'000, 7);
+  EXPECT_NE(Reported().find("its raft log went back"), std::string::npos) << Reported();
+}
+
+TEST_F(DataWatchTest, ARecordedRestoreIsNoLoss) {
+  RecordRestore(kForeignClusterId, 4000);
+  Scrape(4000, 7, kForeignClusterId);
+  EXPECT_EQ(Reported(), "");
+}
+
+TEST_F(DataWatchTest, ARestoreEndsTheLoss) {
+  Scrape(1, 4);
+  RecordRestore(kForeignClusterId, 5000);
+  Scrape(5000, 7, kForeignClusterId);
+  EXPECT_EQ(Reported(), "");
+  EXPECT_TRUE(MayPrune());
+}
+
+TEST_F(DataWatchTest, AnotherClusterIsALossUntilTheRightOneAnswersAgain) {
+  Scrape(7000, 8000, kForeignClusterId);
+  EXPECT_NE(Reported().find("another cluster answers"), std::string::npos) << Reported();
+  Scrape(5010, 6010);
+  EXPECT_EQ(Reported(), "");
+}
+
+TEST_F(DataWatchTest, MembersWithoutAQuorumProveNoLoss) {
+  etcd::ClusterView view = MakeView(1, 4, kClusterId);
+  for (etcd::EndpointView& endpoint : view.endpoints) warden::testing::FailRead(endpoint);
+  cluster_->SetView(view);
+  Scrape(view);
+  EXPECT_EQ(Reported(), "");
+}
+
+TEST_F(DataWatchTest, OneOldAnswerIsNoLoss) {
+  const etcd::ClusterView old = MakeView(4990, 5990, kClusterId);
+  cluster_->SetView(MakeView(5001, 6001, kClusterId));
+  Scrape(old);
+  EXPECT_EQ(Reported(), "");
+}
+
+TEST_F(DataWatchTest, TheArchiveFindsALossThatNumbersDoNotShow) {
+  watch_->NoteOtherHistory({.cluster_id = kClusterId, .revision = 5000, .at = clock_.Now()},
+                           "revision 5000 has another content");
+  Scrape(5200, 6200);
+  EXPECT_NE(Reported().find("revision 5000 has another content"), std::string::npos);
+}
+
+TEST_F(DataWatchTest, ADamagedRecordKeepsTheBackups) {
+  dir_.Write(std::string(backup::kLossName), "{");
+  EXPECT_FALSE(MayPrune());
+  ASSERT_TRUE(backup::AcceptLoss(files_, dir_.path(), false, clock_.Now()).ok());
+  EXPECT_TRUE(MayPrune());
+}
+
+}  // namespace
+}  // namespace warden::health
