@@ -22,12 +22,20 @@ Status AskForBackup(backup::Worker& worker, const std::string& backup_class) {
 std::shared_ptr<archive::Archiver> MakeArchiver(const config::ClusterConfig& config,
                                                 const std::shared_ptr<etcd::Cluster>& cluster,
                                                 const std::shared_ptr<backup::Worker>& worker,
-                                                const Env& env) {
+                                                health::DataWatch& data_watch, const Env& env) {
   if (!config.backup || !config.backup->archive) return nullptr;
   const std::string backup_class = ClassOfBackups(*config.backup);
+  const auto on_other_history = [&data_watch](const archive::Recorded& last,
+                                              const std::string& reason) {
+    data_watch.NoteOtherHistory(
+        {.cluster_id = last.cluster_id, .revision = last.received, .at = last.covered}, reason);
+  };
   return std::make_shared<archive::Archiver>(
       config, cluster, [worker, backup_class] { return AskForBackup(*worker, backup_class); },
-      archive::ArchiverTools{.files = env.files, .clock = env.clock, .log = env.log});
+      archive::ArchiverTools{.files = env.files,
+                             .clock = env.clock,
+                             .log = env.log,
+                             .on_other_history = on_other_history});
 }
 
 }  // namespace warden::app

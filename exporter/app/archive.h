@@ -8,6 +8,7 @@
 #include "exporter/backup/worker.h"
 #include "exporter/config/config.h"
 #include "exporter/etcd/cluster.h"
+#include "exporter/health/data_watch.h"
 
 namespace warden::app {
 
@@ -15,6 +16,6 @@ namespace warden::app {
 std::shared_ptr<archive::Archiver> MakeArchiver(const config::ClusterConfig& config,
                                                 const std::shared_ptr<etcd::Cluster>& cluster,
                                                 const std::shared_ptr<backup::Worker>& worker,
-                                                const Env& env);
+                                                health::DataWatch& data_watch, const Env& env);
 
 }  // namespace warden::app

@@ -96,8 +96,8 @@ std::string DescribeObservation(const collector::Subject& subject) {
   } else {
     text += "member list: unknown, since no endpoint has sent it yet\n";
   }
-  for (const diagnosis::Finding& finding : subject.verdict.findings) {
-    text += std::string(diagnosis::LevelName(finding.severity)) + ": " + finding.text + "\n";
+  for (const Finding& finding : subject.verdict.findings) {
+    text += std::string(diagnosis::LevelName(finding.severity)) + ": " + finding.found + "\n";
   }
   for (const etcd::EndpointView& endpoint : view.endpoints) text += Describe(endpoint);
   return text;

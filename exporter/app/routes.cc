@@ -88,20 +88,37 @@ http::Route WebhookRoute(Host& host, std::string method) {
           .without_web_auth = true};
 }
 
+// The alerts link to the page and the runbooks at the address under which Prometheus asks.
+template <typename Answer>
+auto WithPageInfo(Answer answer) {
+  return [answer](Runtime& runtime, const PublicAddress& address, const Request& request) {
+    http::Response response = answer(runtime, request);
+    const Result<std::string> host = FindOwnHost(address, request);
+    if (response.content_type != metrics::kTextFormat || !host.ok()) return response;
+    const std::string scheme =
+        address.scheme.empty() ? (request.is_tls ? "https" : "http") : address.scheme;
+    metrics::Page page;
+    RenderPageInfo(page, scheme + "://" + *host + address.external_path);
+    response.body += page.Text();
+    return response;
+  };
+}
+
 std::vector<http::Route> ScrapeRoutes(Host& host, const PublicAddress& address) {
   const auto with_address = [&](auto answer) {
     return WithRuntime(host, [address, answer](Runtime& runtime, const Request& request) {
       return answer(runtime, address, request);
     });
   };
-  return {{.method = "GET", .path = "/metrics", .handler = WithRuntime(host, AnswerMetrics)},
-          {.method = "GET",
-           .path = std::string(kMemberPagePath),
-           .handler = WithRuntime(host, PassMemberPage)},
-          {.method = "GET", .path = "/probe", .handler = WithRuntime(host, Probe)},
-          {.method = "GET", .path = "/sd", .handler = with_address(DiscoverProbes)},
-          {.method = "GET", .path = "/sd/members", .handler = with_address(DiscoverMemberPages)},
-          {.method = "GET", .path = "/sd/native", .handler = WithRuntime(host, DiscoverMembers)}};
+  return {
+      {.method = "GET", .path = "/metrics", .handler = with_address(WithPageInfo(AnswerMetrics))},
+      {.method = "GET",
+       .path = std::string(kMemberPagePath),
+       .handler = WithRuntime(host, PassMemberPage)},
+      {.method = "GET", .path = "/probe", .handler = with_address(WithPageInfo(Probe))},
+      {.method = "GET", .path = "/sd", .handler = with_address(DiscoverProbes)},
+      {.method = "GET", .path = "/sd/members", .handler = with_address(DiscoverMemberPages)},
+      {.method = "GET", .path = "/sd/native", .handler = WithRuntime(host, DiscoverMembers)}};
 }
 
 std::vector<http::Route> ApiRoutes(Host& host, const PublicAddress& address) {

@@ -64,6 +64,11 @@ ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
       observer(std::make_unique<collector::ClusterObserver>(config.name, *cluster, instruments,
                                                             config.discover)),
       monitor(std::make_shared<collector::Monitor>(config, cluster, env.clock, readers)),
+      data_watch(
+          std::make_unique<health::DataWatch>(config, cluster, env.files, env.clock, env.log)),
+      incident_store(config.backup ? std::make_unique<health::IncidentStore>(
+                                         monitor, config.backup->directory, env.files, env.log)
+                                   : nullptr),
       certificates(std::make_unique<collector::CertificateFiles>(config.tls)),
       hash_checker(config.hashkv ? std::make_unique<collector::HashChecker>(
                                        config.name, config.hashkv->interval,
@@ -75,7 +80,7 @@ ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
                                  : nullptr),
       worker(std::move(its_worker)),
       copier(MakeCopier(config, env, instruments)),
-      archiver(MakeArchiver(config, cluster, worker, env)),
+      archiver(MakeArchiver(config, cluster, worker, *data_watch, env)),
       drills(std::move(its_drills)),
       drill_history(config.backup ? std::make_unique<drill::DrillHistory>(
                                         env.files, config.backup->directory, env.log)
@@ -127,6 +132,7 @@ Status Runtime::Add(const config::ClusterConfig& config, const Runtime* previous
   if (before && LooksTheSame(before->config, config)) {
     runtime->observer->Inherit(*before->observer);
     runtime->monitor->Inherit(*before->monitor);
+    runtime->data_watch->Inherit(*before->data_watch);
     if (runtime->hash_checker && before->hash_checker) {
       runtime->hash_checker->Inherit(*before->hash_checker);
     }
@@ -248,6 +254,8 @@ void Runtime::Start(const Runtime* previous) {
   for (const auto& cluster : clusters_) {
     const bool is_new = !previous || previous->FindCluster(cluster->config.name) != cluster;
     if (is_new && cluster->hash_checker) cluster->hash_checker->Start(stop_token());
+    if (is_new) cluster->data_watch->Start(stop_token());
+    if (is_new && cluster->incident_store) cluster->incident_store->Start(stop_token());
     if (!cluster->worker) continue;
     if (previous != nullptr && previous->Uses(*cluster->worker)) {
       if (is_new) cluster->worker->Use(MakeSettings(*cluster));

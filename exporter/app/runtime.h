@@ -50,6 +50,8 @@ struct ClusterRuntime {
   const std::shared_ptr<etcd::Cluster> cluster;
   const std::unique_ptr<collector::ClusterObserver> observer;
   const std::shared_ptr<collector::Monitor> monitor;
+  const std::unique_ptr<health::DataWatch> data_watch;
+  const std::unique_ptr<health::IncidentStore> incident_store;  // null without a backup section
   const std::unique_ptr<collector::CertificateFiles> certificates;
   const std::unique_ptr<collector::HashChecker> hash_checker;  // null without a hashkv section
   // Null without a backup section. It outlives a change of the cluster's configuration.

@@ -91,7 +91,9 @@ health::Sources SourcesOf(const ClusterRuntime& cluster, const Env& env) {
       .archiver = cluster.archiver.get(),
       .drills = cluster.drills.get(),
       .drill_history = cluster.drill_history.get(),
-      .last_backups = [&cluster] { return cluster.disk ? cluster.disk->LastBackups() : nullptr; }};
+      .last_backups = [&cluster] { return cluster.disk ? cluster.disk->LastBackups() : nullptr; },
+      .data_watch = cluster.data_watch.get(),
+      .incident_store = cluster.incident_store.get()};
 }
 
 std::unique_ptr<health::DiskReader> MakeDiskReader(const ClusterRuntime& cluster, const Env& env) {
@@ -235,6 +237,12 @@ http::Response AnswerMetrics(Runtime& runtime, const http::Request& request) {
     if (!permit) return BusyResponse();
   }
   return PageResponse(Scrape(runtime, *selection, RequestBudget(runtime, request)));
+}
+
+void RenderPageInfo(metrics::Page& page, const std::string& url) {
+  page.Gauge("exporter_page_info",
+             "Always 1. url is the address of the status page, for the links of the alerts.", 1,
+             {{"url", url}});
 }
 
 }  // namespace warden::app

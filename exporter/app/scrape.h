@@ -82,4 +82,7 @@ http::Response BusyResponse();
 // one that wants only `self` always gets it.
 http::Response AnswerMetrics(Runtime& runtime, const http::Request& request);
 
+// `url` is the address of the status page.
+void RenderPageInfo(metrics::Page& page, const std::string& url);
+
 }  // namespace warden::app

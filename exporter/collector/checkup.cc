@@ -45,14 +45,21 @@ void Checkup::Begin(const std::vector<config::Endpoint>& endpoints) {
 }
 
 diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view,
-                                   const std::function<std::string()>& describe_largest) {
+                                   const std::function<std::string()>& describe_largest,
+                                   Findings remembered) {
   is_observed_ = true;
   for (const etcd::EndpointView& endpoint : view.endpoints) Begin({endpoint.endpoint});
   readers_.clear();
   // The first verdict decides which peer certificates are looked at.
   monitor_->Diagnose({.view = view});
   monitor_->AwaitReadings(std::min(deadline_.at, clock_.Steady() + kCheckupPause));
-  return monitor_->Diagnose({.view = view, .describe_largest = describe_largest});
+  diagnosis::Verdict verdict = monitor_->Diagnose(
+      {.view = view, .describe_largest = describe_largest, .remembered = std::move(remembered)});
+  // The first verdict of this command is not the beginning of a finding.
+  for (Finding& finding : verdict.findings) {
+    if (finding.since == view.started) finding.since.reset();
+  }
+  return verdict;
 }
 
 }  // namespace warden::collector

@@ -23,7 +23,8 @@ class Checkup {
   void Begin(const std::vector<config::Endpoint>& endpoints);
   // Waits for the readings of all endpoints of the view. Call it once.
   diagnosis::Verdict Finish(const etcd::ClusterView& view,
-                            const std::function<std::string()>& describe_largest = {});
+                            const std::function<std::string()>& describe_largest = {},
+                            Findings remembered = {});
 
  private:
   void ReadRepeatedly(const config::Endpoint& endpoint);

@@ -144,10 +144,12 @@ void RenderMembership(Page& page, const Label& cluster, const Subject& subject) 
   page.Gauge("cluster_voters_working",
              "Number of listed voters through which a linearizable read succeeded.",
              verdict.voters_working, {cluster});
-  page.Gauge("cluster_failure_tolerance",
-             "Number of working voters that can fail before the quorum is lost. Negative: fewer "
-             "voters work than a quorum, as seen from this machine.",
-             verdict.FailureTolerance(), {cluster});
+  if (verdict.IsToleranceKnown()) {
+    page.Gauge("cluster_failure_tolerance",
+               "Number of working voters that can fail before the quorum is lost. Negative: fewer "
+               "voters work than a quorum, as seen from this machine.",
+               verdict.FailureTolerance(), {cluster});
+  }
   page.Gauge("cluster_client_urls_uncovered",
              "Number of listed members that no endpoint reaches, configured or discovered. This "
              "exporter cannot see them.",

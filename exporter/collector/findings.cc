@@ -24,6 +24,8 @@ void RenderFigures(metrics::Page& page, const metrics::Label& cluster, const met
       "Mean duration of a commit to the database between the last readings of the member's "
       "metrics page. Absent while the member finishes no commit.",
       figures.commit_seconds);
+  add("member_start_time_seconds",
+      "Time at which the process of the member began, from its metrics page.", figures.started);
   add("member_watchers", "Number of watchers at the member, from its metrics page.",
       figures.watchers);
   add("member_leases",
@@ -51,7 +53,7 @@ void RenderFindings(metrics::Page& page, const Subject& subject) {
         each.state == diagnosis::MemberState::kFails ? 1 : 0, {cluster, member});
     RenderFigures(page, cluster, member, each.figures);
   }
-  for (const diagnosis::Finding& finding : subject.verdict.findings) {
+  for (const Finding& finding : subject.verdict.findings) {
     page.Gauge("finding",
                "Always 1 for each finding of the diagnosis. level is critical, warning, note, or "
                "unknown for a check that could not be made. alert is the alert that reports it.",
@@ -59,7 +61,7 @@ void RenderFindings(metrics::Page& page, const Subject& subject) {
                {cluster,
                 {metrics::kMemberLabel, finding.member_id == 0 ? "" : FormatId(finding.member_id)},
                 {"member", finding.member},
-                {"cause", std::string(diagnosis::CauseName(finding.cause))},
+                {"cause", std::string(CauseName(finding.cause))},
                 {"level", std::string(diagnosis::LevelName(finding.severity))},
                 {"peer", finding.peer},
                 {"alert", finding.alert}});

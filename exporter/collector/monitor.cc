@@ -9,6 +9,7 @@ namespace warden::collector {
 namespace {
 
 constexpr Seconds kPageTimeout{4};
+constexpr Seconds kVersionTimeout{2};
 // Both extra readings of a slow observation end before its reads time out, after 3 s.
 constexpr Milliseconds kSlowObservation{800};
 constexpr Milliseconds kReadingPause{1500};
@@ -17,8 +18,7 @@ constexpr Seconds kCertificateAge{30};
 
 bool MayHaveExpiredCertificate(const diagnosis::Verdict& verdict,
                                const diagnosis::MemberVerdict& member) {
-  using diagnosis::Cause;
-  return std::ranges::any_of(verdict.findings, [&](const diagnosis::Finding& finding) {
+  return std::ranges::any_of(verdict.findings, [&](const Finding& finding) {
     return finding.cause == Cause::kLinkCut || finding.cause == Cause::kPeerCertificateExpired ||
            finding.cause == Cause::kNoQuorum ||
            (finding.member_id == member.id &&
@@ -31,12 +31,24 @@ bool MayHaveExpiredCertificate(const diagnosis::Verdict& verdict,
 Monitor::Monitor(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
                  const Clock& clock, TaskPool* pool)
     : settings_(config.member_metrics),
+      limits_(config.limits),
       configured_quota_(config.quota_backend_bytes),
       expected_members_(config.expected_members),
       cluster_(std::move(cluster)),
       clock_(clock),
       pool_(pool),
       endpoints_(config.endpoints) {}
+
+// A blocked database also holds up the page, but not the answer with the version.
+bool Monitor::IsPortClosed(const config::Endpoint& endpoint, const etcd::MetricsReading& reading,
+                           const std::stop_token& stop) const {
+  if (reading.metrics.ok() || !reading.is_at_client_port || reading.has_handshake_failed)
+    return false;
+  if (!reading.was_connected) return true;
+  if (reading.metrics.error().code() != Code::kDeadlineExceeded) return false;
+  const Deadline soon{.at = clock_.Steady() + kVersionTimeout, .stop = stop};
+  return cluster_->ReadPage(endpoint, "/version", soon).status().code() == Code::kDeadlineExceeded;
+}
 
 etcd::MetricsPage Monitor::Read(const config::Endpoint& endpoint, const Deadline& deadline) {
   const SteadyTime began = clock_.Steady();
@@ -51,8 +63,12 @@ etcd::MetricsPage Monitor::Read(const config::Endpoint& endpoint, const Deadline
 void Monitor::StartReading(const config::Endpoint& endpoint) {
   running_.insert(endpoint.url);
   pool_->RunAfter({}, [self = shared_from_this(), endpoint](const std::stop_token& stop) {
-    self->Read(endpoint, {.at = self->clock_.Steady() + kPageTimeout, .stop = stop});
+    const etcd::MetricsPage page =
+        self->Read(endpoint, {.at = self->clock_.Steady() + kPageTimeout, .stop = stop});
+    const bool is_closed = self->IsPortClosed(endpoint, page.reading, stop);
     const MutexLock lock(self->mutex_);
+    if (!stop.stop_requested())
+      self->history_.readings[endpoint.url].NotePort(is_closed, page.reading.finished);
     self->running_.erase(endpoint.url);
     self->finished_.NotifyAll();
   });
@@ -138,8 +154,11 @@ diagnosis::Verdict Monitor::Diagnose(diagnosis::Evidence evidence) {
   evidence.history = &history_;
   evidence.configured_quota = configured_quota_;
   evidence.expected_members = expected_members_;
+  evidence.limits = limits_;
   diagnosis::Verdict verdict = diagnosis::Diagnose(evidence);
   history_.Add(verdict, view);
+  history_.AddBeginnings(verdict.findings);
+  if (verdict.needs_readings) ReadAgainSoon();
   std::erase_if(
       begun_, [&](const auto& each) { return view.began - each.second > diagnosis::kHistorySpan; });
   StartCertificateChecks(verdict);
@@ -178,12 +197,28 @@ void Monitor::AwaitReadings(SteadyTime until) {
 bool Monitor::NeedsAnotherReading(const config::Endpoint& endpoint) const {
   const MutexLock lock(mutex_);
   const auto readings = history_.readings.find(endpoint.url);
-  return readings != history_.readings.end() && diagnosis::NeedsAnotherReading(readings->second);
+  return readings != history_.readings.end() &&
+         diagnosis::NeedsAnotherReading(readings->second, limits_);
 }
 
 diagnosis::Timeline Monitor::timeline() const {
   const MutexLock lock(mutex_);
   return history_.timeline;
+}
+
+std::vector<diagnosis::Incident> Monitor::incidents() const {
+  const MutexLock lock(mutex_);
+  return history_.incidents.incidents();
+}
+
+std::uint64_t Monitor::CountIncidentChanges() const {
+  const MutexLock lock(mutex_);
+  return history_.incidents.changes();
+}
+
+void Monitor::RestoreIncidents(std::vector<diagnosis::Incident> earlier) {
+  const MutexLock lock(mutex_);
+  history_.incidents.Restore(std::move(earlier), clock_.Now());
 }
 
 std::vector<config::Endpoint> Monitor::endpoints() const {

@@ -43,6 +43,9 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
 
   diagnosis::History history() const WARDEN_EXCLUDES(mutex_);
   diagnosis::Timeline timeline() const WARDEN_EXCLUDES(mutex_);
+  std::vector<diagnosis::Incident> incidents() const WARDEN_EXCLUDES(mutex_);
+  std::uint64_t CountIncidentChanges() const WARDEN_EXCLUDES(mutex_);
+  void RestoreIncidents(std::vector<diagnosis::Incident> earlier) WARDEN_EXCLUDES(mutex_);
   // The configured endpoints, or those of the last view.
   std::vector<config::Endpoint> endpoints() const WARDEN_EXCLUDES(mutex_);
   // Starts with the history of another monitor of the same cluster.
@@ -54,9 +57,12 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   void StartReading(const config::Endpoint& endpoint) WARDEN_REQUIRES(mutex_);
   void StartCertificateChecks(const diagnosis::Verdict& verdict) WARDEN_REQUIRES(mutex_);
   void Hurry(const std::weak_ptr<etcd::Observation>& observation) WARDEN_EXCLUDES(mutex_);
+  bool IsPortClosed(const config::Endpoint& endpoint, const etcd::MetricsReading& reading,
+                    const std::stop_token& stop) const;
   void ReadAgainSoon() WARDEN_REQUIRES(mutex_);
 
   const config::MemberMetricsConfig settings_;
+  const config::LimitsConfig limits_;
   const std::optional<std::uint64_t> configured_quota_;
   const std::optional<int> expected_members_;
   const std::shared_ptr<etcd::Cluster> cluster_;

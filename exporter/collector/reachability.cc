@@ -74,7 +74,7 @@ void RenderReachability(Page& page, const Subject& subject) {
   page.Gauge("up",
              "1 if at least one endpoint of the cluster answered in time. Endpoints that "
              "belong to another cluster do not count.",
-             subject.verdict.Has(diagnosis::Cause::kClusterUnreachable) ? 0 : 1, {cluster});
+             subject.verdict.Has(Cause::kClusterUnreachable) ? 0 : 1, {cluster});
   for (const etcd::EndpointView& view : subject.view.endpoints) {
     RenderEndpoint(page, subject.cluster, view);
   }

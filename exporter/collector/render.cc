@@ -7,6 +7,7 @@ void Render(metrics::Page& page, const Subject& subject) {
   RenderMembers(page, subject);
   RenderCluster(page, subject);
   RenderFindings(page, subject);
+  RenderIncidents(page, subject);
   RenderCertificates(page, subject);
 }
 

@@ -37,6 +37,9 @@ void RenderCluster(metrics::Page& page, const Subject& subject);
 // Which members work, the findings, and the figures of the members' pages. In findings.cc.
 void RenderFindings(metrics::Page& page, const Subject& subject);
 
+// The last incidents, and the alerts that report them. In incidents.cc.
+void RenderIncidents(metrics::Page& page, const Subject& subject);
+
 // When certificates expire: those that the endpoints presented, and those of the configured files,
 // the latter once per cluster with an empty etcd_endpoint. In certificates.cc.
 void RenderCertificates(metrics::Page& page, const Subject& subject);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/diagnosis/diagnose.h"
@@ -38,6 +39,7 @@ struct Subject {
   std::optional<int> expected_members;  // as configured
   CertificateTimes certificates;
   diagnosis::Verdict verdict;
+  std::vector<diagnosis::Incident> incidents = {};  // only a daemon has them
 
   // The view with the known members, from which the verdict is made.
   diagnosis::Evidence evidence() const {

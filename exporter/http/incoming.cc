@@ -109,6 +109,7 @@ std::optional<Response> ReadHeader(const mg_request_info& info, Incoming& incomi
   Request& request = incoming.request;
   request.method = info.request_method;
   request.client = PlainAddress(info.remote_addr);
+  request.is_tls = info.is_ssl != 0;
   const std::span<const mg_header> headers(info.http_headers,
                                            static_cast<std::size_t>(info.num_headers));
   for (const mg_header& header : headers)

@@ -22,6 +22,7 @@ struct Request {
   std::string body;
   // The address at the other end of the connection, which may be that of a proxy.
   std::string client;
+  bool is_tls = false;
   // Who sent it, as far as the web configuration file asks for that and it was proven: the user
   // whose password is right, else the name in the client's verified certificate. Empty: nobody in
   // particular, and on routes without web authentication.

@@ -61,6 +61,7 @@ TEST(SelfPage, IsAsRecorded) {
                                 .start_unix_seconds = ToUnixSeconds(kViewTime),
                                 .open_fds = 20,
                                 .max_fds = 1024}});
+  RenderPageInfo(page, "http://10.0.0.11:12379");
   testing::ExpectGoldenPage("self", page.Text());
 }
 
@@ -127,6 +128,7 @@ constexpr std::string_view kCatalogue[] = {
     "cluster_endpoints_unknown",
     "cluster_failure_tolerance",
     "cluster_member_list_timestamp_seconds",
+    "cluster_member_metrics_complete",
     "cluster_members",
     "cluster_members_expected",
     "cluster_quorum_read_success",
@@ -152,6 +154,7 @@ constexpr std::string_view kCatalogue[] = {
     "exporter_grpc_channels",
     "exporter_http_request_duration_seconds",
     "exporter_http_requests_total",
+    "exporter_page_info",
     "exporter_scrapes_coalesced_total",
     "exporter_scrapes_in_flight",
     "exporter_scrapes_rejected_total",
@@ -161,6 +164,10 @@ constexpr std::string_view kCatalogue[] = {
     "hashkv_interval_seconds",
     "hashkv_last_success_timestamp_seconds",
     "hashkv_mismatched_members",
+    "incident_alert",
+    "incident_began_timestamp_seconds",
+    "incident_ended_timestamp_seconds",
+    "incidents_open",
     "member_alarm",
     "member_backend_commit_seconds",
     "member_compact_revision",
@@ -185,6 +192,7 @@ constexpr std::string_view kCatalogue[] = {
     "member_raft_index",
     "member_raft_term",
     "member_revision",
+    "member_start_time_seconds",
     "member_started",
     "member_up",
     "member_wal_fsync_seconds",

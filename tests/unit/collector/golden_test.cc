@@ -53,6 +53,7 @@ struct Situation {
     evidence.configured_quota = quota_backend_bytes;
     evidence.history = history ? &*history : nullptr;
     subject.verdict = diagnosis::Diagnose(evidence);
+    if (history) subject.incidents = history->incidents.incidents();
     metrics::Page page;
     Render(page, subject);
     return page.Text();
@@ -229,6 +230,10 @@ Situation OnlyAStrayAnswers() {
 Situation HungDisk() {
   testing::Incident incident;
   incident.Pass(Seconds(30));
+  incident.pages[0].open_files = 1000;
+  incident.Pass(Seconds(30));
+  incident.pages[0].open_files = 100;
+  incident.Pass(Seconds(900));
   testing::FailRead(incident.view.endpoints[1]);
   incident.sync_seconds[1] = 0;
   incident.Pass(Seconds(90));

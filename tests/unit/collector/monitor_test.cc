@@ -62,7 +62,7 @@ TEST_F(MonitorTest, GivesAVerdictWhilePagesHang) {
   Observe();
   const diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
   EXPECT_EQ(verdict.voters_working, 3);
-  EXPECT_TRUE(verdict.Has(diagnosis::Cause::kMetricsUnreadable));
+  EXPECT_TRUE(verdict.Has(Cause::kMetricsUnreadable));
 }
 
 TEST_F(MonitorTest, ReadsAForgottenPeerCertificateAgainAtOnce) {

@@ -1,0 +1,77 @@
+// The incidents as metrics: the list for the boards, and the alerts that the rules let fire.
+#include <algorithm>
+#include <span>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/collector/render.h"
+#include "exporter/metrics/labels.h"
+
+namespace warden::collector {
+namespace {
+
+constexpr std::size_t kIncidentsListed = 10;
+
+void RenderAnnouncement(metrics::Page& page, const metrics::Label& cluster,
+                        const diagnosis::Incident& incident, const diagnosis::Announcement& each) {
+  page.Gauge("incident_alert",
+             "Rank of an alert that may report the incident, from 1 to 6; the labels have its "
+             "message. The alert may begin to fire only if due is true.",
+             each.Rank(),
+             {cluster,
+              {"incident", incident.id},
+              {"alert", each.alert},
+              {"severity", each.is_critical ? "critical" : "warning"},
+              {"due", each.is_due ? "true" : "false"},
+              {metrics::kMemberLabel, each.member_id == 0 ? "" : FormatId(each.member_id)},
+              {"member", each.member},
+              {"address", each.address},
+              {"cause", each.cause},
+              {"peer", each.peer},
+              {"summary", each.message.summary},
+              {"evidence", each.message.evidence},
+              {"effect", each.message.effect},
+              {"first_step", each.message.first_step}});
+}
+
+// Members that do not answer have an incident, which explains their missing pages.
+bool AreAllPagesRead(const diagnosis::Verdict& verdict) {
+  return std::ranges::none_of(verdict.members, [](const diagnosis::MemberVerdict& member) {
+    const bool is_unasked = member.is_hidden || member.state == diagnosis::MemberState::kUnknown;
+    return member.listed && (member.works() || is_unasked) && !member.figures.is_current;
+  });
+}
+
+}  // namespace
+
+void RenderIncidents(metrics::Page& page, const Subject& subject) {
+  const metrics::Label cluster{metrics::kClusterLabel, subject.cluster};
+  const auto open = std::ranges::count_if(
+      subject.incidents, [](const diagnosis::Incident& each) { return !each.ended; });
+  page.Gauge("incidents_open", "Number of incidents that have begun and not ended.",
+             static_cast<double>(open), {cluster});
+  page.Gauge("cluster_member_metrics_complete",
+             "1 if etcd-warden reads the metrics page of each member that works, and so judges "
+             "disks, links and requests itself.",
+             AreAllPagesRead(subject.verdict) ? 1 : 0, {cluster});
+  std::size_t newer = subject.incidents.size();
+  for (const diagnosis::Incident& incident : subject.incidents) {
+    for (const diagnosis::Announcement& each : incident.announcements)
+      RenderAnnouncement(page, cluster, incident, each);
+    if (--newer >= kIncidentsListed && incident.ended) continue;
+    page.Gauge("incident_began_timestamp_seconds",
+               "Time at which one of the last incidents began. summary is its worst finding.",
+               ToUnixSeconds(incident.began),
+               {cluster,
+                {"incident", incident.id},
+                {"severity", std::string(diagnosis::LevelName(incident.worst.severity))},
+                {"began", Absolute(incident.began)},
+                {"summary", incident.worst.found}});
+    if (!incident.ended) continue;
+    page.Gauge("incident_ended_timestamp_seconds",
+               "Time at which the incident ended. Absent while it continues.",
+               ToUnixSeconds(*incident.ended), {cluster, {"incident", incident.id}});
+  }
+}
+
+}  // namespace warden::collector
