@@ -16,6 +16,7 @@
 #include "exporter/doctor/examine.h"
 #include "exporter/doctor/setup.h"
 #include "exporter/doctor/snippets.h"
+#include "exporter/setup/default_target.h"
 
 namespace warden::cli {
 namespace {
@@ -23,7 +24,7 @@ namespace {
 struct DoctorFlags {
   ConnectionFlags connection;
   FormatFlag format;
-  std::string listen_address = ":12379";
+  std::string listen_address;
   std::string web_config_file;
 };
 
@@ -33,6 +34,7 @@ struct Patient {
   std::vector<std::string> warnings;  // about values in the file
   config::ClusterConfig by_hand;
   std::vector<const config::ClusterConfig*> clusters;
+  std::optional<doctor::DaemonFlags> daemon;  // nullopt: none was found
   bool has_webhook() const { return file && (*file)->webhook.has_value(); }
 };
 
@@ -60,8 +62,9 @@ Json CheckToJson(const Finding& check) {
           {"subject", check.subject},
           {"found", check.found},
           {"advice", check.advice},
-          {"cause", check.cause},
-          {"member", check.member}};
+          {"cause", CauseName(check.cause)},
+          {"member", check.member},
+          {"since", TimeOrNull(check.since)}};
 }
 
 // What is wrong stands out, and its remedy is below it.
@@ -83,7 +86,8 @@ void PrintSnippets(Console& console, const Patient& patient, const doctor::Serve
   console.out << "\nFor prometheus.yml (rules: alerts/, or /usr/share/etcd-warden/rules):\n\n"
               << doctor::PrometheusSnippet(served, (*patient.file)->clusters);
   if (!patient.has_webhook()) return;
-  console.out << "\nFor alertmanager.yml:\n\n" << doctor::AlertmanagerSnippet(served);
+  console.out << "\nFor alertmanager.yml:\n\n"
+              << doctor::AlertmanagerSnippet(served, (*patient.file)->clusters);
 }
 
 std::string Summarize(const Findings& checks) {
@@ -116,11 +120,26 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
   for (const config::ClusterConfig* cluster : patient.clusters) {
     if (stop.stop_requested()) return all;
     add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
-        doctor::ExamineCluster(*cluster, patient.has_webhook(), timeout,
-                               {.files = files, .clock = clock, .stop = stop}));
+        doctor::ExamineCluster(
+            *cluster, patient.has_webhook(), timeout,
+            {.files = files, .clock = clock, .stop = stop, .daemon = patient.daemon}));
   }
   if (patient.file) add("this machine", doctor::ExamineMachine(**patient.file, daemon, clock));
   return all;
+}
+
+// The flags of the command outrank those of the daemon that was found.
+Result<doctor::DaemonSetup> ChooseDaemon(const DoctorFlags& flags, const std::string& config_file,
+                                         Patient& patient) {
+  patient.daemon = FindDaemonOf(config_file);
+  doctor::DaemonFlags daemon = patient.daemon.value_or(doctor::DaemonFlags());
+  if (!flags.listen_address.empty()) daemon.listen_address = flags.listen_address;
+  if (!flags.web_config_file.empty()) daemon.web_config_file = flags.web_config_file;
+  if (patient.daemon || !flags.listen_address.empty()) patient.daemon = daemon;
+  WARDEN_ASSIGN_OR_RETURN(doctor::DaemonSetup setup,
+                          doctor::LoadDaemonSetup(daemon.listen_address, daemon.web_config_file));
+  setup.flags = daemon;
+  return setup;
 }
 
 int RunDoctor(Console& console, const DoctorFlags& flags) {
@@ -132,7 +151,7 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   if (!loaded.ok()) return Fail(console, kUsage, loaded);
   const Result<Milliseconds> timeout = flags.connection.Timeout();
   if (!timeout.ok()) return Fail(console, kUsage, timeout.error());
-  const auto daemon = doctor::LoadDaemonSetup(flags.listen_address, flags.web_config_file);
+  const auto daemon = ChooseDaemon(flags, choice->config_file, patient);
   if (!daemon.ok()) return Fail(console, kUsage, daemon.error());
   const bool for_people = flags.format.format() == Format::kTable;
   const auto show = [&](const std::string& title, const Findings& checks) {
@@ -149,6 +168,11 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
 }
 
 }  // namespace
+
+std::optional<doctor::DaemonFlags> FindDaemonOf(const std::string& config_file) {
+  PosixFiles files;
+  return doctor::FindDaemon(files, config_file, config_file == setup::kInstalledConfig);
+}
 
 Json ChecksToJson(const Findings& checks) {
   Json json = Json::array();
@@ -181,8 +205,10 @@ Run DeclareDoctor(CLI::App& app) {
   app.get_option("--command-timeout")
       ->description("Time limit for the members of each cluster, and for each destination");
   flags->format.Declare(app);
-  app.add_option("--web.listen-address", flags->listen_address, "Address on which `serve` listens")
-      ->capture_default_str();
+  app.add_option(
+         "--web.listen-address", flags->listen_address,
+         "Address on which `serve` listens; default: that of the running daemon or of its service")
+      ->type_name("ADDRESS");
   app.add_option("--web.config.file", flags->web_config_file,
                  "Web configuration file that `serve` uses")
       ->type_name("FILE");

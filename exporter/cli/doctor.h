@@ -6,6 +6,7 @@
 
 #include "exporter/base/finding.h"
 #include "exporter/cli/output.h"
+#include "exporter/doctor/running_daemon.h"
 
 namespace warden::cli {
 
@@ -16,5 +17,8 @@ Result<Findings> CheckNewInstallation(Console& console, Format format,
                                       const std::stop_token& stop);
 
 Json ChecksToJson(const Findings& checks);
+
+// The daemon of this machine that has the configuration; nullopt: none was found.
+std::optional<doctor::DaemonFlags> FindDaemonOf(const std::string& config_file);
 
 }  // namespace warden::cli

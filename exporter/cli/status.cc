@@ -12,10 +12,11 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/cli/connection.h"
+#include "exporter/cli/doctor.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/status_screen.h"
-#include "exporter/collector/checkup.h"
 #include "exporter/diagnosis/verdict.h"
+#include "exporter/doctor/checkup.h"
 #include "exporter/doctor/overview.h"
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
@@ -93,13 +94,14 @@ Json ToJson(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& ve
   json["state"] = diagnosis::StateName(member.state);
   json["faults"] = member.faults;
   Json& findings = json["findings"] = Json::array();
-  for (const diagnosis::Finding& finding : verdict.findings) {
+  for (const Finding& finding : verdict.findings) {
     if (!finding.member.empty() && finding.member != member.Label()) continue;
-    findings.push_back({{"cause", diagnosis::CauseName(finding.cause)},
+    findings.push_back({{"cause", CauseName(finding.cause)},
                         {"level", diagnosis::LevelName(finding.severity)},
                         {"member", finding.member},
-                        {"text", finding.text},
-                        {"advice", finding.advice}});
+                        {"text", finding.found},
+                        {"advice", finding.advice},
+                        {"since", TimeOrNull(finding.since)}});
   }
   return json;
 }
@@ -122,11 +124,11 @@ void PrintFindings(Console& console, const diagnosis::Verdict& verdict) {
     parts.insert(parts.end(), member.remedies.begin(), member.remedies.end());
     console.out << NameOf(member) << ": " << Join(parts, "; ") << "\n";
   }
-  for (const diagnosis::Finding& finding : verdict.findings) {
+  for (const Finding& finding : verdict.findings) {
     const bool is_minor = finding.severity < Severity::kWarning;
     if (finding.is_of_member && !is_minor) continue;
-    if (finding.cause == diagnosis::Cause::kLearner) continue;  // the table shows it
-    console.out << diagnosis::LevelName(finding.severity) << ": " << finding.text
+    if (finding.cause == Cause::kLearner) continue;  // the table shows it
+    console.out << diagnosis::LevelName(finding.severity) << ": " << finding.found
                 << (finding.advice.empty() ? "" : "; " + finding.advice) << "\n";
   }
 }
@@ -149,8 +151,9 @@ void PrintTable(Console& console, Format format, const diagnosis::Verdict& verdi
 }
 
 void PrintScreen(Console& console, const config::ClusterConfig& config,
-                 const etcd::ClusterView& view, const diagnosis::Verdict& verdict,
+                 const etcd::ClusterView& view, const doctor::CheckupResult& result,
                  const Clock& clock) {
+  const diagnosis::Verdict& verdict = result.verdict;
   PosixFiles files;
   collector::CertificateFiles certificates(config.tls);
   const auto log = MakeStderrLogger(LogLevel::kError, LogFormat::kLogfmt);
@@ -159,13 +162,14 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   health::EtcdFacts facts = health::GatherEtcd(sources, view, {});
   facts.subject.verdict = verdict;
   // The disk of the backups can hang, so the members are shown first.
-  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict) << std::flush;
+  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict, facts.now) << std::flush;
   const std::string unknown = config.name.empty()
                                   ? "no configuration is in use; `sudo etcd-warden init` writes one"
                                   : "the configuration has no backups for this cluster";
-  console.out << FormatBackupScreen(config.backup
-                                        ? doctor::SummarizeBackups(sources)
-                                        : Findings{{.subject = "backups", .found = unknown}});
+  Findings lines = config.backup ? doctor::SummarizeBackups(sources)
+                                 : Findings{{.subject = "backups", .found = unknown}};
+  lines.insert(lines.end(), result.unseen.begin(), result.unseen.end());
+  console.out << FormatBackupScreen(lines);
 }
 
 int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
@@ -181,23 +185,21 @@ int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
   int exit_code = kFailed;
   while (!stop.stop_requested()) {
     const Deadline deadline{.at = clock.Steady() + target.timeout, .stop = stop};
-    collector::Checkup checkup(target.cluster, clock, deadline);
+    doctor::FullCheckup checkup(target.cluster, FindDaemonOf(target.config_file), clock, deadline);
     const etcd::ClusterView view = etcd::SurveyMembers(
         target.options, clock, deadline, [&](const auto& endpoints) { checkup.Begin(endpoints); });
-    const diagnosis::Verdict verdict = checkup.Finish(view, [&] {
-      PosixFiles files;
-      return health::DescribeLargest(target.cluster, files, clock.Now());
-    });
+    const doctor::CheckupResult result = checkup.Finish(view);
+    const diagnosis::Verdict& verdict = result.verdict;
     if (stop.stop_requested()) break;  // the answers were cut off
     if (flags.watches && is_terminal) console.bytes() << kClearScreen << std::flush;
     if (format == Format::kSummary) {
-      PrintScreen(console, target.cluster, view, verdict, clock);
+      PrintScreen(console, target.cluster, view, result, clock);
     } else {
       PrintTable(console, format, verdict);
     }
     const bool are_healthy =
         std::ranges::all_of(verdict.members, &diagnosis::MemberVerdict::is_healthy);
-    exit_code = are_healthy ? kSuccess : kFailed;
+    exit_code = are_healthy && !verdict.Has(Cause::kDataLost) ? kSuccess : kFailed;
     if (flags.watches && format != Format::kJson)
       console.out << "\nchecked at " << Absolute(clock.Now()) << " UTC\n";
     if (!flags.watches || console.out.flush().fail()) break;
@@ -218,8 +220,9 @@ Run DeclareStatus(CLI::App& app) {
   app.footer(
       "The summary has the verdict, the members, and the backups. The table has more columns of "
       "the\n"
-      "members. Exit code 1: a member is faulty or cannot be checked. For an exit code that also\n"
-      "covers the backups, use `doctor`.");
+      "members. Both add the findings of the daemon that runs with the same configuration.\n"
+      "Exit code 1: a member is faulty or cannot be checked, or the cluster has lost data. For an\n"
+      "exit code that also covers the backups, use `doctor`.");
   return OnTarget(std::move(flags), RunStatus);
 }
 

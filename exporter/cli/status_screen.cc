@@ -83,6 +83,7 @@ std::string DescribeVoters(const diagnosis::Verdict& verdict) {
   std::string working = std::to_string(verdict.voters_working) + " of " +
                         Count(static_cast<std::uint64_t>(verdict.voters), "voter") +
                         (verdict.voters_working == 1 ? " works" : " work");
+  if (!verdict.IsToleranceKnown()) return working + ", and the others are unknown";
   const int tolerance = verdict.FailureTolerance();
   if (tolerance < 0) return working;
   return working + (tolerance == 0 ? ", and no voter may fail"
@@ -93,19 +94,23 @@ std::string DescribeVoters(const diagnosis::Verdict& verdict) {
 
 std::string StateOf(const diagnosis::MemberVerdict& member) {
   // A member that works and sends no status has refused the user.
-  if (member.state == diagnosis::MemberState::kUnknown || (member.works() && !member.status)) {
+  if (member.state == diagnosis::MemberState::kUnknown ||
+      (member.works() && !member.status && !member.is_hidden)) {
     return "UNKNOWN";
   }
   if (!member.is_healthy()) return "FAULTY";
   return member.warnings.empty() ? "ok" : "WARNING";
 }
 
-std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict) {
+std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
+                                WallTime now) {
   std::string text = Paragraph(
       "", (cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name) + " is " +
               std::string(health::StateName(cluster.state)) + ": " + DescribeVoters(verdict) + ".");
   for (const Finding& finding : cluster.findings) {
-    text += WithAdvice(std::string(diagnosis::LevelName(finding.severity)), finding.found, finding);
+    const std::string began = finding.since ? " (began " + Relative(*finding.since, now) + ")" : "";
+    text += WithAdvice(std::string(diagnosis::LevelName(finding.severity)), finding.found + began,
+                       finding);
   }
   std::vector<Row> rows = {
       {"MEMBER", "ENDPOINT", "ROLE", "VERSION", "DB SIZE", "OF QUOTA", "APPLIED", "STATE"}};

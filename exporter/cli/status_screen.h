@@ -16,7 +16,8 @@ inline constexpr std::size_t kScreenColumns = 100;
 std::string StateOf(const diagnosis::MemberVerdict& member);
 
 // `cluster` is assessed with `verdict`.
-std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict);
+std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
+                                WallTime now);
 
 // `lines` are those of doctor::SummarizeBackups.
 std::string FormatBackupScreen(const Findings& lines);

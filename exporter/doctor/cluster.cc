@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/diagnosis/verdict.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
@@ -120,17 +121,25 @@ Finding JudgeUncovered(const etcd::Member& member, const ClusterFacts& facts) {
 }
 
 // What the other checks say in their own words.
-bool IsSaidElsewhere(const Finding& finding) {
-  using diagnosis::Cause;
+bool IsSaidElsewhere(const Finding& finding, const ClusterFacts& facts) {
   constexpr std::array kElsewhere = {Cause::kNoConnection, Cause::kHandshakeRefused,
                                      Cause::kNotStarted,   Cause::kWrongCluster,
                                      Cause::kUserRefused,  Cause::kClockOff};
-  return finding.alert.starts_with("EtcdCertificate") ||
-         std::ranges::count(kElsewhere, finding.cause, diagnosis::CauseName) > 0;
+  if (finding.alert.starts_with("EtcdCertificate")) return true;
+  // The daemon, or the peers of a member, can find a fault that the endpoints do not show here.
+  const auto member =
+      std::ranges::find(facts.health.members, finding.member, &health::Member::Label);
+  const bool is_unseen =
+      finding.cause == Cause::kNoConnection && member != facts.health.members.end() &&
+      (member->status || std::ranges::any_of(facts.view.endpoints, [&](const EndpointView& each) {
+         return each.status.ok() && each.endpoint.url == member->endpoint;
+       }));
+  return !is_unseen && std::ranges::count(kElsewhere, finding.cause) > 0;
 }
 
 Finding ToCheck(Finding finding, std::string subject) {
   finding.subject = std::move(subject);
+  if (finding.since) finding.found += " (since " + Absolute(*finding.since) + " UTC)";
   if (!finding.alert.empty()) {
     finding.advice +=
         (finding.advice.empty() ? "" : "; ") + ("see the runbook of " + finding.alert);
@@ -178,7 +187,9 @@ Findings CheckCoverage(const ClusterFacts& facts) {
   for (const etcd::Member& member : Uncovered(facts, *members)) {
     checks.push_back(JudgeUncovered(member, facts));
   }
-  if (checks.empty()) {
+  const bool has_hidden =
+      std::ranges::count(facts.health.findings, Cause::kOnlyLoopback, &Finding::cause) > 0;
+  if (checks.empty() && !has_hidden) {
     checks.push_back(
         {.subject = "members",
          .found = Count(members->size(), "member") + ", and the endpoints reach all of them"});
@@ -196,8 +207,8 @@ Findings CheckHealth(const ClusterFacts& facts) {
                                (has_quotas ? ", and the databases are below the quota" : "")});
   }
   for (const Finding& finding : facts.health.findings) {
-    const bool is_quota = finding.cause == diagnosis::CauseName(diagnosis::Cause::kQuotaUnknown);
-    if (!IsSaidElsewhere(finding))
+    const bool is_quota = finding.cause == Cause::kQuotaUnknown;
+    if (!IsSaidElsewhere(finding, facts))
       checks.push_back(ToCheck(finding, is_quota ? "quota" : "health"));
   }
   return checks;
@@ -256,8 +267,7 @@ Findings CheckRights(const ClusterFacts& facts, const std::optional<Status>& sna
 Findings CheckClocks(const ClusterFacts& facts) {
   Findings checks;
   for (const Finding& finding : facts.health.findings) {
-    if (finding.cause == diagnosis::CauseName(diagnosis::Cause::kClockOff))
-      checks.push_back(ToCheck(finding, "clock"));
+    if (finding.cause == Cause::kClockOff) checks.push_back(ToCheck(finding, "clock"));
   }
   const auto agreed = std::ranges::count_if(facts.health.members, [](const health::Member& member) {
     return member.figures.clock_offset == Seconds(0);

@@ -10,7 +10,6 @@
 #include "exporter/health/thresholds.h"
 #include "exporter/http/listen.h"
 #include "exporter/http/self_check.h"
-#include "exporter/http_client/client.h"
 
 namespace warden::doctor {
 namespace {
@@ -56,22 +55,6 @@ std::string Tell(const std::map<std::string, double>& counts, std::string_view j
     parts.push_back(std::to_string(static_cast<std::int64_t>(count)) + std::string(joint) + what);
   }
   return Join(parts, ", ");
-}
-
-// Reads the daemon's metrics. The certificate of the daemon is not verified, because the request
-// contains nothing secret.
-Result<std::string> AskForMetrics(const Listener& listener, int port, const Clock& clock,
-                                  const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const http::ListenAddress address,
-                          http::ParseListenAddress(listener.address));
-  const bool everywhere = address.host.empty() || address.host == "0.0.0.0" || address.host == "::";
-  const std::string url = (listener.tls ? "https://" : "http://") +
-                          config::Format({.host = everywhere ? "127.0.0.1" : address.host,
-                                          .port = static_cast<std::uint16_t>(port)});
-  WARDEN_ASSIGN_OR_RETURN(const config::Endpoint daemon, config::ParseEndpoint(url));
-  return http_client::Client({.insecure_skip_verify = true}, clock)
-      .Get(daemon, "/metrics?collect[]=self", deadline)
-      .body;
 }
 
 Finding CheckToken(const config::Config& config) {
@@ -139,21 +122,22 @@ Finding JudgeWebhook(std::string_view metrics, WallTime now) {
   return check;
 }
 
-Findings ExamineDaemon(const config::Config& config, const Listener& listener, Resolver& resolver,
-                       const Clock& clock) {
+Findings ExamineDaemon(const config::Config& config, const DaemonFlags& listener,
+                       Resolver& resolver, const Clock& clock) {
   Finding webhook = CheckToken(config);
-  Finding daemon{.subject = "daemon", .found = "a server listens at " + listener.address};
+  Finding daemon{.subject = "daemon", .found = "a server listens at " + listener.listen_address};
   const Deadline deadline{.at = clock.Steady() + kKnock, .stop = {}};
-  const Result<http::ListenAddress> address = http::ParseListenAddress(listener.address);
+  const Result<http::ListenAddress> address = http::ParseListenAddress(listener.listen_address);
   const Status answers =
-      address.ok() ? http::CheckAnswers(resolver, listener.address, address->port, deadline)
+      address.ok() ? http::CheckAnswers(resolver, listener.listen_address, address->port, deadline)
                    : address.error();
   if (!answers.ok()) {
     daemon.severity = Severity::kNote;
     daemon.found = "the daemon does not answer on this machine (" + answers.message() + ")";
     daemon.advice = "start the daemon with `systemctl start etcd-warden` or `etcd-warden serve`";
   } else if (config.webhook) {
-    const Result<std::string> metrics = AskForMetrics(listener, address->port, clock, deadline);
+    const Result<std::string> metrics =
+        FetchFromDaemon(listener, "/metrics?collect[]=self", deadline);
     if (!metrics.ok()) {
       daemon.found +=
           "; the state of the alert path is unknown, because its metrics cannot be read (" +

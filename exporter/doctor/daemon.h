@@ -8,17 +8,13 @@
 #include "exporter/base/finding.h"
 #include "exporter/base/resolver.h"
 #include "exporter/config/config.h"
+#include "exporter/doctor/running_daemon.h"
 
 namespace warden::doctor {
 
-struct Listener {
-  std::string address;  // as `serve` takes it
-  bool tls = false;
-};
-
 // Findings whether alerts can request backups and whether the daemon runs. Asks a running daemon.
-Findings ExamineDaemon(const config::Config& config, const Listener& listener, Resolver& resolver,
-                       const Clock& clock);
+Findings ExamineDaemon(const config::Config& config, const DaemonFlags& listener,
+                       Resolver& resolver, const Clock& clock);
 
 // Whether alerts get through, from the daemon's own metrics. Pure.
 Finding JudgeWebhook(std::string_view metrics, WallTime now);

@@ -8,8 +8,8 @@
 
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/log.h"
-#include "exporter/collector/checkup.h"
 #include "exporter/doctor/backups.h"
+#include "exporter/doctor/checkup.h"
 #include "exporter/doctor/cluster.h"
 #include "exporter/doctor/members.h"
 #include "exporter/etcd/cluster.h"
@@ -98,7 +98,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   const auto in_time = [&] {
     return Deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
   };
-  collector::Checkup checkup(cluster, tools.clock, in_time());
+  FullCheckup checkup(cluster, tools.daemon, tools.clock, in_time());
   checkup.Begin(cluster.endpoints);
   const std::shared_ptr<etcd::Observation> observation =
       etcd::ObserveAll(*etcd, tools.clock, timeout, tools.stop);
@@ -112,12 +112,14 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
                                 .certificates = certificates};
   const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
   health::EtcdFacts gathered = health::GatherEtcd(sources, view, installed);
-  gathered.subject.verdict = checkup.Finish(view);
+  CheckupResult result = checkup.Finish(view);
+  gathered.subject.verdict = std::move(result.verdict);
   const ClusterFacts facts{
       .config = cluster, .view = view, .health = health::AssessEtcd(gathered), .now = gathered.now};
   Findings checks = CheckEndpoints(facts);
   if (!facts.health.is_kine) Append(checks, CheckCoverage(facts));
   Append(checks, CheckHealth(facts));
+  Append(checks, std::move(result.unseen));
   Append(checks, CheckCertificates(facts));
   if (facts.health.is_kine) return checks;  // it has no users, snapshots or data directory
   if (cluster.auth) Append(checks, CheckLogin(facts, TryLogin(*etcd, in_time())));

@@ -8,6 +8,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
 #include "exporter/config/config.h"
+#include "exporter/doctor/running_daemon.h"
 
 namespace warden::doctor {
 
@@ -15,6 +16,7 @@ struct Tools {
   Files& files;
   const Clock& clock;
   std::stop_token stop;
+  std::optional<DaemonFlags> daemon = {};
 };
 
 // One cluster, from its endpoints to the drills of its backups. Changes nothing but that it writes

@@ -57,7 +57,8 @@ Result<DaemonSetup> LoadDaemonSetup(const std::string& listen_address,
   DaemonSetup daemon{
       .served = {.address = config::Format({.host = everywhere ? HostName() : address.host,
                                             .port = static_cast<std::uint16_t>(address.port)})},
-      .access = {.listen_address = listen_address, .is_on_network = http::IsOnNetwork(address)}};
+      .access = {.listen_address = listen_address, .is_on_network = http::IsOnNetwork(address)},
+      .flags = {.listen_address = listen_address, .web_config_file = web_config_file}};
   if (web_config_file.empty()) return daemon;
   WARDEN_ASSIGN_OR_RETURN(const config::WebConfig web, config::LoadWebConfig(web_config_file));
   daemon.served.tls = web.tls.has_value();
@@ -71,8 +72,8 @@ Findings ExamineMachine(const config::Config& config, const DaemonSetup& daemon,
                         const Clock& clock) {
   SystemResolver resolver(clock);
   Findings findings = CheckAccess(config, daemon.access);
-  const Listener listener{.address = daemon.access.listen_address, .tls = daemon.served.tls};
-  std::ranges::move(ExamineDaemon(config, listener, resolver, clock), std::back_inserter(findings));
+  std::ranges::move(ExamineDaemon(config, daemon.flags, resolver, clock),
+                    std::back_inserter(findings));
   return findings;
 }
 

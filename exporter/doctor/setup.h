@@ -8,6 +8,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/doctor/access.h"
+#include "exporter/doctor/running_daemon.h"
 #include "exporter/doctor/snippets.h"
 
 namespace warden::doctor {
@@ -29,6 +30,7 @@ Findings WarningsToFindings(const std::vector<std::string>& warnings);
 struct DaemonSetup {
   Served served;
   Access access;
+  DaemonFlags flags = {};
 };
 
 // Takes the values with which the daemon is started. `web_config_file` may be empty.

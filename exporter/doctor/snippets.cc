@@ -55,14 +55,21 @@ std::string PrometheusSnippet(const Served& served,
          "Alertmanager\n";
 }
 
-std::string AlertmanagerSnippet(const Served& served) {
-  return "# `etcd-warden help alertmanager.yml` has a full example, which also silences follow-up "
-         "alerts.\n"
+std::string AlertmanagerSnippet(const Served& served,
+                                const std::vector<config::ClusterConfig>& clusters) {
+  // Alerts of other clusters belong to other daemons. The heartbeat has no cluster.
+  std::string names;
+  for (const config::ClusterConfig& cluster : clusters) names += cluster.name + "|";
+  const std::string own =
+      clusters.size() > kClustersOnOnePage ? "" : ", 'etcd_cluster=~\"" + names + "\"'";
+  return "# `etcd-warden help alertmanager.yml` has a full example.\n"
          "route:\n"
          "  receiver: people\n"
          "  routes:\n"
          "    # Put this route before your own routes.\n"
-         "    - matchers: ['alertname=~\"Etcd.+|Watchdog\"']\n"
+         "    - matchers: ['alertname=~\"Etcd.+|Watchdog\"'" +
+         own +
+         "]\n"
          "      receiver: etcd-warden\n"
          "      group_by: [alertname, etcd_cluster]\n"
          "      group_wait: 0s\n"

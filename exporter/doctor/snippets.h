@@ -22,6 +22,7 @@ inline constexpr std::size_t kClustersOnOnePage = 10;
 std::string PrometheusSnippet(const Served& served,
                               const std::vector<config::ClusterConfig>& clusters);
 // One route and one receiver for this daemon, in a complete configuration.
-std::string AlertmanagerSnippet(const Served& served);
+std::string AlertmanagerSnippet(const Served& served,
+                                const std::vector<config::ClusterConfig>& clusters);
 
 }  // namespace warden::doctor

@@ -37,7 +37,7 @@ TEST(Snippets, SayHowToGetPastTlsAndUsers) {
   EXPECT_TRUE(Has(prometheus, "    scheme: https\n")) << prometheus;
   EXPECT_TRUE(Has(prometheus, "    tls_config: {ca_file: ")) << prometheus;
   EXPECT_TRUE(Has(prometheus, "    basic_auth: {")) << prometheus;
-  const std::string alertmanager = AlertmanagerSnippet(served);
+  const std::string alertmanager = AlertmanagerSnippet(served, {});
   EXPECT_TRUE(Has(alertmanager, "url: https://node-1:12379/api/v1/alerts/webhook\n"))
       << alertmanager;
   EXPECT_TRUE(Has(alertmanager, "          tls_config: {ca_file: ")) << alertmanager;
