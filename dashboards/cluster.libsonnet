@@ -147,6 +147,26 @@ function(c, b, p)
           ],
           thresholds=bad
         ),
+        p.table(
+          'Incidents',
+          'The last incidents, as the status page of etcd-warden lists them. An incident without an end continues.',
+          [
+            p.now('max by (incident, began, severity, summary) (%s)' % q.of('incident_began_timestamp_seconds')),
+            p.now('max by (incident) (%s - on (job, instance, etcd_cluster, incident) %s)' % [
+              q.of('incident_ended_timestamp_seconds'),
+              q.of('incident_began_timestamp_seconds'),
+            ]),
+          ],
+          'incident',
+          [
+            { field: 'began', name: 'Began (UTC)', unit: 'string', width: 180 },
+            { field: 'Value #B', name: 'Ended after', unit: 's', decimals: 0, width: 120 },
+            { field: 'severity', name: 'Severity', unit: 'string', width: 100 },
+            { field: 'summary', name: 'What happened', unit: 'string' },
+          ],
+          height=5,
+          first='Began (UTC)'
+        ),
         p.timeline(
           'Findings',
           'What the diagnosis has found, by member and cause. The status page of etcd-warden has the evidence.',

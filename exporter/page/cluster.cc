@@ -71,7 +71,8 @@ Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone) {
   const std::string heading = "heading-" + cluster.name;
   const Html name =
       alone ? Html(cluster.name) : Tag("a", {{"href", LinkTo(cluster)}}, cluster.name);
-  Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) + FindingList(cluster) +
+  Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) +
+              FindingList(cluster, reader.now) + IncidentsPart(cluster, reader.now) +
               Facts(cluster, reader.now);
   if (!cluster.members.empty()) html += MembersTable(cluster, reader.now);
   html += HistoryPart(cluster, reader.now) + ChangesPart(cluster, reader);

@@ -116,7 +116,7 @@ Html EventsTable(const Cluster& cluster, WallTime now) {
   };
   for (const diagnosis::Event& event : cluster.events) {
     add(event.began, event.ended ? Span(*event.ended - event.began) : "continues",
-        SeverityMark(event.finding.severity) + " " + event.finding.text);
+        SeverityMark(event.finding.severity) + " " + event.finding.found);
   }
   for (const diagnosis::Election& election : cluster.elections) {
     add(election.time, "none", Mark("note", "election") + " " + election.winner + " is the leader");

@@ -16,18 +16,17 @@ Json ToJson(const Finding& finding) {
           {"subject", finding.subject},
           {"text", finding.found},
           {"alert", finding.alert},
-          {"cause", finding.cause},
+          {"cause", CauseName(finding.cause)},
           {"member", finding.member},
+          {"peer", finding.peer},
+          {"since", TimeOrNull(finding.since)},
           {"advice", finding.advice}};
 }
 
 Json ToJson(const diagnosis::Event& event) {
-  return {{"began", FormatTime(event.began)},
-          {"ended", TimeOrNull(event.ended)},
-          {"weight", WordOf(event.finding.severity)},
-          {"cause", diagnosis::CauseName(event.finding.cause)},
-          {"member", event.finding.member},
-          {"text", event.finding.text}};
+  return {{"began", FormatTime(event.began)},         {"ended", TimeOrNull(event.ended)},
+          {"weight", WordOf(event.finding.severity)}, {"cause", CauseName(event.finding.cause)},
+          {"member", event.finding.member},           {"text", event.finding.found}};
 }
 
 Json ToJson(const diagnosis::Election& election) {
@@ -140,6 +139,22 @@ Json ToJson(const Backups& backups) {
       {"drills", std::move(drills)}};
 }
 
+Json IncidentsToJson(const Cluster& cluster) {
+  Json list = Json::array();
+  for (const diagnosis::Incident& incident : cluster.incidents) {
+    Json backups = Json::array();
+    for (const backup::Brief* each : health::ListBackupsFor(cluster, incident))
+      backups.push_back(each->id);
+    list.push_back({{"id", incident.id},
+                    {"began", FormatTime(incident.began)},
+                    {"ended", TimeOrNull(incident.ended)},
+                    {"worst", ToJson(incident.worst)},
+                    {"events", ListOf(incident.events)},
+                    {"backups", std::move(backups)}});
+  }
+  return list;
+}
+
 Json ToJson(const Cluster& cluster) {
   Json json{{"name", cluster.name},
             {"state", StateName(cluster.state)},
@@ -151,6 +166,7 @@ Json ToJson(const Cluster& cluster) {
             {"quorum_read", OrNull(cluster.quorum_read)},
             {"alarms", cluster.alarms},
             {"members", ListOf(cluster.members)},
+            {"incidents", IncidentsToJson(cluster)},
             {"events", ListOf(cluster.events)},
             {"elections", ListOf(cluster.elections)}};
   if (cluster.consistency) {

@@ -54,12 +54,14 @@ Html SeverityMark(Severity severity) {
   return Mark(severity == Severity::kWarning ? "warn" : WordOf(severity), WordOf(severity));
 }
 
-Html FindingList(const Cluster& cluster) {
+Html FindingList(const Cluster& cluster, WallTime now) {
   if (cluster.findings.empty()) return {};
   Html items;
   for (const Finding& finding : cluster.findings) {
     Html item =
         SeverityMark(finding.severity) + " " + finding.found + Runbook(finding.alert, cluster.name);
+    if (finding.since)
+      item += Tag("span", {{"class", "sub"}}, "Began " + RelativeTime(*finding.since, now));
     if (!finding.advice.empty()) item += Tag("span", {{"class", "sub"}}, "Next: " + finding.advice);
     items += Tag("li", item);
   }

@@ -64,7 +64,7 @@ Html RaftOf(const Member& member) {
 }
 
 Html CertificateOf(const Member& member, WallTime now) {
-  if (!member.certificate_until) return "unknown";
+  if (!member.certificate_until) return member.endpoint.starts_with("http://") ? "none" : "unknown";
   const WallTime until = *member.certificate_until;
   return (until > now ? "expires " : "expired ") + RelativeTime(until, now);
 }

@@ -28,7 +28,7 @@ Html StateMark(State state);
 Html StateMark(const Cluster& cluster);  // not green while the cluster has notes
 Html SeverityMark(Severity severity);
 std::string_view WordOf(Severity severity);  // "critical", "warning", "note", "unknown"
-Html FindingList(const Cluster& cluster);
+Html FindingList(const Cluster& cluster, WallTime now);
 // <time> with the time as people say it.
 Html RelativeTime(WallTime time, WallTime now);  // "5 min ago", the other as a tool tip
 Html FullTime(WallTime time, WallTime now);      // "5 min ago", and the other below
@@ -67,8 +67,10 @@ std::string HeadlineOf(const Cluster& cluster);
 Html Overview(const Model& model, const Reader& reader);
 Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& reader);
 
-// cluster.cc, members.cc, history.cc, changes.cc, backups.cc, timeline.cc, events.cc: one cluster.
+// cluster.cc, incidents.cc, members.cc, history.cc, changes.cc, backups.cc, timeline.cc, events.cc:
+// one cluster.
 Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone);
+Html IncidentsPart(const Cluster& cluster, WallTime now);
 Html MembersTable(const Cluster& cluster, WallTime now);
 Html HistoryPart(const Cluster& cluster, WallTime now);
 Html ChangesPart(const Cluster& cluster, const Reader& reader);

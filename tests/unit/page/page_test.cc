@@ -115,6 +115,21 @@ TEST(Page, AHealthyClusterIsAllRight) {
   EXPECT_TRUE(Has(page, "etcd was asked <time datetime=\"2026-11-23T10:15:04.000Z\""));
 }
 
+TEST(Page, TellsAnIncidentFromItsBeginningToItsEnd) {
+  warden::testing::Incident incident;
+  incident.Pass(Seconds(30));
+  incident.sync_seconds[1] = 0.7;
+  incident.Pass(Seconds(120));
+  incident.sync_seconds[1] = 0.002;
+  incident.Pass(Seconds(600));
+  Cluster cluster = HealthyCluster();
+  cluster.incidents = incident.history.incidents.incidents();
+  const std::string page = SoundPage(ModelOf({cluster}), Visitor());
+  EXPECT_TRUE(Has(page, "Earlier incidents"));
+  EXPECT_TRUE(Has(page, "m2 (https://10.0.0.12:2379) has a slow disk"));
+  EXPECT_TRUE(Has(page, "The incident ended"));
+}
+
 TEST(Page, ShowsTheEventsAndChartsOfTheLastHour) {
   warden::testing::Incident incident;
   incident.Pass(Seconds(60));
