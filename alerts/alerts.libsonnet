@@ -6,7 +6,6 @@ local text = import 'text.libsonnet';
 
 {
   _alerts+::
-    local w = (import 'words.libsonnet')(c);
     (import 'membership.libsonnet')(c, w)
     + (import 'diagnosis.libsonnet')(c, w)
     + (import 'replication.libsonnet')(c, w)
@@ -18,6 +17,13 @@ local text = import 'text.libsonnet';
     + (import 'native.libsonnet')(c, w),
 
   local c = $._config,
+  local w = (import 'words.libsonnet')(c),
+  local incidents = (import 'incidents.libsonnet')(c, w),
+
+  local runbookOf(name) =
+    if c.runbookURLPattern != c.publicRunbooks then c.runbookURLPattern % name
+    else '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/%s{{ else }}%s{{ end }}'
+         % [name, c.runbookURLPattern % name],
 
   local rule(name, alert) = {
     alert: name,
@@ -28,7 +34,7 @@ local text = import 'text.libsonnet';
     annotations: {
       summary: text.line(alert.summary),
       description: text.line(alert.description),
-      runbook_url: c.runbookURLPattern % name,
+      runbook_url: runbookOf(name),
     },
   } + (
     local wait = duration.scaled(alert['for'], c.timeScale);
@@ -39,7 +45,12 @@ local text = import 'text.libsonnet';
   local names = std.objectFields(alerts),
   local groupNames = std.set([alerts[name].group for name in names]),
   local isNative(group) = std.startsWith(group, 'etcd-'),
-  local rulesOf(group) = [rule(name, alerts[name]) for name in names if alerts[name].group == group],
+  local rulesOf(group) = [
+    rule(name, each)
+    for name in names
+    if alerts[name].group == group
+    for each in incidents.rulesOf(name, alerts[name])
+  ],
 
   // Alerts on etcd's own metrics have a separate file, because many users do not scrape these metrics.
   wardenAlerts:: {

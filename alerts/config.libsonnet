@@ -3,18 +3,25 @@
 {
   _config+:: {
     // The labels that identify a cluster. If your Prometheus sees two clusters with the same name, add
-    // the label that distinguishes them: ['region', 'etcd_cluster']. Also add this label to `equal` in
-    // the inhibit rules of alertmanager.yml.
+    // the label that distinguishes them: ['region', 'etcd_cluster'].
     clusterLabels: ['etcd_cluster'],
 
-    // Selects the scrapes of etcd-warden itself.
-    wardenSelector: 'job=~".*warden.*"',
+    // false: one alert reports each incident, by the limits in the configuration of etcd-warden. The
+    // thresholds below for members, the quota and etcd's own metrics then apply only without the daemon.
+    // true: each rule fires by itself and by these thresholds; inhibit-rules.yml can thin them out.
+    allAlerts: false,
+
+    // Selects the scrapes of etcd-warden itself. A target that has served its metrics within the last
+    // day counts in any case.
+    wardenSelector: 'job=~"warden|warden-clusters|.*etcd[-_]?warden.*"',
     // Selects the scrapes of etcd's own metrics. kube-prometheus-stack calls the job kube-etcd. With
     // the labels of docs/monitoring.md, the alerts name the member and the cluster.
     etcdSelector: 'job=~"etcd|kube-etcd"',
 
-    // Where the runbooks are. %s is replaced by the name of the alert.
-    runbookURLPattern: 'https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/%s.md',
+    // Where the runbooks are. %s is replaced by the name of the alert. With the default, alerts link to
+    // the runbooks that etcd-warden serves, as long as Prometheus can scrape it.
+    runbookURLPattern: self.publicRunbooks,
+    publicRunbooks: 'https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/%s.md',
 
     // true: add the alert Watchdog, which always fires. Set false if your Prometheus has this alert already.
     watchdog: true,

@@ -44,6 +44,31 @@ function(c, w)
       |||,
     },
 
+    EtcdDataLost: {
+      group: 'diagnosis',
+      severity: 'critical',
+      'for': '0s',
+      expr: findings('EtcdDataLost', w.cluster),
+      summary: '%s lacks data that it has had' % w.clusterName,
+      description: |||
+        The cluster is empty or was set back, and no restore of etcd-warden explains this. Run
+        `etcd-warden recover --dry-run`. If the present data is what you want, run `etcd-warden backup adopt`.
+      |||,
+    },
+
+    EtcdMemberRestarting: {
+      group: 'diagnosis',
+      severity: 'warning',
+      'for': '0s',
+      backup: true,
+      expr: findings('EtcdMemberRestarting', w.member),
+      summary: '%s of %s restarts again and again' % [w.memberName, w.clusterName],
+      description: |||
+        Each restart interrupts the clients of this member. The end of the log of the previous process
+        has the reason.
+      |||,
+    },
+
     EtcdMemberAtRisk: {
       group: 'diagnosis',
       severity: 'warning',

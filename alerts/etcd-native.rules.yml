@@ -3,162 +3,337 @@ groups:
   - name: etcd-disk
     rules:
       - alert: EtcdBackendCommitSlow
-        expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.25
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdBackendCommitSlow", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdBackendCommitSlow", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.25
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} takes {{ $value | humanizeDuration }} to commit to its database
-          description: This is the 99th percentile of the time for a commit. Reads and writes wait for the commit.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdBackendCommitSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} takes {{ $value | humanizeDuration }} to commit to its database{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdBackendCommitSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}This is the 99th percentile of the time for a commit. Reads and writes wait for the commit.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackendCommitSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md{{ end }}'
       - alert: EtcdSlowApplies
-        expr: sum by (etcd_cluster, member_id, member, instance) (rate(etcd_server_slow_apply_total{job=~"etcd|kube-etcd"}[5m])) > 0.1
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdSlowApplies"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSlowApplies", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdSlowApplies", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdSlowApplies"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          sum by (etcd_cluster, member_id, member, instance) (rate(etcd_server_slow_apply_total{job=~"etcd|kube-etcd"}[5m])) > 0.1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} handles {{ printf "%.2f" $value }} requests a second too slowly
-          description: Each of these reads and raft entries took longer than 100ms. Usual causes are reads of many keys, a slow disk, and too little CPU.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdSlowApplies'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} handles {{ printf "%.2f" $value }} requests a second too slowly{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdSlowApplies'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Each of these reads and raft entries took longer than 100ms. Usual causes are reads of many keys, a slow disk, and too little CPU.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdSlowApplies{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md{{ end }}'
       - alert: EtcdWalFsyncSlow
-        expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.5
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWalFsyncSlow", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdWalFsyncSlow", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.5
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} waits {{ $value | humanizeDuration }} for its disk
-          description: This is the 99th percentile of the time for an fsync of the write-ahead log; 10ms is good. Every write waits for the disks of a majority of the members.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdWalFsyncSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} waits {{ $value | humanizeDuration }} for its disk{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdWalFsyncSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}This is the 99th percentile of the time for an fsync of the write-ahead log; 10ms is good. Every write waits for the disks of a majority of the members.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWalFsyncSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md{{ end }}'
       - alert: EtcdWalFsyncVerySlow
-        expr: histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 1
+        expr: |-
+          (
+          histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} waits {{ $value | humanizeDuration }} for its disk
           description: This is the 99th percentile of the time for an fsync of the write-ahead log. An election takes about as long, so members miss heartbeats, and the leader changes.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncVerySlow.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWalFsyncVerySlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncVerySlow.md{{ end }}'
   - name: etcd-network
     rules:
       - alert: EtcdPeerRoundTripSlow
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerRoundTripSlow", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~"etcd|kube-etcd"}[5m]))) > 0.15
           unless on (etcd_cluster, To)
             label_replace(max by (etcd_cluster, member_id) (etcdwarden_member_up) == 0, "To", "$1", "member_id", "(.+)")
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: the round trip from member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}) takes {{ $value | humanizeDuration }}
-          description: This is the 99th percentile of the round trip between the two members. If heartbeats are late, an election begins. If the members are in different regions, set roundTripSeconds in the mixin to a value that is normal there.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdPeerRoundTripSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}the round trip from member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}) takes {{ $value | humanizeDuration }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdPeerRoundTripSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}This is the 99th percentile of the round trip between the two members. If heartbeats are late, an election begins. If the members are in different regions, set roundTripSeconds in the mixin to a value that is normal there.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdPeerRoundTripSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md{{ end }}'
       - alert: EtcdPeerSendFailing
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdPeerSendFailing"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerSendFailing", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdPeerSendFailing", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdPeerSendFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           sum by (etcd_cluster, member_id, member, instance, To) (rate(etcd_network_peer_sent_failures_total{job=~"etcd|kube-etcd"}[5m])) > 0.1
           unless on (etcd_cluster, To)
             label_replace(
               max by (etcd_cluster, member_id) (etcdwarden_member_up) == 0 and on (etcd_cluster) min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) == 0,
               "To", "$1", "member_id", "(.+)"
             )
+          unless on (etcd_cluster, To)
+            label_replace(up{job=~"etcd|kube-etcd"} == 0 unless on (etcd_cluster) etcdwarden_up, "To", "$1", "member_id", "(.+)")
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} loses messages to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}), although that member is up
-          description: The member loses {{ printf "%.2f" $value }} messages a second on the way to the other member. Either the network between the two members is interrupted, or a firewall allows only one direction.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdPeerSendFailing'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} loses messages to member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.To | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.To }}){{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdPeerSendFailing'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The member loses {{ printf "%.2f" $value }} messages a second on the way to the other member. The other member is down, the network between the two is interrupted, or a firewall allows only one direction.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdPeerSendFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md{{ end }}'
   - name: etcd-process
     rules:
       - alert: EtcdFilesHigh
         expr: |-
+          (
           max by (etcd_cluster, member_id, member, instance) (process_open_fds{job=~"etcd|kube-etcd"} / process_max_fds{job=~"etcd|kube-etcd"})
           > 0.8
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its file descriptors in use
           description: Without free file descriptors, the member accepts no connections and cannot open its own files. Raise the limit, or find the client that opens so many connections.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFilesHigh.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdFilesHigh{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFilesHigh.md{{ end }}'
   - name: etcd-requests
     rules:
       - alert: EtcdGrpcErrors
         expr: |-
-          sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdGrpcErrors"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrors", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdGrpcErrors", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdGrpcErrors"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_method!="Authenticate", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
           / sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m]))
           > 0.01
           and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
-          description: Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcErrors'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcErrors'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdGrpcErrors{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md{{ end }}'
       - alert: EtcdGrpcErrorsHigh
         expr: |-
-          sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrorsHigh", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary", grpc_method!="Authenticate", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
           / sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m]))
           > 0.05
           and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
-          description: Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcErrorsHigh'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls fail at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcErrorsHigh'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Clients of this member get errors or time-outs. Usual causes are a disk that hangs, a lost quorum and a full database. Streams, and methods with less than 0.5 calls a second, do not count.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdGrpcErrorsHigh{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md{{ end }}'
       - alert: EtcdGrpcSlow
         expr: |-
-          histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method, le) (rate(grpc_server_handling_seconds_bucket{job=~"etcd|kube-etcd", grpc_type="unary", grpc_method!~"Defragment|Hash|HashKV|Compact|Status"}[5m]))) > 0.5
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdGrpcSlow"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcSlow", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdGrpcSlow", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdGrpcSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          histogram_quantile(0.99, sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method, le) (rate(grpc_server_handling_seconds_bucket{job=~"etcd|kube-etcd", grpc_type="unary", grpc_method!~"Defragment|Hash|HashKV|Compact|Status|Lock|Campaign"}[5m]))) > 0.5
           and sum by (etcd_cluster, member_id, member, instance, grpc_service, grpc_method) (rate(grpc_server_handled_total{job=~"etcd|kube-etcd", grpc_type="unary"}[5m])) > 0.5
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
-          description: This is the 99th percentile of the duration. etcd measures the duration only with --metrics=extensive.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}{{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdGrpcSlow'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}This is the 99th percentile of the duration. etcd measures the duration only with --metrics=extensive.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdGrpcSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md{{ end }}'
       - alert: EtcdProposalsFailing
-        expr: sum by (etcd_cluster, member_id, member, instance) (increase(etcd_server_proposals_failed_total{job=~"etcd|kube-etcd"}[5m])) > 5
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdProposalsFailing"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsFailing", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdProposalsFailing", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdProposalsFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          sum by (etcd_cluster, member_id, member, instance) (increase(etcd_server_proposals_failed_total{job=~"etcd|kube-etcd"}[5m])) > 5
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: '{{ printf "%.0f" $value }} writes failed at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} within 5 minutes'
-          description: The member gave up these writes because the cluster had no leader or no quorum, or was too slow to answer in time.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdProposalsFailing'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}{{ printf "%.0f" $value }} writes failed at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} within 5 minutes{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdProposalsFailing'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The member gave up these writes because the cluster had no leader or no quorum, or was too slow to answer in time.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdProposalsFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md{{ end }}'
       - alert: EtcdProposalsPending
-        expr: max by (etcd_cluster, member_id, member, instance) (etcd_server_proposals_pending{job=~"etcd|kube-etcd"}) > 100
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdProposalsPending"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsPending", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdProposalsPending", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdProposalsPending"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id, member, instance) (etcd_server_proposals_pending{job=~"etcd|kube-etcd"}) > 100
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_cluster_member_metrics_complete == 1
+            or max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            or max(max_over_time(etcdwarden_incident_alert[6m]))
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} writes wait at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
-          description: The cluster receives more writes than it can commit. Usual causes are slow disks, a slow network, and a client that writes too much.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdProposalsPending'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}{{ $value }} writes wait at member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdProposalsPending'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The cluster receives more writes than it can commit. Usual causes are slow disks, a slow network, and a client that writes too much.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdProposalsPending{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md{{ end }}'
   - name: etcd-targets
     rules:
       - alert: EtcdMetricsDown
         expr: |-
+          (
           up{job=~"etcd|kube-etcd"} == 0
           and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_up) == 1
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)|EtcdMemberAtRisk", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdMetricsDown", alertstate="firing"}
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is up, but its own metrics cannot be scraped
           description: Without these metrics, the alerts about the disk and the network of this member cannot fire. Usual causes are a certificate, a wrong port, and a firewall.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsDown.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMetricsDown{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsDown.md{{ end }}'
       - alert: EtcdMetricsMissing
         expr: |-
+          (
           max by (etcd_cluster) (etcdwarden_cluster_members)
           unless on (etcd_cluster) etcd_server_has_leader{job=~"etcd|kube-etcd"}
           unless on () etcd_server_has_leader{job=~"etcd|kube-etcd", etcd_cluster=""}
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdMetricsMissing", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: info
         annotations:
           summary: Prometheus has none of etcd's own metrics for etcd cluster {{ $labels.etcd_cluster }}
           description: The rules of etcd-native.rules.yml are loaded, but no scrape job feeds them, so they cannot fire. Scrape the members, directly or through etcd-warden, or remove this rule file.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsMissing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMetricsMissing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMetricsMissing.md{{ end }}'
+      - alert: EtcdNoLeader
+        expr: |-
+          max by (etcd_cluster, member_id, member, instance) (etcd_server_has_leader{job=~"etcd|kube-etcd"}) == 0
+          unless on (etcd_cluster) (etcdwarden_up or max(etcdwarden_up))
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} has no leader
+          description: The member serves no writes and no consistent reads. Either the cluster has lost its quorum, or this member is cut off from the others. etcd-warden is not scraped, so the cause is unknown. Run `etcd-warden status` on the machine of this member.
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdNoLeader{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoLeader.md{{ end }}'

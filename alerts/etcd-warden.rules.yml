@@ -15,32 +15,55 @@ groups:
           - floor(max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) / 2) - 1
       - record: etcd_cluster_member_id:etcdwarden_member_quota_used:ratio
         expr: max by (etcd_cluster, member_id) (etcdwarden_member_db_bytes) / max by (etcd_cluster, member_id) (etcdwarden_member_quota_bytes > 0)
+      - record: etcd_cluster_incident:etcdwarden_incident_alert:firing
+        expr: |
+          max by (etcd_cluster, incident) (
+            etcdwarden_incident_alert
+            and on (etcd_cluster, member_id, cause, peer, alert, severity)
+              label_replace(ALERTS{alertstate="firing", alertname=~"Etcd.+"}, "alert", "$1", "alertname", "(.+)")
+          )
+      - record: etcd_cluster_incident:etcdwarden_incident_alert:notified
+        expr: |-
+          etcd_cluster_incident:etcdwarden_incident_alert:firing >= max_over_time(etcd_cluster_incident:etcdwarden_incident_alert:firing[6m])
+          or max_over_time(etcd_cluster_incident:etcdwarden_incident_alert:firing[6m]) - 0.5
   - name: etcd-warden-archive
     rules:
       - alert: EtcdArchiveBehind
         expr: |-
+          (
           time() - (
             max by (etcd_cluster) (etcdwarden_archive_covered_timestamp_seconds) > 0
             or min by (etcd_cluster) (0 * etcdwarden_archive_covered_timestamp_seconds + on (job, instance) group_left () etcdwarden_exporter_config_last_reload_success_timestamp_seconds)
           )
           > 300
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled)|EtcdDataLost", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdArchiveBehind", alertstate="firing"}
+          )
         labels:
           severity: warning
         annotations:
           summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} is {{ $value | humanizeDuration }} behind
           description: Later writes are not in the archive yet, so a restore would lose them. Either the disk of etcd-warden is nearly full, or the archive cannot follow the cluster. The log of etcd-warden has the reason.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdArchiveBehind{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md{{ end }}'
       - alert: EtcdArchiveCopyFailing
         expr: |-
+          (
           min by (etcd_cluster, destination) (etcdwarden_archive_copy_up) == 0
           or max by (etcd_cluster, destination) (etcdwarden_archive_copy_pending) > 30
+          )
+          unless on (etcd_cluster, destination) (
+            max_over_time(ALERTS{alertname=~"EtcdBackupCopyFailing", alertstate="firing"}[6m])
+            unless on (etcd_cluster, destination) ALERTS{alertname=~"EtcdArchiveCopyFailing", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} does not reach {{ $labels.destination }}
           description: Either the last copy to this destination failed, or more than 30 segments of the archive wait for their copy. etcd-warden tries again by itself.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdArchiveCopyFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md{{ end }}'
       - alert: EtcdArchiveDamaged
         expr: |-
           max by (etcd_cluster) (etcdwarden_archive_holes) > 0
@@ -51,15 +74,22 @@ groups:
         annotations:
           summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} is damaged{{ with $labels.destination }} at {{ . }}{{ end }}
           description: Files of the archive are missing or damaged, and etcd-warden could not repair them. The moments from such a hole up to the next backup cannot be restored from this place. `etcd-warden backup ranges` lists the moments that are left.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdArchiveDamaged{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md{{ end }}'
       - alert: EtcdArchiveQuarantined
-        expr: max by (etcd_cluster) (etcdwarden_archive_quarantined) > 0
+        expr: |-
+          (
+          max by (etcd_cluster) (etcdwarden_archive_quarantined) > 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdArchiveQuarantined", alertstate="firing"}
+          )
         labels:
           severity: warning
         annotations:
           summary: a backup contradicts the continuous archive of etcd cluster {{ $labels.etcd_cluster }}
           description: A backup and the archive have different data for the same revisions. The changes that no earlier backup has proven are in quarantine, and cannot be restored. Two members may have different data.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdArchiveQuarantined{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md{{ end }}'
       - alert: EtcdDestinationIncomplete
         expr: |-
           max by (etcd_cluster, destination) (etcdwarden_backup_copy_lost) > 0
@@ -77,7 +107,7 @@ groups:
         annotations:
           summary: '{{ $labels.destination }} can restore less of etcd cluster {{ $labels.etcd_cluster }} than it should'
           description: Either this destination has lost copies that cannot be made again, or the newest time that it alone can restore is more than 15m behind the archive on the machine of etcd-warden.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDestinationIncomplete{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md{{ end }}'
       - alert: EtcdMassDeletion
         expr: time() - (max by (etcd_cluster) (etcdwarden_archive_mass_deletion_timestamp_seconds) > 0) < 3600
         labels:
@@ -85,18 +115,25 @@ groups:
         annotations:
           summary: unusually many keys of etcd cluster {{ $labels.etcd_cluster }} were deleted {{ $value | humanizeDuration }} ago
           description: '`etcd-warden keys history --deleted --since 2h` shows what was deleted, and the command that brings it back. etcd-warden pins the state before the deletion for seven days.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMassDeletion{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md{{ end }}'
   - name: etcd-warden-backups
     rules:
       - alert: EtcdBackupCopyFailing
-        expr: min by (etcd_cluster, destination) (etcdwarden_backup_copy_up) == 0
+        expr: |-
+          (
+          min by (etcd_cluster, destination) (etcdwarden_backup_copy_up) == 0
+          )
+          unless on (etcd_cluster, destination) (
+            max_over_time(ALERTS{alertname=~"EtcdArchiveCopyFailing", alertstate="firing"}[6m])
+            unless on (etcd_cluster, destination) ALERTS{alertname=~"EtcdBackupCopyFailing", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: backups of etcd cluster {{ $labels.etcd_cluster }} cannot be copied to {{ $labels.destination }}
           description: Either the last copy to this destination failed, or etcd-warden could not list the copies there. etcd-warden tries again by itself.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyFailing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupCopyFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyFailing.md{{ end }}'
       - alert: EtcdBackupCopyMissing
         expr: |-
           max by (etcd_cluster, destination) (etcdwarden_backup_copy_last_success_timestamp_seconds) == 0
@@ -107,7 +144,7 @@ groups:
         annotations:
           summary: no backup of etcd cluster {{ $labels.etcd_cluster }} was ever copied to {{ $labels.destination }}
           description: Backups wait to be copied, and the destination has no copy.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyMissing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupCopyMissing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyMissing.md{{ end }}'
       - alert: EtcdBackupCopyTooOld
         expr: |-
           max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds)
@@ -122,7 +159,7 @@ groups:
         annotations:
           summary: the newest copy of etcd cluster {{ $labels.etcd_cluster }} at {{ $labels.destination }} is too old
           description: The newest copy at the destination is older than the newest backup of etcd-warden, by more than the objective. If the machine of etcd-warden is lost, all newer backups are lost as well.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyTooOld.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupCopyTooOld{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyTooOld.md{{ end }}'
       - alert: EtcdBackupDamaged
         expr: max by (etcd_cluster) (etcdwarden_backup_damaged) > 0
         labels:
@@ -130,18 +167,24 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.etcd_cluster }} has damaged backups: {{ $value }}'
           description: The manifest or the snapshot of a damaged backup is missing, or the two do not fit together. The disk has an error, or files in the backup directory were changed by hand.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupDamaged{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md{{ end }}'
       - alert: EtcdBackupFailing
         expr: |-
+          (
           max by (etcd_cluster) (etcdwarden_backup_last_attempt_timestamp_seconds) > max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds)
           and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_backup_in_progress) == 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled)|Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)|EtcdBackup(TooOld|Missing|Lost|Unknown)|EtcdDataLost", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupFailing", alertstate="firing"}
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: the last backup of etcd cluster {{ $labels.etcd_cluster }} failed
           description: The backup was started at {{ $value | humanizeTimestamp }}. The metric etcdwarden_backup_failures_total has the stage that failed, and the log of etcd-warden has the reason. A backup that went into quarantine counts as failed, too.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupFailing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupFailing.md{{ end }}'
       - alert: EtcdBackupLost
         expr: |-
           max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds) == 0
@@ -153,9 +196,16 @@ groups:
         annotations:
           summary: all backups of etcd cluster {{ $labels.etcd_cluster }} are gone
           description: The catalogue contained backups within the last day, and contains none now. The backups were deleted, their file system is not mounted, or all backups are in quarantine.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupLost{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md{{ end }}'
       - alert: EtcdBackupMissing
-        expr: max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds) == 0
+        expr: |-
+          (
+          max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds) == 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdBackupLost", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupMissing", alertstate="firing"}
+          )
         for: 15m
         labels:
           backup: 'true'
@@ -163,35 +213,55 @@ groups:
         annotations:
           summary: etcd cluster {{ $labels.etcd_cluster }} has no backup
           description: The catalogue contains no backup that could be restored. Take a backup now with `etcd-warden backup take`.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupMissing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupMissing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupMissing.md{{ end }}'
       - alert: EtcdBackupQuarantined
-        expr: max by (etcd_cluster) (etcdwarden_backup_quarantined) > 0
+        expr: |-
+          (
+          max by (etcd_cluster) (etcdwarden_backup_quarantined) > 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupQuarantined", alertstate="firing"}
+          )
         labels:
           severity: warning
         annotations:
           summary: 'etcd cluster {{ $labels.etcd_cluster }} has backups in quarantine: {{ $value }}'
           description: A backup goes into quarantine if the members had different data, if the voters contradict the backup, or if a drill finds damage. Backups in quarantine do not count as backups. The newest of them are kept as evidence.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupQuarantined.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupQuarantined{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupQuarantined.md{{ end }}'
       - alert: EtcdBackupScheduleLate
-        expr: time() - min by (etcd_cluster) (etcdwarden_backup_next_run_timestamp_seconds) > 600
+        expr: |-
+          (
+          time() - min by (etcd_cluster) (etcdwarden_backup_next_run_timestamp_seconds) > 600
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdBackup(TooOld|Missing|Lost|Unknown)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupScheduleLate", alertstate="firing"}
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: a scheduled backup of etcd cluster {{ $labels.etcd_cluster }} is {{ $value | humanizeDuration }} late
           description: 'etcd-warden could not queue the backup: either it cannot write to the backup directory, or the queue is full.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupScheduleLate.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupScheduleLate{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupScheduleLate.md{{ end }}'
       - alert: EtcdBackupShrunk
         expr: |-
+          (
           max by (etcd_cluster) (etcdwarden_backup_last_success_size_bytes)
           < 0.5 * max by (etcd_cluster) (max_over_time(etcdwarden_backup_last_success_size_bytes[7d]))
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdDataLost", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupShrunk", alertstate="firing"}
+          )
         for: 15m
         labels:
           severity: info
         annotations:
           summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is much smaller than earlier backups
           description: The size of the backup is less than 0.5 times the size of the largest backup of the last 7d. This is normal after a defragmentation. Otherwise many keys were deleted, or the endpoints belong to another cluster.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupShrunk.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupShrunk{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupShrunk.md{{ end }}'
       - alert: EtcdBackupStoreLow
         expr: |-
           min by (etcd_cluster) (etcdwarden_backup_store_free_bytes)
@@ -202,7 +272,7 @@ groups:
         annotations:
           summary: the backup directory of etcd cluster {{ $labels.etcd_cluster }} has {{ $value | humanize1024 }}B of free space
           description: The free space is less than 3 times the size of the newest backup. Make space, or let retention keep fewer backups.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupStoreLow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md{{ end }}'
       - alert: EtcdBackupTooOld
         expr: |-
           time() - (max by (etcd_cluster) (etcdwarden_backup_last_success_timestamp_seconds) > 0)
@@ -218,7 +288,7 @@ groups:
         annotations:
           summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is {{ $value | humanizeDuration }} old
           description: The backup is older than the objective or, without an objective, older than the schedule allows. A restore would lose everything that was written after this backup.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupTooOld{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md{{ end }}'
       - alert: EtcdBackupUnknown
         expr: |-
           max by (etcd_cluster) (etcdwarden_backup_in_progress)
@@ -229,7 +299,7 @@ groups:
         annotations:
           summary: the backup directory of etcd cluster {{ $labels.etcd_cluster }} cannot be read
           description: etcd-warden does not know whether there is a backup, or how old the newest backup is. No other alert about the backups of this cluster can fire.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupUnknown.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupUnknown{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupUnknown.md{{ end }}'
       - alert: EtcdBackupVerificationWeak
         expr: max by (etcd_cluster) (etcdwarden_backup_verification_level) < 2
         for: 1h
@@ -238,24 +308,30 @@ groups:
         annotations:
           summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is verified only to level {{ $value }}
           description: Only a backup of level 2 or higher was checked page by page and record by record.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdBackupVerificationWeak{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md{{ end }}'
   - name: etcd-warden-certificates
     rules:
       - alert: EtcdCertificateExpiring
         expr: |-
+          (
           (
             min by (etcd_cluster, etcd_endpoint, use) (etcdwarden_certificate_not_after_timestamp_seconds)
             or min by (etcd_cluster, etcd_endpoint, use) (last_over_time(etcdwarden_certificate_not_after_timestamp_seconds[1d]))
             and on (etcd_cluster, etcd_endpoint) max by (etcd_cluster, etcd_endpoint) (etcdwarden_endpoint_up) == 0
           )
           < time() + 14 * 86400
+          )
+          unless on (etcd_cluster, etcd_endpoint, use) (
+            max_over_time(ALERTS{alertname=~"EtcdCertificateExpiringSoon", alertstate="firing"}[6m])
+            unless on (etcd_cluster, etcd_endpoint, use) ALERTS{alertname=~"EtcdCertificateExpiring", alertstate="firing"}
+          )
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }} of etcd cluster {{ $labels.etcd_cluster }} expires in less than 14 days
           description: The certificate is valid until {{ $value | humanizeTimestamp }}. Members and clients refuse connections with an expired certificate.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdCertificateExpiring{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md{{ end }}'
       - alert: EtcdCertificateExpiringSoon
         expr: |-
           (
@@ -270,54 +346,152 @@ groups:
         annotations:
           summary: the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }} of etcd cluster {{ $labels.etcd_cluster }} expires in less than 2 days
           description: The certificate is valid until {{ $value | humanizeTimestamp }}. Members and clients refuse connections with an expired certificate, so the cluster can stop although all its data is intact.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdCertificateExpiringSoon{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md{{ end }}'
   - name: etcd-warden-diagnosis
     rules:
       - alert: EtcdCheckDisabled
-        expr: max by (etcd_cluster, member_id, cause) (etcdwarden_finding{alert="EtcdCheckDisabled"})
+        expr: |-
+          (
+          max by (etcd_cluster, member_id, cause) (etcdwarden_finding{alert="EtcdCheckDisabled"})
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)|EtcdMemberAtRisk", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdCheckDisabled", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: info
         annotations:
           summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is not fully checked: {{ $labels.cause }}'
           description: etcd-warden lacks the data for a check, so the alerts of this check cannot fire. `etcd-warden doctor` names the missing data.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdCheckDisabled{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md{{ end }}'
+      - alert: EtcdDataLost
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdDataLost"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDataLost", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdDataLost", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdDataLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster) (etcdwarden_finding{alert="EtcdDataLost"})
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDataLost'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} lacks data that it has had{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDataLost'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The cluster is empty or was set back, and no restore of etcd-warden explains this. Run `etcd-warden recover --dry-run`. If the present data is what you want, run `etcd-warden backup adopt`.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDataLost{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDataLost.md{{ end }}'
       - alert: EtcdMemberAtRisk
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberAtRisk'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is at risk: {{ $labels.cause }}{{ with $labels.peer }} (other member: {{ . }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberAtRisk'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The finding has lasted for 5m, and can lead to a failure of this member. `etcd-warden status` and the status page show the figures.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberAtRisk{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md{{ end }}'
+      - alert: EtcdMemberAtRisk
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberAtRisk"})
           or
             max by (etcd_cluster, member_id, cause, peer) (etcdwarden_finding{alert="EtcdMemberNotWorking"})
             and max by (etcd_cluster, member_id, cause, peer) (last_over_time(etcdwarden_finding{alert="EtcdMemberAtRisk"}[3m]))
+          )
+          unless on (etcd_cluster) (
+            max_over_time(etcdwarden_incidents_open[15m]) > 0
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is at risk: {{ $labels.cause }}{{ with $labels.peer }} (other member: {{ . }}){{ end }}'
-          description: The finding has lasted for 5m, and can lead to a failure of this member. `etcd-warden status` and the status page show the figures.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberAtRisk'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is at risk: {{ $labels.cause }}{{ with $labels.peer }} (other member: {{ . }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberAtRisk'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The finding has lasted for 5m, and can lead to a failure of this member. `etcd-warden status` and the status page show the figures.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberAtRisk{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md{{ end }}'
       - alert: EtcdMemberNotWorking
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberNotWorking"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberNotWorking", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberNotWorking", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberNotWorking"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless on (etcd_cluster, member_id) etcdwarden_member_working == 1
+          )
+          or (
           max by (etcd_cluster, member_id) (etcdwarden_finding{alert="EtcdMemberNotWorking"})
           unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_working) == 1
           unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_quorum_read_success) == 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 30s
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} answers but does not work{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
-          description: No read goes through this member, so its clients wait or fail, and the member does not count towards the quorum. `etcd-warden status` and the status page show the evidence.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberNotWorking'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} answers but does not work{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberNotWorking'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}No read goes through this member, so its clients wait or fail, and the member does not count towards the quorum. `etcd-warden status` and the status page show the evidence.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberNotWorking{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md{{ end }}'
+      - alert: EtcdMemberRestarting
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberRestarting"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberRestarting", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberRestarting", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberRestarting"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id) (etcdwarden_finding{alert="EtcdMemberRestarting"})
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
+        labels:
+          backup: 'true'
+          severity: warning
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberRestarting'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} restarts again and again{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberRestarting'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Each restart interrupts the clients of this member. The end of the log of the previous process has the reason.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberRestarting{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberRestarting.md{{ end }}'
       - alert: EtcdWritesStalled
-        expr: max by (etcd_cluster) (etcdwarden_finding{alert="EtcdWritesStalled"})
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdWritesStalled"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWritesStalled", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdWritesStalled", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdWritesStalled"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster) (etcdwarden_finding{alert="EtcdWritesStalled"})
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 30s
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} commits no writes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdWritesStalled'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: Writes wait, and no entry is committed, although reads succeed. The network between the members probably loses large packets.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdWritesStalled'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} commits no writes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdWritesStalled''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdWritesStalled'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Writes wait, and no entry is committed, although reads succeed. The network between the members probably loses large packets.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWritesStalled{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md{{ end }}'
   - name: etcd-warden-drills
     rules:
       - alert: EtcdRestoreDrillFailed
@@ -327,21 +501,27 @@ groups:
         annotations:
           summary: the last restore drill of etcd cluster {{ $labels.etcd_cluster }} failed
           description: The drill did not get as far as a running etcd with the same data as the backup. `etcd-warden drill --history` shows the step and the reason. If the drill found that the backup is damaged, the backup is in quarantine.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillFailed.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdRestoreDrillFailed{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillFailed.md{{ end }}'
       - alert: EtcdRestoreDrillOverdue
         expr: |-
+          (
           time() - (
             max by (etcd_cluster) (etcdwarden_drill_last_success_timestamp_seconds) > 0
             or min by (etcd_cluster) (0 * etcdwarden_drill_interval_seconds + on (job, instance) group_left () etcdwarden_exporter_config_last_reload_success_timestamp_seconds)
           )
           > 2 * max by (etcd_cluster) (max_over_time(etcdwarden_drill_interval_seconds[7d]) and etcdwarden_drill_interval_seconds)
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdBackup(Missing|Lost|Unknown)|EtcdRestoreDrillFailed", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdRestoreDrillOverdue", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: no restore drill of etcd cluster {{ $labels.etcd_cluster }} has succeeded for {{ $value | humanizeDuration }}
           description: The last successful drill is more than 2 intervals of the schedule ago. Until a drill succeeds, it is unknown whether the newest backups can be restored.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdRestoreDrillOverdue{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md{{ end }}'
       - alert: EtcdRestoreTooSlow
         expr: |-
           max by (etcd_cluster) (etcdwarden_drill_last_duration_seconds)
@@ -351,7 +531,7 @@ groups:
         annotations:
           summary: a restore of etcd cluster {{ $labels.etcd_cluster }} takes {{ $value | humanizeDuration }}
           description: The last successful drill took this long from the first byte of the data directory until etcd answered. The objective is shorter.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreTooSlow.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdRestoreTooSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreTooSlow.md{{ end }}'
   - name: etcd-warden-exporter
     rules:
       - alert: EtcdClusterNotWatched
@@ -359,7 +539,7 @@ groups:
           max by (etcd_cluster) (last_over_time(etcdwarden_up[6h]))
           unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_up)
           unless on (etcd_cluster) max by (etcd_cluster) (
-            last_over_time(etcdwarden_up[6h]) and on (job, instance) up{job=~".*warden.*"} == 0
+            last_over_time(etcdwarden_up[6h]) and on (job, instance) (up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} or up and on (job, instance) last_over_time(etcdwarden_up[1d])) == 0
           )
         for: 15m
         labels:
@@ -367,30 +547,36 @@ groups:
         annotations:
           summary: etcd-warden no longer watches etcd cluster {{ $labels.etcd_cluster }}
           description: The cluster was watched within the last six hours. Either the cluster was removed from the configuration, or Prometheus no longer scrapes the etcd-warden that watched the cluster. The alert ends six hours after the last scrape, even if the cluster is still not watched.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterNotWatched.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdClusterNotWatched{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterNotWatched.md{{ end }}'
       - alert: EtcdWardenAbsent
         expr: |-
           absent(etcdwarden_exporter_build_info)
-          unless on () up{job=~".*warden.*"} == 0
+          unless on () (up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} or up and on (job, instance) last_over_time(etcdwarden_up[1d])) == 0
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: Prometheus does not scrape etcd-warden
-          description: Prometheus has no etcd-warden among its targets. Nothing watches etcd, and no alert about etcd can fire.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAbsent.md
+          description: Prometheus has no etcd-warden among its targets. The state of etcd is unknown, except for the rules on etcd's own metrics.
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenAbsent{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAbsent.md{{ end }}'
       - alert: EtcdWardenAuthFailing
         expr: |-
+          (
           sum by (etcd_cluster, etcd_endpoint, reason) (
             rate(etcdwarden_rpc_failures_total{reason=~"unauthenticated|permission_denied"}[5m])
           ) > 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdWardenAuthFailing", alertstate="firing"}
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: endpoint {{ $labels.etcd_endpoint }} of etcd cluster {{ $labels.etcd_cluster }} refuses the user of etcd-warden
           description: The reason is {{ $labels.reason }}. Some metrics are missing, and backups may fail.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAuthFailing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenAuthFailing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAuthFailing.md{{ end }}'
       - alert: EtcdWardenConfigReloadFailed
         expr: min by (job, instance) (etcdwarden_exporter_config_last_reload_successful) == 0
         for: 5m
@@ -399,10 +585,10 @@ groups:
         annotations:
           summary: etcd-warden at {{ $labels.instance }} could not load its configuration file again
           description: The last reload failed, and etcd-warden continues with the old configuration. With the present file, etcd-warden will refuse to start again.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenConfigReloadFailed.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenConfigReloadFailed{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenConfigReloadFailed.md{{ end }}'
       - alert: EtcdWardenDown
         expr: |-
-          up{job=~".*warden.*"} == 0
+          (up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} or up and on (job, instance) last_over_time(etcdwarden_up[1d])) == 0
           and on (job, instance) (
             max by (job, instance, etcd_cluster) (last_over_time(etcdwarden_up[1d]))
             unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_up)
@@ -411,30 +597,43 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: etcd-warden at {{ $labels.instance }} cannot be scraped, and no other etcd-warden watches its clusters
-          description: No alert about these clusters can fire. etcd itself is not affected.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
+          summary: 'the state of etcd is unknown{{ range $i, $each := printf "max by (etcd_cluster) (last_over_time(etcdwarden_up{job=''%s'',instance=''%s''}[1d]))" $labels.job $labels.instance | query | sortByLabel "etcd_cluster" }}{{ if $i }},{{ else }} for{{ end }} {{ $each.Labels.etcd_cluster }}{{ end }}: etcd-warden at {{ $labels.instance }} cannot be scraped'
+          description: No other etcd-warden watches these clusters. If its machine is down, a member of etcd on this machine is down, too. Run `etcd-warden status` on another machine; `etcd-warden help EtcdWardenDown` has the next steps.
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenDown{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md{{ end }}'
       - alert: EtcdWardenInstanceDown
-        expr: up{job=~".*warden.*"} == 0
+        expr: |-
+          (
+          (up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} or up and on (job, instance) last_over_time(etcdwarden_up[1d])) == 0
+          )
+          unless on (job, instance) (
+            max_over_time(ALERTS{alertname=~"EtcdWardenDown", alertstate="firing"}[6m])
+            unless on (job, instance) ALERTS{alertname=~"EtcdWardenInstanceDown", alertstate="firing"}
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: etcd-warden at {{ $labels.instance }} cannot be scraped
-          description: The scrape job {{ $labels.job }} fails for this etcd-warden. If no other etcd-warden watches its clusters, the alert EtcdWardenDown fires as well.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenInstanceDown.md
+          description: The scrape job {{ $labels.job }} fails for this etcd-warden. If no other etcd-warden watches its clusters, the alert EtcdWardenDown fires.
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenInstanceDown{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenInstanceDown.md{{ end }}'
       - alert: EtcdWardenScrapeSlow
         expr: |-
+          (
           max by (etcd_cluster) (etcdwarden_scrape_duration_seconds)
           > 0.8 * min by (etcd_cluster) (etcdwarden_scrape_timeout_seconds)
           unless on (etcd_cluster) min by (etcd_cluster) (etcdwarden_endpoint_up) == 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)|EtcdMemberAtRisk", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdWardenScrapeSlow", alertstate="firing"}
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: a scrape of etcd cluster {{ $labels.etcd_cluster }} takes nearly as long as it may
           description: A scrape takes {{ $value | humanizeDuration }}. Members that do not answer in time are reported as down.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenScrapeSlow.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenScrapeSlow{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenScrapeSlow.md{{ end }}'
       - alert: EtcdWardenScrapesRejected
         expr: |-
           sum by (job, instance, reason) (
@@ -446,7 +645,7 @@ groups:
         annotations:
           summary: 'etcd-warden at {{ $labels.instance }} rejects scrapes: {{ $labels.reason }}'
           description: The reason unknown_cluster means that a request names a cluster without a configuration, target_not_allowed that a target is not in the list of allowed targets, and overload that there are too many scrapes at once. Scrapes with the reason bad_timeout are answered.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenScrapesRejected.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenScrapesRejected{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenScrapesRejected.md{{ end }}'
   - name: etcd-warden-heartbeat
     rules:
       - alert: Watchdog
@@ -456,70 +655,126 @@ groups:
         annotations:
           summary: this alert always fires
           description: This alert proves that alerts get from Prometheus through Alertmanager to etcd-warden, which notices when this alert no longer arrives. Do not send this alert to people.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/Watchdog.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/Watchdog{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/Watchdog.md{{ end }}'
   - name: etcd-warden-membership
     rules:
       - alert: EtcdClusterUnreachable
-        expr: max by (etcd_cluster) (etcdwarden_up) == 0
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdClusterUnreachable"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdClusterUnreachable", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdClusterUnreachable", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdClusterUnreachable"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless on (etcd_cluster) etcdwarden_up == 1
+          )
+          or (
+          max by (etcd_cluster) (etcdwarden_up) == 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 1m
         labels:
+          backup: 'true'
           severity: critical
         annotations:
-          summary: no endpoint of etcd cluster {{ $labels.etcd_cluster }} answers etcd-warden
-          description: Either the cluster is down, or etcd-warden cannot reach the cluster because of the network, a certificate or a wrong address. The metric etcdwarden_rpc_failures_total has the reason of each failed call.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdClusterUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}no endpoint of etcd cluster {{ $labels.etcd_cluster }} answers etcd-warden{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdClusterUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Either the cluster is down, or etcd-warden cannot reach the cluster because of the network, a certificate or a wrong address. The metric etcdwarden_rpc_failures_total has the reason of each failed call.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdClusterUnreachable{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md{{ end }}'
       - alert: EtcdEndpointDown
         expr: |-
+          (
           max by (etcd_cluster, etcd_endpoint) (etcdwarden_endpoint_up) == 0
           unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_up) == 0
           unless on (etcd_cluster) min by (etcd_cluster) (max by (etcd_cluster, member_id) (etcdwarden_member_up)) == 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdEndpointDown", alertstate="firing"}
+          )
         for: 15m
         labels:
           severity: info
         annotations:
           summary: endpoint {{ $labels.etcd_endpoint }} of etcd cluster {{ $labels.etcd_cluster }} does not answer
           description: etcd-warden reaches every member through another endpoint. The address of this endpoint may be outdated.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointDown.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdEndpointDown{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointDown.md{{ end }}'
       - alert: EtcdEndpointNotMember
         expr: |-
+          (
           max by (etcd_cluster) (etcdwarden_cluster_endpoints_unknown) > 0
           unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_distinct_cluster_ids) > 1
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled)|EtcdEndpointWrongCluster", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdEndpointNotMember", alertstate="firing"}
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: the server at an endpoint of etcd cluster {{ $labels.etcd_cluster }} is not a member
           description: The server answers, but the member list of the cluster does not name the server. Either a removed member still runs, or the address of the endpoint is wrong.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointNotMember.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdEndpointNotMember{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointNotMember.md{{ end }}'
       - alert: EtcdEndpointWrongCluster
-        expr: max by (etcd_cluster) (etcdwarden_cluster_distinct_cluster_ids) > 1
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdEndpointWrongCluster", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster) (etcdwarden_cluster_distinct_cluster_ids) > 1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 2m
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: an endpoint of etcd cluster {{ $labels.etcd_cluster }} belongs to another cluster
-          description: The configured endpoints answer with different cluster ids. Either the address of an endpoint is wrong, or a member was started without its data and formed a new cluster. {{- range $i, $each := printf "max by (etcd_endpoint, cluster_id) (etcdwarden_member_info{etcd_cluster='%s'} unless on (etcd_cluster, member_id) etcdwarden_member_listed)" $labels.etcd_cluster | query }}{{ if $i }},{{ else }} Endpoints outside the member list:{{ end }} {{ $each.Labels.etcd_endpoint }} (cluster {{ $each.Labels.cluster_id }}){{ end }}
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdEndpointWrongCluster'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}an endpoint of etcd cluster {{ $labels.etcd_cluster }} belongs to another cluster{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdEndpointWrongCluster'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The configured endpoints answer with different cluster ids. Either the address of an endpoint is wrong, or a member was started without its data and formed a new cluster. {{- range $i, $each := printf "max by (etcd_endpoint, cluster_id) (etcdwarden_member_info{etcd_cluster=''%s''} unless on (etcd_cluster, member_id) etcdwarden_member_listed)" $labels.etcd_cluster | query }}{{ if $i }},{{ else }} Endpoints outside the member list:{{ end }} {{ $each.Labels.etcd_endpoint }} (cluster {{ $each.Labels.cluster_id }}){{ end }}{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdEndpointWrongCluster{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md{{ end }}'
       - alert: EtcdEvenVoters
-        expr: max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) % 2 == 0
+        expr: |-
+          (
+          max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) % 2 == 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdMemberUnstarted", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdEvenVoters", alertstate="firing"}
+          )
         for: 1h
         labels:
           severity: info
         annotations:
           summary: etcd cluster {{ $labels.etcd_cluster }} has an even number of voters
           description: The cluster survives no more failures than with one voter less, and has one more voter that can fail.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEvenVoters.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdEvenVoters{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEvenVoters.md{{ end }}'
       - alert: EtcdFrequentLeaderChanges
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdFrequentLeaderChanges", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           changes(etcd_cluster:etcdwarden_member_raft_term:max[15m]) >= 4
           or max by (etcd_cluster) (etcdwarden_finding{cause="elections"})
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         labels:
           severity: warning
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdFrequentLeaderChanges'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: The cluster had at least 4 elections in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdFrequentLeaderChanges'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} elects a new leader too often{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdFrequentLeaderChanges''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdFrequentLeaderChanges'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The cluster had at least 4 elections in 15m. Each election stops writes for about a second. Usual causes are slow disks, a network that loses packets, and members with too little CPU.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdFrequentLeaderChanges{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md{{ end }}'
       - alert: EtcdLearnerRoleConflict
         expr: |-
           max by (etcd_cluster, member_id) (etcdwarden_member_is_learner)
@@ -530,23 +785,35 @@ groups:
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has another role than the member list says
           description: The member says that it is a voter, and the member list says that it is a learner, or the other way round. The cluster may survive one failure less than the member list suggests.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdLearnerRoleConflict.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdLearnerRoleConflict{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdLearnerRoleConflict.md{{ end }}'
       - alert: EtcdLearnerStuck
-        expr: max by (etcd_cluster, member_id) (etcdwarden_member_listed_as_learner) == 1
+        expr: |-
+          (
+          max by (etcd_cluster, member_id) (etcdwarden_member_listed_as_learner) == 1
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdMemberUnstarted", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdLearnerStuck", alertstate="firing"}
+          )
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is still a learner
           description: 'A learner has no vote. This learner was not promoted within 1h: either it does not catch up with the other members, or the promotion was forgotten.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdLearnerStuck.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdLearnerStuck{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdLearnerStuck.md{{ end }}'
       - alert: EtcdMemberNoLeader
         expr: |-
+          (
           max by (etcd_cluster, member_id) (etcdwarden_member_has_leader) == 0
           unless on (etcd_cluster, member_id) (
             max by (etcd_cluster, member_id) (etcdwarden_member_info)
             unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_listed)
             and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_member_listed)
+          )
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
           )
         for: 2m
         labels:
@@ -554,18 +821,50 @@ groups:
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has no leader
           description: The member answers, but does not take part in the cluster. Either the member cannot reach the other members, or the cluster has no quorum.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNoLeader.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberNoLeader{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNoLeader.md{{ end }}'
       - alert: EtcdMemberNotCovered
-        expr: min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) > 0
+        expr: |-
+          (
+          min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) > 0
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled)|EtcdSplitView", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdMemberNotCovered", alertstate="firing"}
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: 'etcd cluster {{ $labels.etcd_cluster }} has members without an endpoint: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdMemberNotCovered''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
           description: 'etcd-warden does not watch these members, and cannot say how many failures the cluster survives. Add the client URLs of these members to `endpoints`, or set `discover: true`.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotCovered.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberNotCovered{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotCovered.md{{ end }}'
       - alert: EtcdMemberUnreachable
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
+          )
+        for: 2m
+        labels:
+          backup: 'true'
+          severity: critical
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The member list of the cluster names this member, but etcd-warden has not reached the member through any endpoint for 2m. The other members continue to work while they have a quorum.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberUnreachable{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md{{ end }}'
+      - alert: EtcdMemberUnreachable
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
+          )
+          or (
           max by (etcd_cluster, member_id) (etcdwarden_member_listed) == 1
           unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_up) == 1
           unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
@@ -575,85 +874,168 @@ groups:
               unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_up) == 1
               unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
             ) > min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered)
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 2m
         labels:
           backup: 'true'
           severity: warning
         annotations:
-          summary: 'member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}'
-          description: The member list of the cluster names this member, but etcd-warden has not reached the member through any endpoint for 2m. The other members continue to work while they have a quorum.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is unreachable{{ with printf "max by (cause, peer) (etcdwarden_finding{etcd_cluster=''%s'',member_id=''%s'',alert=~''EtcdMember(NotWorking|Unreachable)''})" $labels.etcd_cluster $labels.member_id | query }}: {{ . | first | label "cause" }}{{ with . | first | label "peer" }} (other member: {{ . }}){{ end }}{{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnreachable'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The member list of the cluster names this member, but etcd-warden has not reached the member through any endpoint for 2m. The other members continue to work while they have a quorum.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberUnreachable{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md{{ end }}'
       - alert: EtcdMemberUnstarted
-        expr: max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnstarted'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnstarted'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}A member counts towards the quorum from the moment when it is added. Start this member, or remove it.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberUnstarted{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md{{ end }}'
+      - alert: EtcdMemberUnstarted
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
-          description: A member counts towards the quorum from the moment when it is added. Start this member, or remove it.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnstarted'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberUnstarted'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}A member counts towards the quorum from the moment when it is added. Start this member, or remove it.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberUnstarted{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md{{ end }}'
       - alert: EtcdMembersUnexpected
         expr: |-
+          (
           sum by (etcd_cluster) (max by (etcd_cluster, role) (etcdwarden_cluster_members))
           != on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_members_expected)
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdMemberUnstarted|EtcdSplitView", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdMembersUnexpected", alertstate="firing"}
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: etcd cluster {{ $labels.etcd_cluster }} has {{ $value }} members, which is not the configured number
           description: The number of members differs from `expected_members` in the configuration of etcd-warden. Either a removed member was not replaced, or an unplanned member joined the cluster.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMembersUnexpected.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMembersUnexpected{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMembersUnexpected.md{{ end }}'
       - alert: EtcdNoFaultTolerance
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdNoFaultTolerance", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdNoFaultTolerance", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           etcd_cluster:etcdwarden_cluster_failure_tolerance:union + on (etcd_cluster) min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) <= 0
           and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_members{role="voter"}) > 2
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: Only as many voters work as a quorum needs. If one more voter fails, the cluster refuses all writes.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdNoFaultTolerance'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} will lose its quorum if one more member fails{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdMember(NotWorking|Unreachable|Unstarted)''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdNoFaultTolerance'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Only as many voters work as a quorum needs. If one more voter fails, the cluster refuses all writes.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdNoFaultTolerance{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md{{ end }}'
       - alert: EtcdQuorumLost
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdQuorumLost"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuorumLost", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdQuorumLost", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdQuorumLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless on (etcd_cluster) etcdwarden_cluster_quorum_read_success == 1
+          )
+          or (
           (etcd_cluster:etcdwarden_cluster_failure_tolerance:union + on (etcd_cluster) min by (etcd_cluster) (etcdwarden_cluster_client_urls_uncovered) < 0 unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_cluster_quorum_read_success) == 1)
           or max by (etcd_cluster) (etcdwarden_cluster_quorum_read_success) == 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 1m
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: etcd cluster {{ $labels.etcd_cluster }} has lost its quorum{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdMember(NotWorking|Unreachable|Unstarted)'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: Fewer voters work than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuorumLost'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} has lost its quorum{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdMember(NotWorking|Unreachable|Unstarted)''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuorumLost'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Fewer voters work than a majority, or no member can complete a linearizable read. All writes fail, and so does everything that depends on writes.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdQuorumLost{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md{{ end }}'
       - alert: EtcdSplitView
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdSplitView"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSplitView", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdSplitView", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdSplitView"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           max by (etcd_cluster) (etcdwarden_cluster_distinct_member_lists) > 1
           or max by (etcd_cluster) (etcdwarden_cluster_distinct_leaders) > 1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 2m
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdSplitView'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: The members have different member lists, or follow different leaders in the same raft term. After a change of the membership this is normal for some seconds, but not for this long.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdSplitView'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdSplitView''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdSplitView'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The members have different member lists, or follow different leaders in the same raft term. After a change of the membership this is normal for some seconds, but not for this long.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdSplitView{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md{{ end }}'
   - name: etcd-warden-replication
     rules:
       - alert: EtcdApplyStalled
         expr: |-
+          (
           max by (etcd_cluster, member_id) (etcdwarden_member_raft_index) - max by (etcd_cluster, member_id) (etcdwarden_member_raft_applied_index) > 0
           and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (changes(etcdwarden_member_raft_applied_index[5m])) == 0
           and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (changes(etcdwarden_member_raft_index[5m])) > 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has stopped applying raft entries
           description: The member receives new raft entries, but writes none of them to its database. Usual causes are a disk that hangs and a deadlock in etcd.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdApplyStalled.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdApplyStalled{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdApplyStalled.md{{ end }}'
       - alert: EtcdDatabaseSizeSkew
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseSizeSkew", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           max by (etcd_cluster) (max by (etcd_cluster, member_id) (etcdwarden_member_db_in_use_bytes) unless on (etcd_cluster, member_id) (
             max by (etcd_cluster, member_id) (etcdwarden_member_info)
             unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_listed)
@@ -668,13 +1050,17 @@ groups:
             unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_listed)
             and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_member_listed)
           )) > 100000000
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster='%s',member!='',alert=~'EtcdDatabaseSizeSkew'})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}
-          description: The largest database uses {{ printf "%.1f" $value }} times as much space as the smallest. Members with the same data need about the same space, so compare the hashes of the members.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDatabaseSizeSkew'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}the databases of the members of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdDatabaseSizeSkew''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDatabaseSizeSkew'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The largest database uses {{ printf "%.1f" $value }} times as much space as the smallest. Members with the same data need about the same space, so compare the hashes of the members.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDatabaseSizeSkew{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md{{ end }}'
       - alert: EtcdDowngradeInProgress
         expr: max by (etcd_cluster) (etcdwarden_member_downgrade_enabled) == 1
         for: 1h
@@ -683,33 +1069,58 @@ groups:
         annotations:
           summary: a downgrade of etcd cluster {{ $labels.etcd_cluster }} is not finished
           description: The downgrade was enabled, and neither finished nor cancelled.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDowngradeInProgress.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDowngradeInProgress{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDowngradeInProgress.md{{ end }}'
       - alert: EtcdHashCheckStale
         expr: |-
+          (
           time() - (
             max by (etcd_cluster) (max_over_time(etcdwarden_hashkv_last_success_timestamp_seconds[7d])) > max by (etcd_cluster) (0 * etcdwarden_hashkv_last_success_timestamp_seconds + on (job, instance) group_left () process_start_time_seconds)
             or max by (etcd_cluster) (0 * etcdwarden_hashkv_last_success_timestamp_seconds + on (job, instance) group_left () process_start_time_seconds)
             or max by (etcd_cluster) (max_over_time(etcdwarden_hashkv_last_success_timestamp_seconds[7d]))
           )
           > 3 * max by (etcd_cluster) (etcdwarden_hashkv_interval_seconds)
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdHashCheckStale", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: the consistency check of etcd cluster {{ $labels.etcd_cluster }} has not succeeded for too long
           description: The last successful check is more than 3 intervals ago, so etcd-warden does not know whether the members have the same data. The check needs a quorum of members that answer HashKV. With etcd's authentication, the check also needs a user with the role root.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdHashCheckStale{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md{{ end }}'
       - alert: EtcdHashMismatch
-        expr: max by (etcd_cluster) (etcdwarden_hashkv_mismatched_members) > 0
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdHashMismatch"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdHashMismatch", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdHashMismatch", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdHashMismatch"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster) (etcdwarden_hashkv_mismatched_members) > 0
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: 'etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdHashMismatch''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}'
-          description: The consistency check compared all keys of the members at the same revision. etcd itself continues to serve the wrong data. New backups go into quarantine until all members have the same data again.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdHashMismatch'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} has members whose data differs from the majority: {{ $value }}{{ range $i, $each := printf "max by (member, cause) (etcdwarden_finding{etcd_cluster=''%s'',member!='''',alert=~''EtcdHashMismatch''})" $labels.etcd_cluster | query | sortByLabel "member" }}{{ if $i }},{{ else }}:{{ end }} {{ $each.Labels.member }} ({{ $each.Labels.cause }}){{ end }}{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdHashMismatch'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The consistency check compared all keys of the members at the same revision. etcd itself continues to serve the wrong data. New backups go into quarantine until all members have the same data again.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdHashMismatch{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md{{ end }}'
       - alert: EtcdMemberLagging
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdMemberLagging"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberLagging", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdMemberLagging", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdMemberLagging"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           (max by (etcd_cluster) (etcdwarden_member_raft_index) - on (etcd_cluster) group_right () max by (etcd_cluster, member_id) (etcdwarden_member_raft_applied_index)) > 1000
           and on (etcd_cluster, member_id)
             max by (etcd_cluster, member_id) (deriv(etcdwarden_member_raft_applied_index[5m]))
@@ -720,15 +1131,26 @@ groups:
             unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_listed)
             and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_member_listed)
           )
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is {{ printf "%.0f" $value }} raft entries behind
-          description: The member applies raft entries more slowly than the cluster commits new entries, so the member does not catch up. Reads from this member may return old data, and the member cannot take over if another member fails.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberLagging'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is {{ printf "%.0f" $value }} raft entries behind{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdMemberLagging'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The member applies raft entries more slowly than the cluster commits new entries, so the member does not catch up. Reads from this member may return old data, and the member cannot take over if another member fails.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMemberLagging{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md{{ end }}'
       - alert: EtcdRevisionDivergence
         expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdRevisionDivergence"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdRevisionDivergence", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdRevisionDivergence", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdRevisionDivergence"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
           (max by (etcd_cluster) (etcdwarden_member_revision) - on (etcd_cluster) group_right () max by (etcd_cluster, member_id) (etcdwarden_member_revision)) > 10000
           and on (etcd_cluster, member_id) (max by (etcd_cluster) (etcdwarden_member_raft_index) - on (etcd_cluster) group_right () max by (etcd_cluster, member_id) (etcdwarden_member_raft_applied_index)) < 100
           unless on (etcd_cluster, member_id) (
@@ -736,14 +1158,18 @@ groups:
             unless on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_listed)
             and on (etcd_cluster) max by (etcd_cluster) (etcdwarden_member_listed)
           )
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 10m
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is {{ printf "%.0f" $value }} revisions behind, although it applied the same raft log
-          description: Members that have applied the same raft entries must have the same revision. The data of this member differs from the data of the other members.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdRevisionDivergence'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} is {{ printf "%.0f" $value }} revisions behind, although it applied the same raft log{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdRevisionDivergence'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}Members that have applied the same raft entries must have the same revision. The data of this member differs from the data of the other members.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdRevisionDivergence{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md{{ end }}'
       - alert: EtcdVersionSkew
         expr: max by (etcd_cluster) (etcdwarden_cluster_distinct_versions) > 1
         for: 1d
@@ -753,72 +1179,155 @@ groups:
         annotations:
           summary: etcd cluster {{ $labels.etcd_cluster }} runs {{ $value }} different versions of etcd
           description: An upgrade was started and not finished. A cluster may run different versions for hours, but not for days.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdVersionSkew.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdVersionSkew{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdVersionSkew.md{{ end }}'
   - name: etcd-warden-storage
     rules:
       - alert: EtcdAlarmCorrupt
-        expr: max by (etcd_cluster, member_id) (etcdwarden_member_alarm{alarm="CORRUPT"}) == 1
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmCorrupt", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdAlarmCorrupt", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id) (etcdwarden_member_alarm{alarm="CORRUPT"}) == 1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: 'etcd cluster {{ $labels.etcd_cluster }} refuses writes: alarm CORRUPT, raised for member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }})'
-          description: etcd found that the data of this member differs from the data of the other members. All members refuse writes. Do not disarm the alarm before you have replaced the member.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdAlarmCorrupt'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} refuses writes: alarm CORRUPT, raised for member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}){{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdAlarmCorrupt'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}etcd found that the data of this member differs from the data of the other members. All members refuse writes. Do not disarm the alarm before you have replaced the member.{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdAlarmCorrupt{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md{{ end }}'
       - alert: EtcdAlarmNoSpace
-        expr: max by (etcd_cluster, member_id) (etcdwarden_member_alarm{alarm="NOSPACE"}) == 1
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmNoSpace", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdAlarmNoSpace", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id) (etcdwarden_member_alarm{alarm="NOSPACE"}) == 1
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: 'etcd cluster {{ $labels.etcd_cluster }} refuses writes: alarm NOSPACE, raised by member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }})'
-          description: The database of this member reached its quota. All members refuse writes until you make space and disarm the alarm. The alarm does not end by itself.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdAlarmNoSpace'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}etcd cluster {{ $labels.etcd_cluster }} refuses writes: alarm NOSPACE, raised by member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}){{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdAlarmNoSpace'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}The database of this member reached its quota. All members refuse writes until you make space and disarm the alarm. The alarm does not end by itself.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster=''%s''}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdAlarmNoSpace{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md{{ end }}'
+      - alert: EtcdDatabaseFilling
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdDatabaseFilling"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseFilling", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdDatabaseFilling", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdDatabaseFilling"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          max by (etcd_cluster, member_id) (predict_linear(etcdwarden_member_db_in_use_bytes[10m], 3600)) > max by (etcd_cluster, member_id) (etcdwarden_member_quota_bytes)
+          and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_db_bytes) > max by (etcd_cluster, member_id) (etcdwarden_member_db_bytes offset 2m)
+          and on (etcd_cluster, member_id) etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.5
+          )
+          unless on (etcd_cluster) (
+            max_over_time(etcdwarden_incidents_open[15m]) > 0
+          )
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDatabaseFilling'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within an hour{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdDatabaseFilling'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}When the quota is used up, the cluster refuses writes. Find the client that writes so much with `etcd-warden keys top`.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster=''%s''}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDatabaseFilling{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md{{ end }}'
       - alert: EtcdDefragmentationRecommended
         expr: |-
+          (
           max by (etcd_cluster, member_id) (etcdwarden_member_db_bytes) - max by (etcd_cluster, member_id) (etcdwarden_member_db_in_use_bytes)
           > 0.1 * max by (etcd_cluster, member_id) (etcdwarden_member_quota_bytes)
           and on (etcd_cluster, member_id) etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.6
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdQuota(High|Critical)|EtcdAlarmNoSpace", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdDefragmentationRecommended", alertstate="firing"}
+          )
         for: 2h
         labels:
           severity: info
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has {{ $value | humanize1024 }}B of free pages in its database
           description: 'Free pages count against the quota, and only a defragmentation releases them. Defragment one member at a time, the leader last: a member does not answer while it is defragmented.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDefragmentationRecommended.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdDefragmentationRecommended{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDefragmentationRecommended.md{{ end }}'
       - alert: EtcdQuotaCritical
-        expr: etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.95
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdQuotaCritical"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaCritical", severity="critical", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdQuotaCritical", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdQuotaCritical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.95
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 5m
         labels:
           backup: 'true'
           severity: critical
         annotations:
-          summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota
-          description: When the quota is used up, the cluster refuses writes until you make space and disarm the alarm NOSPACE.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuotaCritical'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuotaCritical'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}When the quota is used up, the cluster refuses writes until you make space and disarm the alarm NOSPACE.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster=''%s''}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdQuotaCritical{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md{{ end }}'
       - alert: EtcdQuotaHigh
-        expr: etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.8
+        expr: |-
+          max by (etcd_cluster, member_id, cause, peer, member, address) (
+            etcdwarden_incident_alert{alert="EtcdQuotaHigh"}
+              and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaHigh", severity="warning", alertstate="firing"}
+            or etcdwarden_incident_alert{alert="EtcdQuotaHigh", due="true"}
+              unless etcdwarden_incident_alert{alert="EtcdQuotaHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+          )
+          or (
+          etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.8
+          )
+          unless on (etcd_cluster) (
+            etcdwarden_incidents_open
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota
-          description: When the quota is used up, the cluster refuses writes. Compact and defragment the database, find the keys that grow, or raise --quota-backend-bytes.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
+          summary: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuotaHigh'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}etcd cluster {{ $labels.etcd_cluster }}: {{ . | first | label "summary" }}{{ else }}member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster=''%s'',member_id=''%s''}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} has used {{ $value | humanizePercentage }} of its database quota{{ end }}'
+          description: '{{ with printf "etcdwarden_incident_alert{etcd_cluster=''%s'',alert=''EtcdQuotaHigh'',member_id=''%s'',cause=''%s''}" $labels.etcd_cluster $labels.member_id $labels.cause | query }}{{ with first . }}{{ label "effect" . }}{{ with label "evidence" . }} Also found: {{ . }}{{ end }} First step: {{ label "first_step" . }}.{{ end }}{{ with printf "etcdwarden_exporter_page_info and on (job, instance) etcdwarden_up{etcd_cluster=''%s''}" $labels.etcd_cluster | query }} Status page: {{ . | first | label "url" }}/?cluster={{ $labels.etcd_cluster }}{{ end }}{{ else }}When the quota is used up, the cluster refuses writes. Compact and defragment the database, find the keys that grow, or raise --quota-backend-bytes.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster=''%s''}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}{{ end }}'
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdQuotaHigh{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md{{ end }}'
       - alert: EtcdQuotaProjected
         expr: |-
+          (
           max by (etcd_cluster, member_id) (predict_linear(etcdwarden_member_db_in_use_bytes[6h], 86400))
           > max by (etcd_cluster, member_id) (etcdwarden_member_quota_bytes)
           and on (etcd_cluster, member_id) etcd_cluster_member_id:etcdwarden_member_quota_used:ratio > 0.5
           and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (deriv(etcdwarden_member_db_in_use_bytes[1h])) > 0
           and on (etcd_cluster, member_id) max by (etcd_cluster, member_id) (etcdwarden_member_db_in_use_bytes offset 3h)
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"EtcdQuota(High|Critical)|EtcdDatabaseFilling|EtcdAlarmNoSpace", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdQuotaProjected", alertstate="firing"}
+          )
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: member {{ with printf "max by (member) (last_over_time(etcdwarden_member_info{etcd_cluster='%s',member_id='%s'}[1d]))" $labels.etcd_cluster $labels.member_id | query }}{{ . | first | label "member" }} {{ end }}({{ $labels.member_id }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within 1d
           description: The forecast assumes that the data continues to grow as fast as in the last 6h.{{ with printf "topk(1, max by (resource) (etcdwarden_backup_resource_bytes{etcd_cluster='%s'}))" $labels.etcd_cluster | query }}{{ if ne (. | first | label "resource") "other" }} The largest part of the newest backup is {{ . | first | label "resource" }}, with {{ . | first | value | humanize }}B.{{ end }}{{ end }}
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdQuotaProjected{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md{{ end }}'
   - name: etcd-warden-webhook
     rules:
       - alert: EtcdWardenAlertsDropped
@@ -831,7 +1340,7 @@ groups:
         annotations:
           summary: 'alerts{{ with $labels.etcd_cluster }} about etcd cluster {{ . }}{{ end }} did not lead to a backup: {{ $labels.decision }}'
           description: 'The alerts asked for a backup. capped: the hourly limit was reached. rejected: the request could not be carried out. truncated: Alertmanager cut off a part of its message.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAlertsDropped.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenAlertsDropped{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAlertsDropped.md{{ end }}'
       - alert: EtcdWardenHeartbeatMissing
         expr: |-
           time() - max by (job, instance) (
@@ -851,7 +1360,7 @@ groups:
         annotations:
           summary: etcd-warden at {{ $labels.instance }} has received no heartbeat for {{ $value | humanizeDuration }}
           description: The heartbeat is an alert that always fires. The heartbeat does not get from Prometheus through Alertmanager to the webhook of etcd-warden. Other alerts do not get there either, so no alert leads to a backup now.
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenHeartbeatMissing{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md{{ end }}'
       - alert: EtcdWardenWebhookRejecting
         expr: |-
           sum by (job, instance, code) (increase(etcdwarden_webhook_requests_total{code!~"2.."}[15m])) > 0
@@ -861,4 +1370,4 @@ groups:
         annotations:
           summary: etcd-warden at {{ $labels.instance }} refuses alerts of Alertmanager with HTTP status {{ $labels.code }}
           description: '400: the message contains no valid alerts. 401: the token is wrong. 404: the path is wrong. 413: the message is too large. 503: the queue is full, or a file cannot be read or written. The log of etcd-warden has the reason. Alertmanager tries again within a minute after 503, and at each group_interval after the other codes.'
-          runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenWebhookRejecting.md
+          runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdWardenWebhookRejecting{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenWebhookRejecting.md{{ end }}'

@@ -1,7 +1,12 @@
 // Alerts about etcd-warden itself, and about the way from Alertmanager to etcd-warden.
 function(c, w)
-  local down = 'up{%s} == 0' % c.wardenSelector;
+  local down = '(up{%s} or up and on (job, instance) last_over_time(etcdwarden_up[%s])) == 0'
+               % [c.wardenSelector, w.window('1d')];
   local instance = 'etcd-warden at {{ $labels.instance }}';
+  local clusters =
+    '{{ range $i, $each := printf "%s" $labels.job $labels.instance | query | sortByLabel "etcd_cluster" }}'
+    % ("max by (etcd_cluster) (last_over_time(etcdwarden_up{job='%%s',instance='%%s'}[%s]))" % w.window('1d'))
+    + '{{ if $i }},{{ else }} for{{ end }} {{ $each.Labels.etcd_cluster }}{{ end }}';
 
   {
     EtcdWardenDown: {
@@ -16,9 +21,11 @@ function(c, w)
           unless on (%(cluster)s) max by (%(cluster)s) (etcdwarden_up)
         )
       ||| % { down: down, cluster: w.cluster, day: w.window('1d') },
-      summary: '%s cannot be scraped, and no other etcd-warden watches its clusters' % instance,
+      summary: 'the state of etcd is unknown%s: %s cannot be scraped' % [clusters, instance],
       description: |||
-        No alert about these clusters can fire. etcd itself is not affected.
+        No other etcd-warden watches these clusters. If its machine is down, a member of etcd on this
+        machine is down, too. Run `etcd-warden status` on another machine; `etcd-warden help EtcdWardenDown`
+        has the next steps.
       |||,
     },
 
@@ -30,7 +37,7 @@ function(c, w)
       summary: '%s cannot be scraped' % instance,
       description: |||
         The scrape job {{ $labels.job }} fails for this etcd-warden. If no other etcd-warden watches
-        its clusters, the alert EtcdWardenDown fires as well.
+        its clusters, the alert EtcdWardenDown fires.
       |||,
     },
 
@@ -44,8 +51,8 @@ function(c, w)
       ||| % down,
       summary: 'Prometheus does not scrape etcd-warden',
       description: |||
-        Prometheus has no etcd-warden among its targets. Nothing watches etcd, and no alert about
-        etcd can fire.
+        Prometheus has no etcd-warden among its targets. The state of etcd is unknown, except for
+        the rules on etcd's own metrics.
       |||,
     },
 

@@ -94,6 +94,8 @@ function(c, w)
       group: 'membership',
       severity: 'critical',
       'for': '1m',
+      // The backup is taken as soon as a member answers again.
+      backup: true,
       expr: '%s == 0' % cluster('up'),
       summary: 'no endpoint of %s answers etcd-warden' % w.clusterName,
       description: |||

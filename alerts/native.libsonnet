@@ -25,7 +25,8 @@ function(c, w)
                              % [by, rate('grpc_server_handled_total', '5m', matchers)];
   local failedCalls = calls(
     unary
-    + ', grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"'
+    // Clients with a user name call Authenticate also where authentication is off.
+    + ', grpc_method!="Authenticate", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"'
   );
   local errors(threshold) = |||
     %(failed)s
@@ -35,6 +36,23 @@ function(c, w)
   ||| % { failed: failedCalls, all: calls(unary), threshold: threshold, floor: n.floor };
 
   {
+    EtcdNoLeader: {
+      group: 'etcd-targets',
+      severity: 'critical',
+      'for': '1m',
+      // While etcd-warden is scraped, it reports this fault with its cause.
+      expr: |||
+        max by (%s) (%s) == 0
+        unless on (%s) (etcdwarden_up or max(etcdwarden_up))
+      ||| % [by, of('etcd_server_has_leader'), w.cluster],
+      summary: '%s has no leader' % memberName,
+      description: |||
+        The member serves no writes and no consistent reads. Either the cluster has lost its quorum, or
+        this member is cut off from the others. etcd-warden is not scraped, so the cause is unknown. Run
+        `etcd-warden status` on the machine of this member.
+      |||,
+    },
+
     EtcdMetricsDown: {
       group: 'etcd-targets',
       severity: 'warning',
@@ -154,19 +172,22 @@ function(c, w)
             %(up)s == 0 and on (%(cluster)s) %(uncovered)s == 0,
             "To", "$1", "member_id", "(.+)"
           )
+        unless on (%(cluster)s, To)
+          label_replace(up{%(selector)s} == 0 unless on (%(cluster)s) etcdwarden_up, "To", "$1", "member_id", "(.+)")
       ||| % {
         by: by,
+        selector: c.etcdSelector,
         cluster: w.cluster,
         failures: rate('etcd_network_peer_sent_failures_total', '5m'),
         threshold: n.peerSendFailures,
         up: w.max('member', 'etcdwarden_member_up'),
         uncovered: w.min('cluster', 'etcdwarden_cluster_client_urls_uncovered'),
       },
-      summary: '%s loses messages to %s, although that member is up' % [memberName, peerName],
+      summary: '%s loses messages to %s' % [memberName, peerName],
       description: |||
         The member loses {{ printf "%.2f" $value }} messages a second on the way to the other member.
-        Either the network between the two members is interrupted, or a firewall allows only one
-        direction.
+        The other member is down, the network between the two is interrupted, or a firewall allows only
+        one direction.
       |||,
     },
 
@@ -198,7 +219,7 @@ function(c, w)
       group: 'etcd-requests',
       severity: 'warning',
       'for': '10m',
-      // Defragmentation and hashing always take long.
+      // Defragmentation, hashing and the wait for a lock always take long.
       expr: |||
         %(p99)s > %(seconds)g
         and %(all)s > %(floor)g
@@ -206,7 +227,7 @@ function(c, w)
         p99: p99(
           'grpc_server_handling_seconds',
           by + ', grpc_service, grpc_method',
-          unary + ', grpc_method!~"Defragment|Hash|HashKV|Compact|Status"'
+          unary + ', grpc_method!~"Defragment|Hash|HashKV|Compact|Status|Lock|Campaign"'
         ),
         seconds: n.requestSeconds,
         all: calls(unary),

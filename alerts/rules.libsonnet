@@ -45,7 +45,7 @@
               w.max('member', 'etcdwarden_member_quota_bytes > 0'),
             ],
           },
-        ],
+        ] + (import 'incidents.libsonnet')($._config, w).records,
       },
     ],
   },

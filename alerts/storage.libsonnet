@@ -81,6 +81,34 @@ function(c, w)
       ||| % largest,
     },
 
+    EtcdDatabaseFilling: {
+      group: 'storage',
+      severity: 'warning',
+      'for': '3m',
+      // The file must still grow, so that one large write is no trend.
+      expr: |||
+        %(projected)s > %(quota)s
+        and on (%(member)s) %(file)s > %(before)s
+        and on (%(member)s) %(used)s > %(from)g
+      ||| % {
+        member: w.member,
+        projected: w.max('member', 'predict_linear(etcdwarden_member_db_in_use_bytes[%s], %d)' % [
+          w.window('10m'),
+          w.seconds('1h'),
+        ]),
+        quota: member('member_quota_bytes'),
+        file: member('member_db_bytes'),
+        before: member('member_db_bytes offset %s' % w.window('2m')),
+        used: used,
+        from: c.quota.projectedFrom,
+      },
+      summary: '%s of %s will reach its database quota within an hour' % [w.memberName, w.clusterName],
+      description: |||
+        When the quota is used up, the cluster refuses writes. Find the client that writes so much with
+        `etcd-warden keys top`.%s
+      ||| % largest,
+    },
+
     EtcdQuotaProjected: {
       group: 'storage',
       severity: 'warning',

@@ -273,9 +273,9 @@ tests:
         alertname: EtcdMassDeletion
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations: &deleted
+            exp_annotations:
               summary: unusually many keys of etcd cluster prod were deleted 0s ago
-              description: >-
+              description: &deleted >-
                 `etcd-warden keys history --deleted --since 2h` shows what was deleted, and the
                 command that brings it back. etcd-warden pins the state before the deletion for
                 seven days.
@@ -285,6 +285,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              <<: *deleted
               summary: unusually many keys of etcd cluster prod were deleted 59m 0s ago
+              description: *deleted
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
       - {eval_time: 70m, alertname: EtcdMassDeletion, exp_alerts: []}

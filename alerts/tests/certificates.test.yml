@@ -120,16 +120,7 @@ tests:
           use="client"}
         values: '172800x90'
     alert_rule_test:
-      - eval_time: 60m
-        alertname: EtcdCertificateExpiring
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, use: client}
-            exp_annotations:
-              summary: the client certificate of etcd cluster prod expires in less than 14 days
-              description: >-
-                The certificate is valid until 1970-01-03 00:00:00 +0000 UTC. Members and clients
-                refuse connections with an expired certificate.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md
+      - {eval_time: 60m, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - eval_time: 60m
         alertname: EtcdCertificateExpiringSoon
         exp_alerts:
@@ -210,22 +201,7 @@ tests:
           etcd_endpoint="https://10.0.0.12:2379"}
         values: '1x2060'
     alert_rule_test:
-      - eval_time: 20h
-        alertname: EtcdCertificateExpiring
-        exp_alerts:
-          - exp_labels:
-              severity: warning
-              etcd_cluster: prod
-              etcd_endpoint: 'https://10.0.0.11:2379'
-              use: server_leaf
-            exp_annotations:
-              summary: >-
-                the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod expires
-                in less than 14 days
-              description: >-
-                The certificate is valid until 1970-01-02 00:00:00 +0000 UTC. Members and clients
-                refuse connections with an expired certificate.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md
+      - {eval_time: 20h, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - eval_time: 20h
         alertname: EtcdCertificateExpiringSoon
         exp_alerts:

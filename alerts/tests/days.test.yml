@@ -173,9 +173,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: warden, instance: a}
             exp_annotations:
-              summary: >-
-                etcd-warden at a cannot be scraped, and no other etcd-warden watches its clusters
-              description: No alert about these clusters can fire. etcd itself is not affected.
+              summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
+              description: >-
+                No other etcd-warden watches these clusters. If its machine is down, a member of etcd
+                on this machine is down, too. Run `etcd-warden status` on another machine;
+                `etcd-warden help EtcdWardenDown` has the next steps.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
       - {eval_time: 27h, alertname: EtcdBackupLost, exp_alerts: []}
       - {eval_time: 27h, alertname: EtcdWardenDown, exp_alerts: []}

@@ -178,7 +178,7 @@ tests:
       - series: >-
           etcdwarden_finding{etcd_cluster="prod", instance="a", member_id="a3", member="m3",
           alert="EtcdCheckDisabled", cause="quota_unknown"}
-        values: '1x40'
+        values: '_x20 1x40'
     alert_rule_test:
       - {eval_time: 6m, alertname: EtcdMemberAtRisk, exp_alerts: []}
       - eval_time: 7m
@@ -193,8 +193,8 @@ tests:
                 `etcd-warden status` and the status page show the figures.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
       - {eval_time: 13m, alertname: EtcdMemberAtRisk, exp_alerts: []}
-      - {eval_time: 29m, alertname: EtcdCheckDisabled, exp_alerts: []}
-      - eval_time: 30m
+      - {eval_time: 49m, alertname: EtcdCheckDisabled, exp_alerts: []}
+      - eval_time: 50m
         alertname: EtcdCheckDisabled
         exp_alerts:
           - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3, cause: quota_unknown}
@@ -231,3 +231,37 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdMemberAtRisk", member_id="a3"}', value: 1}
           - {labels: '{alertname="EtcdMemberNotWorking", member_id="a2"}', value: 1}
+
+  - name: data is lost, and a member restarts
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_finding{etcd_cluster="prod", alert="EtcdDataLost", cause="data_lost"}'
+        values: '_x5 1x3 stale'
+      - series: >-
+          etcdwarden_finding{etcd_cluster="test", member_id="a3", alert="EtcdMemberRestarting",
+          cause="restarts"}
+        values: '_x5 1x3 stale'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: EtcdDataLost, exp_alerts: []}
+      - eval_time: 5m
+        alertname: EtcdDataLost
+        exp_alerts:
+          - exp_labels: {severity: critical, etcd_cluster: prod}
+            exp_annotations:
+              summary: etcd cluster prod lacks data that it has had
+              description: >-
+                The cluster is empty or was set back, and no restore of etcd-warden explains this.
+                Run `etcd-warden recover --dry-run`. If the present data is what you want, run
+                `etcd-warden backup adopt`.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDataLost.md
+      - {eval_time: 4m, alertname: EtcdMemberRestarting, exp_alerts: []}
+      - eval_time: 5m
+        alertname: EtcdMemberRestarting
+        exp_alerts:
+          - exp_labels: {severity: warning, backup: "true", etcd_cluster: test, member_id: a3}
+            exp_annotations:
+              summary: member (a3) of etcd cluster test restarts again and again
+              description: >-
+                Each restart interrupts the clients of this member. The end of the log of the
+                previous process has the reason.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberRestarting.md

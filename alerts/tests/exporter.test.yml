@@ -33,22 +33,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: warden, instance: a}
             exp_annotations:
-              summary: >-
-                etcd-warden at a cannot be scraped, and no other etcd-warden watches its clusters
-              description: No alert about these clusters can fire. etcd itself is not affected.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
-      - {eval_time: 9m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
-      - {eval_time: 14m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
-      - eval_time: 15m
-        alertname: EtcdWardenInstanceDown
-        exp_alerts:
-          - exp_labels: {severity: warning, job: warden, instance: a}
-            exp_annotations: &EtcdWardenInstanceDown
-              summary: etcd-warden at a cannot be scraped
+              summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
               description: >-
-                The scrape job warden fails for this etcd-warden. If no other etcd-warden watches
-                its clusters, the alert EtcdWardenDown fires as well.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenInstanceDown.md
+                No other etcd-warden watches these clusters. If its machine is down, a member of etcd
+                on this machine is down, too. Run `etcd-warden status` on another machine;
+                `etcd-warden help EtcdWardenDown` has the next steps.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
+      - {eval_time: 30m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
       - {eval_time: 60m, alertname: EtcdWardenAbsent, exp_alerts: []}
       - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
     promql_expr_test:
@@ -56,17 +47,18 @@ tests:
         eval_time: 60m
         exp_samples:
           - {labels: '{alertname="EtcdWardenDown"}', value: 1}
-          - {labels: '{alertname="EtcdWardenInstanceDown"}', value: 1}
 
   - name: other exporters are no matter of ours
     interval: 1m
     input_series:
       - {series: 'up{job="node",instance="a:9100"}', values: '0x30'}
+      - {series: 'up{job="vaultwarden",instance="a:80"}', values: '0x30'}
       - {series: 'up{job="warden",instance="a"}', values: '1x30'}
       - {series: 'etcdwarden_exporter_build_info{job="warden",instance="a"}', values: '1x30'}
     alert_rule_test:
       - {eval_time: 30m, alertname: EtcdWardenDown, exp_alerts: []}
       - {eval_time: 30m, alertname: EtcdWardenAbsent, exp_alerts: []}
+      - {eval_time: 30m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
 
   - name: the target is lost
     interval: 1m
@@ -84,8 +76,8 @@ tests:
             exp_annotations:
               summary: Prometheus does not scrape etcd-warden
               description: >-
-                Prometheus has no etcd-warden among its targets. Nothing watches etcd, and no alert
-                about etcd can fire.
+                Prometheus has no etcd-warden among its targets. The state of etcd is unknown, except
+                for the rules on etcd's own metrics.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAbsent.md
       - {eval_time: 40m, alertname: EtcdWardenDown, exp_alerts: []}
 
@@ -100,11 +92,18 @@ tests:
       - {series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="b"}', values: '0x70'}
     alert_rule_test:
       - {eval_time: 60m, alertname: EtcdWardenDown, exp_alerts: []}
-      - eval_time: 60m
+      - {eval_time: 9m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
+      - {eval_time: 14m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
+      - eval_time: 15m
         alertname: EtcdWardenInstanceDown
         exp_alerts:
           - exp_labels: {severity: warning, job: warden, instance: a}
-            exp_annotations: *EtcdWardenInstanceDown
+            exp_annotations: &EtcdWardenInstanceDown
+              summary: etcd-warden at a cannot be scraped
+              description: >-
+                The scrape job warden fails for this etcd-warden. If no other etcd-warden watches
+                its clusters, the alert EtcdWardenDown fires.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenInstanceDown.md
       - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
 
   - name: a cluster that one replica still watches
@@ -131,9 +130,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: warden-clusters, instance: prod}
             exp_annotations:
-              summary: >-
-                etcd-warden at prod cannot be scraped, and no other etcd-warden watches its clusters
-              description: No alert about these clusters can fire. etcd itself is not affected.
+              summary: 'the state of etcd is unknown for prod: etcd-warden at prod cannot be scraped'
+              description: >-
+                No other etcd-warden watches these clusters. If its machine is down, a member of etcd
+                on this machine is down, too. Run `etcd-warden status` on another machine;
+                `etcd-warden help EtcdWardenDown` has the next steps.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
 
   - name: four fifths of the budget are enough, and more is not

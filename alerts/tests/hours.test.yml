@@ -154,9 +154,9 @@ tests:
       - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="b",member_id="a3"}'
         values: '7200x30'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '10000x30'
+        values: '12000x30'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '10000x30'
+        values: '12000x30'
     alert_rule_test:
       - eval_time: 150m
         alertname: EtcdDefragmentationRecommended

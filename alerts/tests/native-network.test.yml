@@ -89,12 +89,11 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
             exp_annotations: &EtcdPeerSendFailing
               summary: >-
-                member m1 of etcd cluster prod loses messages to member (a2), although that member is
-                up
+                member m1 of etcd cluster prod loses messages to member (a2)
               description: >-
-                The member loses 0.10 messages a second on the way to the other member. Either the
-                network between the two members is interrupted, or a firewall allows only one
-                direction.
+                The member loses 0.10 messages a second on the way to the other member. The other
+                member is down, the network between the two is interrupted, or a firewall allows
+                only one direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
       - eval_time: 30m
         alertname: EtcdPeerSendFailing
@@ -134,12 +133,11 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: clone, member_id: a1, member: c1, To: a2}
             exp_annotations:
               summary: >-
-                member c1 of etcd cluster clone loses messages to member (a2), although that member is
-                up
+                member c1 of etcd cluster clone loses messages to member (a2)
               description: >-
-                The member loses 1.00 messages a second on the way to the other member. Either the
-                network between the two members is interrupted, or a firewall allows only one
-                direction.
+                The member loses 1.00 messages a second on the way to the other member. The other
+                member is down, the network between the two is interrupted, or a firewall allows
+                only one direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
 
   - name: four fifths of the files are not too many, and one more is
@@ -231,10 +229,9 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
             exp_annotations:
               summary: >-
-                member m1 of etcd cluster prod loses messages to member (a2), although that member is
-                up
+                member m1 of etcd cluster prod loses messages to member (a2)
               description: >-
-                The member loses 1.00 messages a second on the way to the other member. Either the
-                network between the two members is interrupted, or a firewall allows only one
-                direction.
+                The member loses 1.00 messages a second on the way to the other member. The other
+                member is down, the network between the two is interrupted, or a firewall allows
+                only one direction.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md

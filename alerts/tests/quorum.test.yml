@@ -102,7 +102,7 @@ tests:
       - eval_time: 11m
         alertname: EtcdClusterUnreachable
         exp_alerts:
-          - exp_labels: {severity: critical, etcd_cluster: prod}
+          - exp_labels: {severity: critical, backup: "true", etcd_cluster: prod}
             exp_annotations:
               summary: no endpoint of etcd cluster prod answers etcd-warden
               description: >-

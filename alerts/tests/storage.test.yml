@@ -224,8 +224,8 @@ tests:
         alertname: EtcdAlarmNoSpace
         exp_alerts:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a1}
-            exp_annotations: &full
-              summary: 'etcd cluster prod refuses writes: alarm NOSPACE, raised by member (a1)'
+            exp_annotations:
+              summary: &full 'etcd cluster prod refuses writes: alarm NOSPACE, raised by member (a1)'
               description: >-
                 The database of this member reached its quota. All members refuse writes until you
                 make space and disarm the alarm. The alarm does not end by itself. The largest part
@@ -236,7 +236,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a1}
             exp_annotations:
-              <<: *full
+              summary: *full
               description: >-
                 The database of this member reached its quota. All members refuse writes until you
                 make space and disarm the alarm. The alarm does not end by itself.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md

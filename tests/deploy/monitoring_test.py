@@ -217,7 +217,7 @@ class Routes(unittest.TestCase):
                 self.assertEqual(["people"], self.receivers(labels), each["alert"])
 
     def test_what_silences_what_is_as_in_the_example(self) -> None:
-        example = load((ROOT / "alerts" / "alertmanager.yml").read_text())
+        example = load((ROOT / "alerts" / "inhibit-rules.yml").read_text())
         wanted = [
             {key: sorted(rule[key]) for key in ("source_matchers", "target_matchers", "equal")}
             for rule in example["inhibit_rules"]

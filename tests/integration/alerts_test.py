@@ -49,18 +49,15 @@ class Trouble(LabTest):
         faults = check_expressions(self.estate.prometheus, self.state / "rules", self.begun)
         self.assertEqual([], faults, "\n".join(faults))
 
-    def test_the_strongest_alert_of_a_cause_silences_the_others(self) -> None:
-        expected = {
-            ("EtcdAlarmNoSpace", "active"),
-            ("EtcdQuotaCritical", "suppressed"),
-            ("EtcdQuotaHigh", "suppressed"),
-        }
-
-        def is_as_expected() -> bool:
+    def test_a_full_database_has_one_alert_with_the_first_step(self) -> None:
+        def find_alerts() -> dict[str, dict[str, str]]:
             alerts = get_json(f"{self.estate.alertmanager.url}/api/v2/alerts")
-            return expected <= {(a["labels"]["alertname"], a["status"]["state"]) for a in alerts}
+            return {each["labels"]["alertname"]: each["annotations"] for each in alerts}
 
-        wait_until(is_as_expected, PATIENCE, f"Alertmanager has {sorted(expected)}")
+        wait_until(lambda: "EtcdAlarmNoSpace" in find_alerts(), PATIENCE, "the alert arrives")
+        alerts = find_alerts()
+        self.assertIn("First step: ", alerts["EtcdAlarmNoSpace"]["description"])
+        self.assertEqual(set(), {"EtcdQuotaCritical", "EtcdQuotaHigh"} & alerts.keys())
 
     def test_a_lost_member_leads_to_a_backup(self) -> None:
         warden = self.estate.warden

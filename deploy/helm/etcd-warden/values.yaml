@@ -215,7 +215,7 @@ prometheusRule:
 # Alertmanager, because the receiver at the top does not get alerts that another route took.
 alertmanagerConfig:
   enabled: false
-  inhibitRules: true
+  inhibitRules: false  # only rules with the setting allAlerts need them
 
 # A ConfigMap for each dashboard, for the sidecar of Grafana's chart.
 dashboards:

@@ -63,7 +63,7 @@ class Example(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.config = yaml.safe_load(EXAMPLE.read_text())
+        cls.config = yaml.safe_load((ALERTS / "inhibit-rules.yml").read_text())
         cls.labels = alert_labels()
 
     def test_alertmanager_accepts_it(self) -> None:
@@ -110,8 +110,6 @@ class Example(unittest.TestCase):
 
     def test_a_silenced_request_for_a_backup_is_made_by_what_silences_it(self) -> None:
         alerts = list(self.labels)
-        # No backup can be taken where nothing answers.
-        excused = {"EtcdClusterUnreachable"}
         for rule in self.config["inhibit_rules"]:
             wanting = [
                 alert
@@ -119,7 +117,7 @@ class Example(unittest.TestCase):
                 if self.labels[alert].get("backup")
             ]
             for source in named(rule["source_matchers"], alerts):
-                if wanting and source not in excused:
+                if wanting:
                     self.assertTrue(self.labels[source].get("backup"), (source, wanting))
 
     def test_a_rule_silences_within_one_cluster_only(self) -> None:

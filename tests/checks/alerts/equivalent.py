@@ -52,7 +52,7 @@ REASONS: dict[tuple[str, str], str] = {
     ("EtcdDatabaseSizeSkew", "max -> min at column 3 of line 11"): ALWAYS_ONE,
     ("EtcdDatabaseSizeSkew", "max -> min at column 39 of line 12"): ALWAYS_ONE,
     ("EtcdDatabaseSizeSkew", "max -> min at column 25 of line 13"): ALWAYS_ONE,
-    ("EtcdGrpcSlow", "5m -> 600s at column 246"): SHARE,
+    ("EtcdGrpcSlow", "5m -> 600s at column 260"): SHARE,
     ("EtcdGrpcErrorsHigh", "5m -> 600s at column 157 of line 4"): SHARE,
     ("EtcdGrpcErrors", "5m -> 600s at column 157 of line 4"): SHARE,
     ("EtcdClusterNotWatched", "6h -> 43200s at column 32 of line 4"): "what it hides is gone then",

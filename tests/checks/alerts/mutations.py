@@ -25,6 +25,8 @@ EXTREME = re.compile(r"\b(?:max|min)(?= by)")
 SET_OPERATOR = re.compile(r"\b(?:and|unless|or)\b")
 MATCHER = re.compile(r"(=~|!~|!=|=)(?=\")")
 ALTERNATIVES = re.compile(r'(?<=~")[^"]*\|[^"]*(?=")')
+# alerts/incidents.libsonnet wraps the expression of an alert; incidents.test.yml tests the wrapping.
+WRAPPED = re.compile(r"((?:\A|.*\nor )\(\n)(.*)(\n\)\nunless on \(.*)", re.DOTALL)
 
 # The other side of the boundary, and the opposite.
 COMPARISONS = {
@@ -127,8 +129,12 @@ def changed_expressions(expression: str) -> Iterator[tuple[str, str]]:
 
 def mutants_of(rule: dict[str, Any]) -> Iterator[Mutant]:
     name = _name(rule)
-    for change, expression in changed_expressions(rule["expr"]):
-        yield Mutant(name, change, rule | {"expr": expression})
+    wrapped = WRAPPED.fullmatch(rule["expr"])
+    before, own, after = wrapped.groups() if wrapped else ("", rule["expr"], "")
+    if "etcdwarden_incident_alert" in own:
+        return
+    for change, expression in changed_expressions(own):
+        yield Mutant(name, change, rule | {"expr": before + expression + after})
     if wait := rule.get("for"):
         yield Mutant(name, f"for {wait} -> none", {k: v for k, v in rule.items() if k != "for"})
         for factor in (2, 0.5):
@@ -201,7 +207,7 @@ class Suite:
             groups = []
             for group in document["groups"]:
                 rules = [
-                    mutant.rule if mutant and _name(rule) == mutant.name else rule
+                    mutant.rule if mutant and _is_same_rule(rule, mutant.rule) else rule
                     for rule in group["rules"]
                     if only is None or _name(rule) in only
                 ]
@@ -209,8 +215,9 @@ class Suite:
             (scratch / file).write_text(json.dumps({"groups": groups}))
 
     def _records_in(self, expressions: str) -> set[str]:
-        records = (rule["record"] for rule in self.rules() if "record" in rule)
-        return {record for record in records if record in expressions}
+        records = {rule["record"]: rule["expr"] for rule in self.rules() if "record" in rule}
+        used = " ".join([expressions, *(records[name] for name in records if name in expressions)])
+        return {record for record in records if record in used}
 
     def _naming(self, rules: set[str]) -> dict[str, Any]:
         """The tests of these rules, and nothing else of theirs."""
@@ -273,6 +280,10 @@ class Suite:
 def _name(rule: dict[str, Any]) -> str:
     name: str = rule.get("alert") or rule["record"]
     return name
+
+
+def _is_same_rule(one: dict[str, Any], other: dict[str, Any]) -> bool:
+    return _name(one) == _name(other) and one.get("labels") == other.get("labels")
 
 
 def _without_situations(case: dict[str, Any]) -> dict[str, Any]:

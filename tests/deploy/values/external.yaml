@@ -5,5 +5,5 @@ service: {type: NodePort, annotations: {example.com/owner: platform}}
 webhook: {tokenSecret: {name: alerts, key: token}}
 serviceMonitor: {enabled: true}
 prometheusRule: {enabled: true}
-alertmanagerConfig: {enabled: true}
+alertmanagerConfig: {enabled: true, inhibitRules: true}
 dashboards: {enabled: true}

@@ -76,7 +76,7 @@ def shorten_route(route: dict[str, Any], scale: float) -> None:
 
 def write_alertmanager(directory: Path, warden_address: str, scale: float) -> Path:
     """The shipped example. Its address is another one and its waits are scaled; all the rest, which
-    is who is told and what silences what, is as it is shipped."""
+    is who is told, is as it is shipped."""
     config = templates.copy_alertmanager(directory, warden_address)
     document = yaml.safe_load(config.read_text())
     shorten_route(document["route"], scale)
