@@ -184,7 +184,9 @@ Status SegmentCopier::DropStrangers(std::vector<const SegmentFile*>& pending,
     auto& [verdict, until] = refused_[id];
     const SteadyTime now = tools_.clock.Steady();
     if (verdict.ok() || chain.is_open() || now >= until) {
-      offsite::Destination there({.cluster = tools_.cluster, .directory = tools_.catalogue},
+      offsite::Destination there({.cluster = tools_.cluster,
+                                  .directory = tools_.catalogue,
+                                  .manifest_key_file = tools_.manifest_key_file},
                                  destination_, store_.files());
       verdict = there.Admit(id, {now + kCopyTime, stop});
       until = now + (verdict.code() == Code::kFailedPrecondition ? kCheckDelay : Seconds(0));

@@ -34,6 +34,7 @@ struct CopierTools {
   std::function<void()> on_repair;
   Files::Path identity_file = {};  // opens encrypted copies for a repair; may be empty
   Seconds merge_after{300};
+  Files::Path manifest_key_file = {};
 };
 
 // For one thread, but for state().

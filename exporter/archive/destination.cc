@@ -64,14 +64,33 @@ Status ArchiveDestination::Upload(const Chain& chain, const Deadline& deadline) 
 Result<std::vector<Hole>> ArchiveDestination::ListHoles(const Chain& chain,
                                                         const CopiedArchive& state,
                                                         const Deadline& deadline) const {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> there,
-                          RemoteArchive::Open(store_.files(), {.destination = destination_,
-                                                               .scratch = store_.spool(),
-                                                               .deadline = deadline,
-                                                               .lists_on_demand = true}));
+  // More than the segments of an hour.
+  constexpr std::size_t kNewestRead = 400;
+  constexpr std::uint64_t kBytesRead = std::uint64_t{256} << 20;
+  WARDEN_ASSIGN_OR_RETURN(
+      const std::unique_ptr<RemoteArchive> there,
+      RemoteArchive::Open(store_.files(), {.destination = destination_,
+                                           .scratch = store_.spool(),
+                                           .records = CopyRecords::Read(store_.files(), catalogue_,
+                                                                        destination_.name),
+                                           .deadline = deadline,
+                                           .lists_on_demand = true}));
+  const std::span<const SegmentFile> files = there->listing().SegmentsOf(chain);
+  std::vector<std::string> newest;
+  std::uint64_t bytes = 0;
+  for (auto file = files.rbegin(); file != files.rend() && newest.size() < kNewestRead; ++file) {
+    bytes += file->size_bytes;
+    if (!file->is_folder && bytes <= kBytesRead) newest.push_back(file->name);
+  }
+  // Credentials that may list need not be allowed to read.
+  if (!there->Prefetch(newest).ok()) newest.clear();
+  const auto condition = [&](const SegmentFile& file) {
+    const bool is_damaged = std::ranges::count(newest, file.name) > 0 &&
+                            there->CompareWithRecord(file).code() == Code::kDataLoss;
+    return is_damaged ? Condition::kDamaged : Condition::kGood;
+  };
   const std::int64_t after = std::max(chain.RecordedAfter(), ReadDeleted(store_).until[chain.id]);
-  return FindHoles(chain.id, there->listing().SegmentsOf(chain), after, state.until.at(chain.id),
-                   nullptr);
+  return FindHoles(chain.id, files, after, state.until.at(chain.id), condition);
 }
 
 Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadline) const {
@@ -111,9 +130,9 @@ Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadl
       }
     }
     if (!old.empty()) WARDEN_RETURN_IF_ERROR(rclone.RemoveAll(old, deadline));
-    WARDEN_RETURN_IF_ERROR(CopyRecords::Read(store_.files(), catalogue_, destination_.name)
-                               .Remove(store_.files(), is_old));
   }
+  WARDEN_RETURN_IF_ERROR(CopyRecords::Read(store_.files(), catalogue_, destination_.name)
+                             .Remove(store_.files(), is_old));
   std::erase_if(state.until, [&](const auto& chain) { return is_gone(chain.first); });
   std::erase_if(state.finals, [&](const auto& each) { return !state.until.contains(each.first); });
   return {};

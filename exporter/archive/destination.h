@@ -92,7 +92,7 @@ class ArchiveDestination {
   Result<bool> ReplaceParts(const CopiedArchive& state, const Deadline& deadline) const;
   // Deletes there what retention has deleted here, and the records that newer ones have replaced.
   Status RemoveOld(CopiedArchive& state, const Deadline& deadline) const;
-  // Lists the newest segments of the chain, and returns the holes among them. Reads no segment.
+  // Lists the newest segments of the chain, reads the last of them, and returns the holes.
   Result<std::vector<Hole>> ListHoles(const Chain& chain, const CopiedArchive& state,
                                       const Deadline& deadline) const;
   // Compares the copies of this machine's chains with the segments here, and repairs each side from

@@ -26,8 +26,10 @@ std::optional<std::string> LinkIn(const Result<Segment>& segment, std::int64_t r
   return link;
 }
 
-// Whether the later chain has another history than the earlier one. They can have the same
-// revisions up to the backup that was restored, so the newest common revision tells.
+}  // namespace
+
+// The chains can have the same revisions up to the backup that was restored, so the newest common
+// revision tells.
 bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& read,
                      const Chain& earlier, const Chain& later) {
   // Revisions only rise. A fetched chain may lack its begin, and a chain that follows another one
@@ -41,8 +43,6 @@ bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& r
   const auto now = LinkIn(read(*other), common);
   return before && now && *before != *now;
 }
-
-}  // namespace
 
 Eras Eras::Find(const ArchiveListing& listing, const SegmentReader& read) {
   Eras eras;

@@ -39,4 +39,8 @@ class Eras {
   std::map<std::uint64_t, std::vector<WallTime>> begins_;  // of every era but the first
 };
 
+// Whether the later chain is known to have another history than the earlier one.
+bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& read,
+                     const Chain& earlier, const Chain& later);
+
 }  // namespace warden::archive

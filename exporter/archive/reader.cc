@@ -53,8 +53,15 @@ Result<ArchiveReader> ArchiveReader::Open(const ArchiveStore* here, RemoteArchiv
   reader.keys_ = std::move(keys);
   if (here != nullptr) WARDEN_RETURN_IF_ERROR(reader.ListHere());
   if (there != nullptr) WARDEN_RETURN_IF_ERROR(reader.AddThere());
-  reader.eras_ =
-      Eras::Find(reader.listing_, [&reader](const SegmentFile& file) { return reader.Read(file); });
+  const auto read = [&reader](const SegmentFile& file) { return reader.Read(file); };
+  if (there != nullptr) reader.branches_ = FindBranches(reader.listing_, reader.chains_here_, read);
+  for (const Branch& branch : reader.branches_) {
+    std::erase_if(reader.listing_.chains,
+                  [&](const Chain& each) { return branch.chains.contains(each.id); });
+    std::erase_if(reader.listing_.segments,
+                  [&](const SegmentFile& each) { return branch.chains.contains(each.chain); });
+  }
+  reader.eras_ = Eras::Find(reader.listing_, read);
   reader.provenance_ = {};
   return reader;
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/archive/branches.h"
 #include "exporter/archive/deleted.h"
 #include "exporter/archive/eras.h"
 #include "exporter/archive/index.h"
@@ -46,6 +47,8 @@ class ArchiveReader {
   Era EraOf(const backup::Manifest& backup) const {
     return eras_.At(backup.cluster_id, backup.created);
   }
+  // The listing lacks their chains.
+  const std::vector<Branch>& branches() const { return branches_; }
   const Provenance& provenance() const { return provenance_; }
   // Why the cluster of a chain at the destination is unknown, so that the chain cannot be used.
   const Status& refusal() const { return refusal_; }
@@ -83,6 +86,7 @@ class ArchiveReader {
   ArchiveListing listing_;
   std::set<std::string> chains_here_;
   DeletedSegments deleted_;
+  std::vector<Branch> branches_;
   Eras eras_;
   Status refusal_;
   mutable Provenance provenance_;

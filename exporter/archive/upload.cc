@@ -60,10 +60,8 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
     bytes = files.ReadAll(spool_->path() / path, kUploadBytesMax);
     WARDEN_RETURN_IF_ERROR(bytes.status());
   }
-  if (can_repair) {
-    WARDEN_RETURN_IF_ERROR(CopyRecords::Add(files, destination_.source().directory, config.name,
-                                            segment.name, *bytes));
-  }
+  WARDEN_RETURN_IF_ERROR(
+      CopyRecords::Add(files, destination_.source().directory, config.name, segment.name, *bytes));
   paths_.push_back(std::move(path));
   bytes_ += bytes->size();
   return {};

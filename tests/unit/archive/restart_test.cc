@@ -181,6 +181,24 @@ TEST_F(RestartTest, AMachineThatWasSetBackKeepsTwoHistoriesApart) {
   }
 }
 
+TEST_F(RestartTest, ACloneThatRanBesideItsOriginalIsLeftOut) {
+  Copy();
+  SaveImage();
+  testing::History clone = history_;
+  const WallTime cloned = clock_.Now();
+  Serve("first", history_, 40);
+  Copy();
+  SetBack();
+  clock_.StepWall(cloned + Seconds(10) - clock_.Now());
+  clone.Reseed(7);
+  Serve("clone", clone, 8);
+  Copy();
+  const auto there = OpenThere();
+  const ArchiveReader reader = *ArchiveReader::Open(nullptr, there.get(), keys_);
+  EXPECT_EQ(reader.branches().size(), 1U);
+  EXPECT_EQ(NewestOf(reader, {}), NewestOf(history_));
+}
+
 TEST_F(RestartTest, AnotherWriterOfTheSameChainIsReportedAndRepairsNothing) {
   Copy();
   SaveImage();
