@@ -7,6 +7,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/events.h"
+#include "exporter/backup/loss_record.h"
 #include "exporter/backup/prune.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/copy_round.h"
@@ -133,7 +134,10 @@ std::vector<backup::RetentionDecision> DestinationCopier::Decide(
   if (!destination_.retention) return {};
   const WallTime now = tools_.clock.Now();
   std::vector<backup::Candidate> candidates;
+  const Result<std::set<std::string>> kept = store_.ListKeptFromRetention();
+  if (!kept.ok()) return {};
   for (const backup::Brief& stored : there.backups) {
+    if (kept->contains(stored.id)) continue;
     backup::Brief copy = ledger.WithMarks(stored);
     // A damaged copy must not take the place of a good copy.
     if (ledger.lost.contains(copy.id)) copy.quarantined = "the copy is damaged";
@@ -151,6 +155,10 @@ std::set<std::string> DestinationCopier::Doomed(
   for (const backup::RetentionDecision& decision : Decide(local, there, ledger, more)) {
     if (!decision.keep) doomed.insert(decision.id);
   }
+  // Pending backups that would be deleted at once are not sent in any case.
+  if (!doomed.empty() && more.empty() &&
+      !backup::CheckRetentionMayDelete(tools_.files, source_.directory).ok())
+    doomed.clear();
   return doomed;
 }
 

@@ -95,7 +95,7 @@ class DestinationCopier {
   Status InspectInTurn(Round& round);
   Result<CopyInspection> Inspect(Round& round, std::uint64_t bytes_max);
   // Returns what becomes of the copy.
-  Result<std::string> HandleFault(const CopyFault& fault, Round& round);
+  Result<std::string> HandleFault(const CopyFault& fault, bool has_other_writer, Round& round);
   // What was known of another place says nothing of this one.
   Status ForgetAnotherPlace(const CopyState& state, Ledger& ledger);
 

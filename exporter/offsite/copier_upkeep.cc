@@ -81,7 +81,8 @@ Status DestinationCopier::UpdateRecords(Round& round) {
   return {};
 }
 
-Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, Round& round) {
+Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, bool has_other_writer,
+                                                   Round& round) {
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, local_->Read(backup::Freshness::kNames));
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr there,
                           store_.summary().Read(backup::Freshness::kNames));
@@ -91,9 +92,11 @@ Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, Round
   const backup::Brief* backup = local->Find(fault.id);
   const bool can_copy =
       backup != nullptr && backup->verified() && round.destination.abilities().can_repair;
-  // Without a retention here, rules of the store or another machine delete the old copies.
-  const bool is_promised = IsHeld(ledger.WithMarks(*copy), *local, tools_.clock.Now()) ||
-                           (destination_.retention && !store_.WasFound(fault.id));
+  // Without a retention here, rules of the store delete the old copies. So does the writer of a
+  // later copy, which may be this machine before it was set back.
+  const bool is_promised =
+      IsHeld(ledger.WithMarks(*copy), *local, tools_.clock.Now()) ||
+      (destination_.retention && !has_other_writer && !store_.WasFound(fault.id));
   // Only the record can show that a file which is there is not the copy.
   if (can_copy || fault.is_missing) WARDEN_RETURN_IF_ERROR(store_.Forget(fault.id));
   if (can_copy) return std::string("the backup is copied again");
@@ -110,7 +113,8 @@ Result<CopyInspection> DestinationCopier::Inspect(Round& round, std::uint64_t by
                     tools_.files, Limit(round, bytes_max));
   if (!inspection.ok()) return inspection;
   for (CopyFault& fault : inspection->faults) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string outcome, HandleFault(fault, round));
+    WARDEN_ASSIGN_OR_RETURN(const std::string outcome,
+                            HandleFault(fault, inspection->newest_unknown > fault.id, round));
     fault.fault += "; " + outcome;
     tools_.log.Log(LogLevel::kWarn, "a copy is missing or damaged",
                    {{"etcd_cluster", source_.cluster},
@@ -148,7 +152,9 @@ Result<CopyInspection> DestinationCopier::Verify(std::uint64_t bytes_max,
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, AwaitLock(deadline));
   Round round = BeginRound(deadline);
   Result<CopyInspection> inspection = Inspect(round, bytes_max);
-  if (inspection.ok()) WARDEN_RETURN_IF_ERROR(store_.SaveLedger(round.ledger));
+  if (!inspection.ok() && !IsRefused(inspection.error())) return inspection;
+  round.ledger.can_read = inspection.ok();
+  WARDEN_RETURN_IF_ERROR(store_.SaveLedger(round.ledger));
   return inspection;
 }
 

@@ -149,12 +149,27 @@ Result<ClusterIds> Destination::FindOwners(const Deadline& deadline) const {
   return owners;
 }
 
+// Clusters from one template have one id. A machine that has copied here may change its key.
+Status Destination::CheckKeyOfOwner() const {
+  const Description* owner = records_.FindDescription(earlier_owners_);
+  if (owner == nullptr || owner->proof != backup::ManifestProof::kForged ||
+      !ListCopiedClusters().empty())
+    return {};
+  return {Code::kFailedPrecondition,
+          config_.remote + " has the backups of " + ToSingleLine(owner->settings.cluster_name, 64) +
+              " with this cluster id, but with another key; use the key of that installation, or "
+              "give each cluster its own directory or bucket. If that key is lost, run "
+              "`etcd-warden backup adopt --destination " +
+              config_.name + "`"};
+}
+
 Status Destination::CheckOwner(std::uint64_t cluster_id, const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const ClusterIds owners, FindOwners(deadline));
   const ClusterIds relatives = ListRelatives(cluster_id);
   earlier_owners_ = owners;
   std::erase_if(earlier_owners_, [&](std::uint64_t id) { return !relatives.contains(id); });
-  if (owners.empty() || !earlier_owners_.empty()) return {};
+  if (owners.empty()) return {};
+  if (!earlier_owners_.empty()) return CheckKeyOfOwner();
   const Description* owner = records_.FindDescription(owners);
   const std::string name =
       owner == nullptr ? "" : ToSingleLine(owner->settings.cluster_name, 64) + " with the id ";
@@ -228,15 +243,17 @@ Status Destination::Adopt(std::uint64_t cluster_id, std::uint64_t origin,
     settings.retention.clear();
   }
   // Credentials that cannot read do not show the new description to the copier.
-  if (origin == 0 && !can_read_ && !ids.empty()) {
-    WARDEN_RETURN_IF_ERROR(backup::AddRestored(files_, source_.directory,
-                                               {.cluster_id = cluster_id,
-                                                .from = *ids.begin(),
-                                                .plan_id = {},
-                                                .at = SystemClock().Now()}));
-  }
+  if (origin == 0 && !can_read_ && !ids.empty()) return Replace(cluster_id, *ids.begin(), deadline);
   ids.insert(cluster_id);
   return WriteDescription(std::move(ids), settings, deadline);
+}
+
+Status Destination::Replace(std::uint64_t cluster_id, std::uint64_t origin,
+                            const Deadline& deadline) {
+  WARDEN_RETURN_IF_ERROR(backup::AddRestored(
+      files_, source_.directory,
+      {.cluster_id = cluster_id, .from = origin, .plan_id = {}, .at = SystemClock().Now()}));
+  return WriteDescription({cluster_id, origin}, source_.SettingsFor(config_), deadline);
 }
 
 Result<MarksRecord> Destination::WriteMarks(const std::string& backup_id, const Marks& marks,

@@ -34,8 +34,8 @@ class Destination {
 
   // The following functions need a successful Look.
 
-  // kFailedPrecondition: the destination belongs to another cluster; the message has the way out. A
-  // destination of an earlier version belongs to the cluster of its newest copy.
+  // kFailedPrecondition: the destination belongs to another cluster or key; the message has the way
+  // out. A destination of an earlier version belongs to the cluster of its newest copy.
   Status CheckOwner(std::uint64_t cluster_id, const Deadline& deadline);
   // Writes a description, unless one has this id and today's settings, and these have not changed
   // on this machine. Call CheckOwner first.
@@ -44,6 +44,8 @@ class Destination {
   Status CheckCanAdopt() const;
   // Records that the cluster continues the cluster `origin`; with 0, the owner of the destination.
   Status Adopt(std::uint64_t cluster_id, std::uint64_t origin, const Deadline& deadline);
+  // The same for the machine that makes the copies, also if its credentials cannot read.
+  Status Replace(std::uint64_t cluster_id, std::uint64_t origin, const Deadline& deadline);
   // Writes a record with a sequence number above `sequence` and all known numbers, and returns it.
   Result<MarksRecord> WriteMarks(const std::string& backup_id, const Marks& marks,
                                  std::int64_t sequence, const Deadline& deadline);
@@ -60,6 +62,7 @@ class Destination {
   ClusterIds ListRelatives(std::uint64_t cluster_id) const;
   // The clusters of the copies that this machine has made.
   ClusterIds ListCopiedClusters() const;
+  Status CheckKeyOfOwner() const;
   Result<ClusterIds> FindOwners(const Deadline& deadline) const;
   Status WriteDescription(ClusterIds ids, const SavedSettings& settings, const Deadline& deadline);
   Status WriteRecordFile(const std::string& prefix, const Json& record, const Deadline& deadline);

@@ -27,6 +27,15 @@ std::string CompareWithListing(const backup::Brief& copy, const SizesByName& siz
   return has_size ? "" : "has another size";
 }
 
+Status CheckIsReadable(const DestinationStore& store, const std::string& id,
+                       const config::DestinationConfig& destination, const Deadline& deadline) {
+  const Result<backup::Manifest> record = store.Find(id);
+  const Status read = record.ok() ? CheckCopy(*record, destination, true, deadline) : Status();
+  if (read.ok() || read.code() == Code::kDataLoss) return {};
+  if (IsAboutDestination(read.code())) return read;
+  return {Code::kPermissionDenied, "the newest copy cannot be read: " + read.message()};
+}
+
 }  // namespace
 
 // The comparison needs no key, so a wrong key on this machine never makes a good copy look damaged.
@@ -59,6 +68,13 @@ Result<CopyInspection> InspectCopies(const CopySource& source,
   if (copies->backups.empty()) return inspection;
   WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, files));
   WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(destination, deadline));
+  for (const auto& [name, size] : sizes) {
+    const std::string id = IdOfManifest(name);
+    // The copier may have made the copy since the records were read.
+    if (id.empty() || copies->Find(id) != nullptr || store.Find(id).ok()) continue;
+    ++inspection.unknown;
+    inspection.newest_unknown = id;
+  }
   std::vector<const backup::Brief*> present;
   for (const backup::Brief& copy : copies->backups) {
     std::string fault = CompareWithListing(copy, sizes);
@@ -69,6 +85,8 @@ Result<CopyInspection> InspectCopies(const CopySource& source,
       inspection.faults.push_back({copy.id, std::move(fault), is_missing});
     }
   }
+  const std::string newest = present.empty() ? "" : present.front()->id;
+  bool has_unreadable = false;
   std::ranges::sort(present, {}, [&](const backup::Brief* copy) {
     return std::pair(copy->id <= options.after, copy->id);
   });
@@ -82,10 +100,13 @@ Result<CopyInspection> InspectCopies(const CopySource& source,
     const Status checked = CheckCopy(*record, destination, true, deadline);
     // An object store may have moved one copy into a class of storage that cannot be read at once.
     if (IsAboutDestination(checked.code())) return checked;
-    if (checked.ok() || checked.code() == Code::kDataLoss) ++inspection.read;
+    const bool is_read = checked.ok() || checked.code() == Code::kDataLoss;
+    inspection.read += is_read ? 1 : 0;
+    has_unreadable = has_unreadable || !is_read;
     if (checked.code() == Code::kDataLoss && store.Find(copy->id).ok())
       inspection.faults.push_back({copy->id, checked.message(), checked.message() == "is missing"});
   }
+  if (has_unreadable) WARDEN_RETURN_IF_ERROR(CheckIsReadable(store, newest, destination, deadline));
   return inspection;
 }
 

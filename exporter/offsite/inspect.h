@@ -25,13 +25,16 @@ struct CopyFault {
 
 struct CopyInspection {
   std::size_t listed = 0;
+  std::size_t unknown = 0;  // are there without a record here
+  std::string newest_unknown = {};
   std::size_t read = 0;
   std::uint64_t read_bytes = 0;
   std::string last_read = {};
   std::vector<CopyFault> faults = {};
 };
 
-// Changes nothing. Fails if the destination cannot be listed or read.
+// Changes nothing. Fails if the destination cannot be listed or read; with kPermissionDenied if
+// it has the copies, but gives neither an older nor the newest one.
 Result<CopyInspection> InspectCopies(const CopySource& source,
                                      const config::DestinationConfig& destination,
                                      const InspectOptions& options, Files& files,

@@ -273,7 +273,9 @@ Status RecordFound(const CopySource& source, const FoundCopy& copy,
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
                           KnownCopies::Read(source, destination, tools.files));
   WARDEN_RETURN_IF_ERROR(known.Check(copy, unproven).WithContext(NameOf(id, destination)));
-  return known.FindRecord(id).ok() ? Status() : store.RecordText(id, copy.text);
+  if (known.FindRecord(id).ok()) return {};
+  WARDEN_RETURN_IF_ERROR(store.KeepFromRetention(id));
+  return store.RecordText(id, copy.text);
 }
 
 Result<Rebuilt> RebuildStore(const CopySource& source, const config::DestinationConfig& destination,
@@ -320,10 +322,12 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
       const bool is_there = copy.ok() || sizes.contains(record->stored->file);
       if (fault.ok() || known.Keeps(id, read, is_there, deadline)) found.insert(id);
     } else if (fault.ok()) {
+      if (!options.hands_to_retention) WARDEN_RETURN_IF_ERROR(store.KeepFromRetention(id));
       WARDEN_RETURN_IF_ERROR(store.RecordText(id, copy->text));
       found.insert(id);
       rebuilt.learnt.push_back(id);
     }
+    if (options.hands_to_retention) WARDEN_RETURN_IF_ERROR(store.HandToRetention(id));
   }
   if (!has_read && !unread.ok()) return unread;
   for (const backup::Brief& record : known.records()) {

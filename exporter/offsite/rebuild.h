@@ -70,6 +70,7 @@ struct RebuildOptions {
   std::optional<CopySearch> only = {};
   ProgressSink* progress = nullptr;  // may be null
   bool updates_ledger = true;        // false for a caller that only wants to restore
+  bool hands_to_retention = true;    // false for a caller that only wants to read
 };
 
 // Reads the manifests at the destination and records the copies that are new. Existing records are

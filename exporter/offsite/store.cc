@@ -12,6 +12,7 @@ namespace warden::offsite {
 namespace {
 
 constexpr std::string_view kFoundName = "found";
+constexpr std::string_view kReadName = "read";
 constexpr std::string_view kStateName = ".state";
 constexpr std::string_view kLedgerName = ".ledger";
 
@@ -79,12 +80,33 @@ bool DestinationStore::WasFound(const std::string& id) const {
   return files_->Stat(directory_ / kFoundName / id).ok();
 }
 
+Status DestinationStore::KeepFromRetention(const std::string& id) {
+  WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_ / kReadName));
+  return WriteAtomically(*files_, directory_ / kReadName / id, "");
+}
+
+Status DestinationStore::HandToRetention(const std::string& id) {
+  const Files::Path mark = directory_ / kReadName / id;
+  return files_->Stat(mark).ok() ? files_->Remove(mark) : Status();
+}
+
+Result<std::set<std::string>> DestinationStore::ListKeptFromRetention() const {
+  const auto entries = files_->ListNames(directory_ / kReadName);
+  std::set<std::string> ids;
+  if (entries.status().code() == Code::kNotFound) return ids;
+  WARDEN_RETURN_IF_ERROR(entries.status());
+  for (const DirectoryEntry& entry : *entries) ids.insert(entry.name);
+  return ids;
+}
+
 Status DestinationStore::Forget(const std::string& id) {
   if (WasFound(id)) WARDEN_RETURN_IF_ERROR(files_->Remove(directory_ / kFoundName / id));
   const Status removed = files_->Remove(directory_ / backup::ManifestName(id));
   summary_->Expire();
   if (removed.code() == Code::kNotFound) return {};
-  return removed.ok() ? files_->SyncDirectory(directory_) : removed;
+  WARDEN_RETURN_IF_ERROR(removed);
+  WARDEN_RETURN_IF_ERROR(files_->SyncDirectory(directory_));
+  return HandToRetention(id);
 }
 
 CopyState DestinationStore::State() const {

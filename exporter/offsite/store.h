@@ -3,6 +3,7 @@
 //
 //   copies/<destination>/<id>.json    the copy's manifest, the same as at the destination
 //   copies/<destination>/found/<id>   empty; the copy was found there, and not made by this machine
+//   copies/<destination>/read/<id>    empty; only a reader has found it, so retention leaves it
 //   copies/<destination>/.state       how the last attempts went
 //   copies/<destination>/.ledger      what else is known of the destination (ledger.h)
 //   copies/<destination>/.lock        held while something is copied or deleted there
@@ -10,6 +11,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +58,10 @@ class DestinationStore {
   Status RecordText(const std::string& id, std::string_view manifest);
   // Whether RecordText has recorded the copy.
   bool WasFound(const std::string& id) const;
+  // Call it before RecordText, for a copy that a reader has found.
+  Status KeepFromRetention(const std::string& id);
+  Status HandToRetention(const std::string& id);
+  Result<std::set<std::string>> ListKeptFromRetention() const;
   // kNotFound is success.
   Status Forget(const std::string& id);
 

@@ -111,6 +111,16 @@ TEST_F(DestinationTest, RefusesAnotherClusterUntilItIsAdopted) {
   EXPECT_EQ(Look().records().ListClusters().size(), 1U);
 }
 
+TEST_F(DestinationTest, RefusesTheSameIdWithAnotherKey) {
+  const backup::Manifest owner = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("staging");
+  source_.manifest_key_file = dir_.Write("staging.key", "the key of another installation\n");
+  Store(2);
+  EXPECT_NE(Copy().message().find("but with another key"), std::string::npos);
+  EXPECT_EQ(WholeCopies(), Ids{owner.id});
+}
+
 TEST_F(DestinationTest, AcceptsARestoredCluster) {
   const backup::Manifest first = Store(1);
   ASSERT_TRUE(Copy().ok());
@@ -158,6 +168,35 @@ TEST_F(DestinationTest, APinCountsForTheRetentionOfAnotherMachine) {
   MoveToMachine("new");
   CopyAnHourLater();
   EXPECT_EQ(WholeCopies(), Ids{second});
+}
+
+TEST_F(DestinationTest, AReaderHandsNoCopyToTheRetention) {
+  KeepLast(1);
+  const std::string earlier = Store(1).id;
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  ASSERT_TRUE(Rebuild({.hands_to_retention = false}).ok());
+  const std::string own = Store(2).id;
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(WholeCopies(), (Ids{own, earlier}));
+  ASSERT_TRUE(Rebuild().ok());
+  CopyAnHourLater();
+  EXPECT_EQ(WholeCopies(), Ids{own});
+}
+
+TEST_F(DestinationTest, TheCopiesOfAnEarlierMachineExcuseNoLoss) {
+  KeepLast(3);
+  Store(1);
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  const backup::Manifest own = Store(2);
+  Store(3);
+  ASSERT_TRUE(Copy().ok());
+  std::filesystem::remove(FileOf(own));
+  std::filesystem::remove(source_.directory / own.file);
+  std::filesystem::remove(source_.directory / backup::ManifestName(own.id));
+  CopyAnHourLater();
+  EXPECT_TRUE(TheStore().ReadLedger().lost.contains(own.id));
 }
 
 TEST_F(DestinationTest, AQuarantineKeepsAnotherMachineFromTheCopy) {
