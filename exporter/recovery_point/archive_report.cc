@@ -88,6 +88,10 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Place
   for (const std::string& complaint : states->complaints()) {
     tools.progress.Note(not_used + complaint);
   }
+  for (const archive::Branch& branch : reader.branches()) {
+    tools.progress.Note(not_used + "a copy of the cluster has written there from " +
+                        FormatTime(branch.from) + " to " + FormatTime(branch.to));
+  }
   if (!reader.refusal().ok()) tools.progress.Note("not used: " + reader.refusal().message());
   archive::Coverage coverage = archive::FindCoverage(reader, *copies);
   std::erase_if(coverage.ranges, [&](const archive::Range& range) {
@@ -109,6 +113,8 @@ VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
   const archive::ArchiveStore store(tools.files, backup.directory);
   const auto check = [&]() -> Result<archive::CheckReport> {
     WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
+    offsite::Destination place(offsite::CopySourceOf(cluster), destination, tools.files);
+    WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, tools));
     const archive::ArchiveDestination there(store, backup.directory, destination, keys);
     return there.Check(there.LoadState(), {.identity_file = identity_file},
                        {.at = SteadyTime::max(), .stop = tools.stop});

@@ -27,7 +27,9 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
                                              .destination = destination,
                                              .fetch = fetch,
                                              .scratch = scratch->path(),
-                                             .reads_catalogue = false},
+                                             .reads_catalogue = false,
+                                             .answer_time = kReportAnswerTime,
+                                             .uses_upload_records = true},
                                             tools));
   states->scratch_ = std::move(scratch);
   return states;
@@ -49,22 +51,25 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
   auto states = std::make_unique<ArchivedStates>(std::move(access), tools);
   WARDEN_RETURN_IF_ERROR(states->OpenRemote());
   WARDEN_RETURN_IF_ERROR(states->OpenReader());
+  if (!states->reader().branches().empty()) states->access_.search.reset();
   return states;
 }
 
-Status ArchivedStates::LookAtDestination() {
+Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Tools& tools) {
   constexpr Seconds kSilenceMax{3};
-  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, tools_.files);
   std::future<Status> look =
-      std::async(std::launch::async, [&] { return there.Look(tools_.After(access_.answer_time)); });
+      std::async(std::launch::async, [&] { return destination.Look(tools.After(answer_time)); });
   if (look.wait_for(kSilenceMax) == std::future_status::timeout)
-    tools_.progress.Note("waiting for the destination " + destination_->name);
-  const Status looked = look.get();
-  if (looked.code() == Code::kDeadlineExceeded) {
-    return {looked.code(), destination_->remote + " gives no answer within " +
-                               FormatDuration(access_.answer_time)};
-  }
-  WARDEN_RETURN_IF_ERROR(looked);
+    tools.progress.Note("waiting for the destination " + destination.config().name);
+  Status looked = look.get();
+  if (looked.code() != Code::kDeadlineExceeded) return looked;
+  return {looked.code(),
+          destination.config().remote + " gives no answer within " + FormatDuration(answer_time)};
+}
+
+Status ArchivedStates::LookAtDestination() {
+  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, tools_.files);
+  WARDEN_RETURN_IF_ERROR(LookInTime(there, access_.answer_time, tools_));
   records_ = there.records();
   WARDEN_ASSIGN_OR_RETURN(strangers_, there.FindStrangers());
   // The newest manifests can all be those of another cluster.
@@ -86,7 +91,7 @@ Status ArchivedStates::OpenRemote() {
         .deadline = tools_.After(kFetchTime),
         .lists_on_demand = access_.search.has_value(),
         .strangers = strangers_};
-    if (access_.reads_catalogue) {
+    if (access_.reads_catalogue || access_.uses_upload_records) {
       options.records = archive::CopyRecords::Read(tools_.files, catalogue_, destination_->name);
     }
     WARDEN_ASSIGN_OR_RETURN(remote_, archive::RemoteArchive::Open(tools_.files, options));
@@ -126,10 +131,12 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
                             {.unproven = access_.fetch.unproven,
                              .only = access_.search,
                              .progress = &tools_.progress,
-                             .updates_ledger = false},
+                             .updates_ledger = false,
+                             .hands_to_retention = false},
                             {tools_.files, tools_.clock, tools_.log, instruments},
                             tools_.After(kFetchTime)));
   complaints_ = std::move(rebuilt.complaints);
+  branch_copies_.clear();
   is_partial_ = rebuilt.is_partial;
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           copies_->summary().Read(backup::Freshness::kNames));
@@ -140,6 +147,10 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
   for (const backup::Brief& copy : copies->backups) {
     const auto own = here.find(copy.id);
     if (strangers_.contains(copy.cluster_id)) continue;
+    if (own == here.end() && MayBeOfBranch(*reader_, copy)) {
+      branch_copies_.push_back(copy.id);
+      continue;
+    }
     if (own == here.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
     // The copy of a backup that a drill has found damaged may be good.
     if (own != here.end() && own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
@@ -272,7 +283,11 @@ Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& fou
 
 Findings ArchivedStates::RemarkOnOthers(std::uint64_t cluster_id) const {
   if (destination_ == nullptr || !backups_) return {};
-  return RemarkOnOtherClusters(cluster_id, records_, *backups_, reader_->listing().chains);
+  Findings risks =
+      RemarkOnOtherClusters(cluster_id, records_, *backups_, reader_->listing().chains);
+  for (const archive::Branch& branch : reader_->branches())
+    risks.push_back(RemarkOnBranch(branch, branch_copies_));
+  return risks;
 }
 
 std::vector<backup::RevisionMark> ArchivedStates::Marks() const {

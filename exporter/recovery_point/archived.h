@@ -13,6 +13,7 @@
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/temporary_directory.h"
 #include "exporter/config/config.h"
+#include "exporter/offsite/destination.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/manifests.h"
 #include "exporter/recovery_point/tools.h"
@@ -32,7 +33,13 @@ struct ArchiveAccess {
   // The only state that is wanted, so that less is read at the destination; nullopt: any state.
   std::optional<offsite::CopySearch> search = {};
   Seconds answer_time{120};  // for the first answer of the destination
+  bool uses_upload_records = false;  // also without the catalogue; they can show damage
 };
+
+// A command that only reports waits so long for the first answer of a destination.
+inline constexpr Seconds kReportAnswerTime{20};
+// As Destination::Look, and tells the user after some seconds that it waits.
+Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Tools& tools);
 
 // For one thread. The cluster and the tools outlive it.
 class ArchivedStates {
@@ -105,6 +112,7 @@ class ArchivedStates {
   std::optional<archive::ArchiveReader> reader_;
   std::optional<std::vector<backup::Manifest>> backups_;
   std::vector<std::string> complaints_;
+  std::vector<std::string> branch_copies_;  // the ids of the copies that are left out for this
   std::map<std::string, archive::Base> fetched_;
   bool is_partial_ = false;  // `backups_` lacks some copies
   // They keep the summaries in memory between the steps.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,6 +25,30 @@ bool HaveWorkedTogether(std::uint64_t one, std::uint64_t other,
   });
 }
 
+// A rehearsal on another machine is a restore too, but the original cluster outlives it. Returns
+// the last time of `other` if it has run before and after all of `chosen`.
+std::optional<WallTime> FindLaterEnd(std::uint64_t chosen, std::uint64_t other,
+                                     const std::vector<backup::Manifest>& copies,
+                                     const std::vector<archive::Chain>& chains) {
+  const auto period_of = [&](std::uint64_t id) {
+    std::pair period(WallTime::max(), WallTime::min());
+    const auto add = [&](WallTime from, WallTime to) {
+      period = {std::min(period.first, from), std::max(period.second, to)};
+    };
+    for (const archive::Chain& chain : chains) {
+      if (chain.cluster_id == id) add(chain.begun(), chain.covered);
+    }
+    for (const backup::Manifest& copy : copies) {
+      if (copy.cluster_id == id) add(copy.data_time(), copy.data_time());
+    }
+    return period;
+  };
+  const auto [begin, end] = period_of(chosen);
+  const auto [other_begin, other_end] = period_of(other);
+  if (begin > end || other_begin >= begin || other_end <= end) return std::nullopt;
+  return other_end;
+}
+
 }  // namespace
 
 Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationRecords& records,
@@ -41,17 +66,39 @@ Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationR
   Findings risks;
   for (const auto& [id, newest] : others) {
     const bool is_related = relatives.contains(id);
-    if (id == chosen || id == 0 || (is_related && !HaveWorkedTogether(chosen, id, chains)))
-      continue;
+    if (id == chosen || id == 0) continue;
+    const std::optional<WallTime> end = FindLaterEnd(chosen, id, copies, chains);
+    if (is_related && !end && !HaveWorkedTogether(chosen, id, chains)) continue;
+    const std::string when = end ? ", which has worked before and after it; --at-time " +
+                                       FormatTime(*end) + " gives its last state"
+                                 : ", which has worked at the same time";
     risks.push_back(
         {.severity = Severity::kWarning,
          .subject = "history",
          .found = "this is a state of the cluster " + FormatId(chosen) +
                   ", but the destination also has another cluster, " + FormatId(id) +
-                  (is_related ? ", which has worked at the same time" : "") +
+                  (is_related ? when : "") +
                   (newest.empty() ? "" : "; the newest backup of that cluster is " + newest)});
   }
   return risks;
+}
+
+bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& copy) {
+  const auto may_have = [&](const archive::Branch& each) { return each.MayHave(copy.Expand()); };
+  return std::ranges::any_of(archive.branches(), may_have) &&
+         std::ranges::count(archive.listing().chains, copy.id, &archive::Chain::proven_by) == 0;
+}
+
+Finding RemarkOnBranch(const archive::Branch& branch, const std::vector<std::string>& copies) {
+  return {
+      .severity = Severity::kWarning,
+      .subject = "history",
+      .found = "a copy of the cluster with the same id has also written to the destination, from " +
+               FormatTime(branch.from) + " to " + FormatTime(branch.to) +
+               ". This state is that of the cluster that ran before and has not ended earlier" +
+               (copies.empty() ? ""
+                               : "; the backups of that time are used only if you name them: " +
+                                     ToSingleLine(Join(copies, ", "), 200))};
 }
 
 Findings RemarkOnArchiveBeside(Files& files, const Files::Path& file,

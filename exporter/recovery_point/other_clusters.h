@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "exporter/archive/reader.h"
 #include "exporter/archive/store.h"
 #include "exporter/base/finding.h"
 #include "exporter/offsite/description.h"
@@ -11,12 +12,18 @@
 namespace warden::recovery_point {
 
 // Returns a risk for each cluster that is not known to be a restore or an origin of the chosen
-// cluster, and for each such cluster that has worked at the same time. Pure.
+// cluster, and for each such cluster that has worked at the same time, or before and after it.
+// Pure.
 Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationRecords& records,
                                const std::vector<backup::Manifest>& copies,
                                const std::vector<archive::Chain>& chains);
 
 // Returns a risk if the directory of a copy has an archive with later changes. Reads only names.
 Findings RemarkOnArchiveBeside(Files& files, const Files::Path& file, const backup::Manifest& copy);
+
+// Whether a copy may have the history of a branch (archive/branches.h).
+bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& copy);
+// `copies` are the ids of such copies, the newest first.
+Finding RemarkOnBranch(const archive::Branch& branch, const std::vector<std::string>& copies);
 
 }  // namespace warden::recovery_point

@@ -4,6 +4,7 @@
 
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/copier.h"
+#include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/archived.h"
 
 namespace warden::recovery_point {
@@ -34,14 +35,29 @@ Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& clus
       options.reads_all ? offsite::InspectOptions().bytes_max : kReadBytesMax;
   const offsite::CopySource source = offsite::CopySourceOf(cluster);
   const Deadline deadline{.at = SteadyTime::max(), .stop = tools.stop};
+  offsite::Destination place(source, destination, tools.files);
+  WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, tools));
   if (options.is_preview) {
     return offsite::InspectCopies(source, destination, {.bytes_max = bytes_max}, tools.files,
                                   deadline);
   }
   metrics::Instruments instruments;
-  return offsite::DestinationCopier(source, destination,
-                                    {tools.files, tools.clock, tools.log, instruments})
-      .Verify(bytes_max, deadline);
+  const offsite::CopyTools copy_tools{tools.files, tools.clock, tools.log, instruments};
+  offsite::DestinationCopier copier(source, destination, copy_tools);
+  if (!options.reads_all) return copier.Verify(bytes_max, deadline);
+  // The missing copies are reported before the records follow the listing.
+  WARDEN_ASSIGN_OR_RETURN(const offsite::CopyInspection listed, copier.Verify(0, deadline));
+  if (listed.unknown > 0) {
+    WARDEN_RETURN_IF_ERROR(offsite::RebuildStore(source, destination, {.hands_to_retention = false},
+                                                 copy_tools, deadline)
+                               .status());
+  }
+  WARDEN_ASSIGN_OR_RETURN(offsite::CopyInspection all, copier.Verify(bytes_max, deadline));
+  for (const offsite::CopyFault& fault : listed.faults) {
+    if (std::ranges::count(all.faults, fault.id, &offsite::CopyFault::id) == 0)
+      all.faults.push_back(fault);
+  }
+  return all;
 }
 
 }  // namespace
@@ -63,8 +79,16 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
   for (const offsite::CopyFault& fault : inspection->faults)
     verified.findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
   const std::size_t unread = inspection->listed - inspection->read;
-  if (options.reads_all && verified.findings.empty() && unread > 0)
+  if (!options.reads_all) return verified;
+  if (verified.findings.empty() && unread > 0)
     verified.findings = {offsite::CountCopies(unread) + " cannot be read"};
+  if (verified.findings.empty() && inspection->listed + inspection->unknown == 0)
+    verified.findings = {"the destination has no copy of a backup, so it restores nothing"};
+  if (inspection->unknown > 0) {
+    verified.findings.push_back(
+        "this machine cannot check " + offsite::CountCopies(inspection->unknown) +
+        " that it does not know; `backup rebuild` learns them, or says why not");
+  }
   return verified;
 }
 
