@@ -30,6 +30,11 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
   const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, tools.ForRecovery());
+  if (backup.status().code() == Code::kNotFound && !target->backup().destinations.empty()) {
+    Note(console,
+         "if only a destination has the backup, run `etcd-warden backup rebuild` and `backup fetch "
+         "ID` first; its copy then follows each change of the pin");
+  }
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   if (flags.dry_run.given()) {
     flags.dry_run.Report(console, flags.format.format(), "",

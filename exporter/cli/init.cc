@@ -39,6 +39,7 @@ struct InitFlags {
   std::vector<std::string> age_recipients;
   std::string listen_address = "127.0.0.1:12379";
   std::string key_file;
+  std::string replaces;
   const CLI::Option* name_flag = nullptr;
   bool encrypts = false;
   bool is_put_only = false;
@@ -114,8 +115,8 @@ Status FindCluster(Console& console, const InitFlags& flags, setup::InitOptions&
     if (!saved.endpoints.empty() && UseAllMembers(saved, clock, stop).ok()) cluster = saved;
   }
   WARDEN_RETURN_IF_ERROR(UseAllMembers(cluster, clock, stop).WithContext("no cluster was found"));
-  const bool is_named = flags.name_flag->count() > 0 || !options.saved;
-  cluster.name = is_named ? flags.name : options.saved->cluster_name;
+  cluster.name =
+      options.is_named || !options.saved ? options.cluster.name : options.saved->cluster_name;
   options.cluster_id =
       etcd::MainClusterId(etcd::MakeCluster(etcd::OptionsOf(cluster), clock)
                               ->Observe({.at = clock.Steady() + kInitTimeout, .stop = stop})
@@ -147,6 +148,10 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
   if (const Status is_new = setup::CheckIsNew(files, options); !is_new.ok())
     return Status(Code::kInvalidArgument, is_new.message());
   options.cluster.name = flags.name;
+  options.is_named = flags.name_flag->count() > 0;
+  if (!flags.replaces.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(options.replaces, ParseId(flags.replaces).WithContext("--replaces"));
+  }
   // Without a key file, a missing cluster is reported before the first question.
   if (flags.key_file.empty()) WARDEN_RETURN_IF_ERROR(FindCluster(console, flags, options, stop));
   if (flags.destination.empty()) {
@@ -281,6 +286,11 @@ Run DeclareInit(CLI::App& app) {
       ->type_name("FILE");
   app.add_flag("--adopt", flags->adopts,
                "This cluster has replaced the cluster to which the destination belongs");
+  app.add_option("--replaces", flags->replaces,
+                 "With --adopt: the id of that cluster, for credentials that cannot read it at the "
+                 "destination")
+      ->type_name("ID")
+      ->needs("--adopt");
   app.add_option(
          "--rclone-config", flags->rclone_config,
          "File of rclone from which the remote is copied; default: ~/.config/rclone/rclone.conf")

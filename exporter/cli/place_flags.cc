@@ -1,11 +1,13 @@
 #include "exporter/cli/place_flags.h"
 
 #include <algorithm>
+#include <future>
 #include <random>
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
 #include "exporter/cli/output.h"
 #include "exporter/offsite/url.h"
 #include "exporter/setup/default_target.h"
@@ -16,7 +18,8 @@ namespace warden::cli {
 namespace {
 
 constexpr const char* kKeyFileFlag = "--key-file";
-constexpr Seconds kPlaceTime{120};
+constexpr Seconds kPlaceTime{45};
+constexpr Seconds kPlaceSilenceMax{3};
 
 std::string FlagValue(const CLI::App& app, const char* flag) {
   const CLI::Option* option = app.get_option_no_throw(flag);
@@ -92,13 +95,22 @@ Result<config::ValidConfig> PlaceFlags::Load(Console& console) {
   const Files::Path directory = keeps_snapshots_ ? kept_ : scratch_->path() / "backups";
   WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory));
   const CLI::Option* unproven = app_.get_option_no_throw("--unproven");
-  WARDEN_ASSIGN_OR_RETURN(
-      config_, setup::LoadPlace({.place = ValueOf("--destination"),
-                                 .key_file = key_file,
-                                 .cluster = ValueOf("--cluster"),
-                                 .accepts_unproven = unproven != nullptr && unproven->count() > 0,
-                                 .directory = directory},
-                                files_, {.at = SystemClock().Steady() + kPlaceTime, .stop = {}}));
+  std::string warning;
+  const setup::PlaceOptions options{
+      .place = ValueOf("--destination"),
+      .key_file = key_file,
+      .cluster = ValueOf("--cluster"),
+      .accepts_unproven = unproven != nullptr && unproven->count() > 0,
+      .directory = directory,
+      .warn = [&](const std::string& text) { warning = text; }};
+  auto loading = std::async(std::launch::async, [&] {
+    return setup::LoadPlace(options, files_,
+                            {.at = SystemClock().Steady() + kPlaceTime, .stop = {}});
+  });
+  if (loading.wait_for(kPlaceSilenceMax) == std::future_status::timeout)
+    Note(console, "waiting for the destination, for at most " + FormatDuration(kPlaceTime));
+  WARDEN_ASSIGN_OR_RETURN(config_, loading.get());
+  if (!warning.empty()) Note(console, "warning: " + warning);
   const config::ValidConfig& loaded = config_.value();
   Note(console, "using the backups of " + loaded->clusters.front().name + " at " +
                     offsite::RemoteOfPlace(ValueOf("--destination")));

@@ -362,8 +362,9 @@ Status Recovery::RestoreAll() {
   if (!described.ok())
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
   const bool is_known = described.ok() && restore::TakesOldPlace(plan);
-  proposal_.next_steps.push_back("Set up the backups again: sudo etcd-warden init" +
-                                 options_.place_flags + (is_known ? "" : " --adopt"));
+  proposal_.next_steps.push_back(
+      "Set up the backups again: sudo etcd-warden init" + options_.place_flags +
+      (is_known ? "" : " --adopt --replaces " + FormatId(plan.snapshot.cluster_id)));
   return {};
 }
 

@@ -136,11 +136,42 @@ Result<PlannedDestination> OpenPlanned(Files& files, const InitOptions& options,
   return planned;
 }
 
+// A cluster id does not tell two installations apart, because one template gives one id.
+Status CheckIsSameInstallation(const offsite::Destination& there, const InitOptions& options) {
+  const std::string& remote = there.config().remote;
+  if (options.adopts && !there.can_read() && !options.replaces) {
+    return {Code::kInvalidArgument,
+            "the credentials cannot read " + remote +
+                ", so its owner is unknown; add --replaces with the id of the "
+                "cluster that was lost, which `recover` has printed"};
+  }
+  const std::vector<offsite::ClusterIds> clusters = there.records().ListClusters();
+  const offsite::Description* owner = there.records().FindDescription(
+      options.adopts && clusters.size() == 1 ? clusters.front()
+                                             : offsite::ClusterIds{options.cluster_id.value_or(0)});
+  if (owner == nullptr) return {};
+  const std::string name = ToSingleLine(owner->settings.cluster_name, 64);
+  if (owner->proof == backup::ManifestProof::kForged) {
+    return {Code::kFailedPrecondition,
+            remote + " has the backups of " + name +
+                ", which an earlier installation has signed; add --key-file with "
+                "its recovery.key. Without that key, or for another cluster, choose another "
+                "directory or bucket"};
+  }
+  if (options.adopts || name == options.cluster.name) return {};
+  return {Code::kFailedPrecondition, remote + " has the backups of " + name + ", and not of " +
+                                         options.cluster.name +
+                                         "; give each cluster its own directory or bucket. If the "
+                                         "cluster was renamed, add --adopt"};
+}
+
 }  // namespace
 
 Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& deadline) {
   if (options.key_file.empty() || options.destination.empty()) return {};
-  WARDEN_RETURN_IF_ERROR(KeyFile::Read(files, options.key_file).status().WithContext("--key-file"));
+  WARDEN_ASSIGN_OR_RETURN(const KeyFile keys,
+                          KeyFile::Read(files, options.key_file).WithContext("--key-file"));
+  if (!options.is_named && !keys.cluster.empty()) options.cluster.name = keys.cluster;
   WARDEN_RETURN_IF_ERROR(offsite::PingShare(options.destination));
   const std::string remote = IsRemote(options.destination)
                                  ? options.destination
@@ -151,13 +182,23 @@ Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& d
                  .key_file = options.key_file,
                  .cluster = options.cluster.name,
                  .directory = planned.scratch->path(),
-                 .rclone_config = planned.config.rclone_config},
+                 .rclone_config = planned.config.rclone_config,
+                 .needs_newest_key = true},
                 files, deadline);
   if (saved.ok()) options.saved = *saved;
+  const Status failure = saved.status();
+  if (failure.code() == Code::kNotFound && !options.is_named) {
+    return {Code::kInvalidArgument,
+            failure.message() + ". To begin a new destination with these keys, add --cluster NAME"};
+  }
+  if (failure.code() == Code::kPermissionDenied && !options.is_put_only) {
+    return {failure.code(), failure.message() +
+                                "; if the credentials may only write, add --put-only, and "
+                                "--endpoints unless a member runs here"};
+  }
   // The same keys can serve a new destination, and credentials that only write cannot tell.
-  const bool is_new = saved.status().code() == Code::kNotFound ||
-                      (options.is_put_only && saved.status().code() == Code::kPermissionDenied);
-  return is_new ? Status() : saved.status();
+  return failure.code() == Code::kNotFound || failure.code() == Code::kPermissionDenied ? Status()
+                                                                                        : failure;
 }
 
 Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Installation& plan) {
@@ -202,16 +243,27 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
 
 Status CheckDestinationOwner(Files& files, const InitOptions& options, const Installation& plan,
                              const Deadline& deadline) {
-  if (plan.remote.empty() || options.adopts || !options.cluster_id) return {};
+  if (plan.remote.empty() || !options.cluster_id) return {};
   WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
                           OpenPlanned(files, options, plan.remote));
-  offsite::Destination there({.cluster = options.cluster.name, .directory = plan.catalogue},
-                             planned.config, files);
+  const Path key_file = planned.scratch->path() / kManifestKeyName;
+  for (const NewFile& file : plan.files) {
+    if (file.path.filename() != kManifestKeyName) continue;
+    WARDEN_RETURN_IF_ERROR(WriteAtomically(files, key_file, file.content));
+  }
+  offsite::Destination there(
+      {.cluster = options.cluster.name, .directory = plan.catalogue, .manifest_key_file = key_file},
+      planned.config, files);
   if (!there.Look(deadline).ok()) return {};
-  const Status owned = there.CheckOwner(*options.cluster_id, deadline);
-  if (owned.code() != Code::kFailedPrecondition) return {};
-  return {owned.code(), owned.message().substr(0, owned.message().rfind(", run `")) +
-                            ", add --adopt, and --key-file with the keys of the owner"};
+  if (!options.adopts) {
+    const Status owned = there.CheckOwner(*options.cluster_id, deadline);
+    const bool has_own_id = there.records().FindDescription({*options.cluster_id}) != nullptr;
+    if (owned.code() == Code::kFailedPrecondition && !has_own_id) {
+      return {owned.code(), owned.message().substr(0, owned.message().rfind(", run `")) +
+                                ", add --adopt, and --key-file with the keys of the owner"};
+    }
+  }
+  return CheckIsSameInstallation(there, options);
 }
 
 Status AdoptDestination(Files& files, const InitOptions& options, const Installation& plan,
@@ -222,7 +274,9 @@ Status AdoptDestination(Files& files, const InitOptions& options, const Installa
   for (const config::DestinationConfig& destination : cluster.backup.value().destinations) {
     offsite::Destination there(offsite::CopySourceOf(cluster), destination, files);
     WARDEN_RETURN_IF_ERROR(there.Look(deadline));
-    WARDEN_RETURN_IF_ERROR(there.Adopt(*options.cluster_id, 0, deadline));
+    WARDEN_RETURN_IF_ERROR(options.replaces && !there.can_read()
+                               ? there.Replace(*options.cluster_id, *options.replaces, deadline)
+                               : there.Adopt(*options.cluster_id, 0, deadline));
   }
   return {};
 }

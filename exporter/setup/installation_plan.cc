@@ -49,8 +49,8 @@ Status PlanMonitoring(const InitOptions& options, Installation& plan) {
   for (const char* name : {"etcd-warden.rules.yml", "etcd-native.rules.yml"}) {
     plan.files.push_back({directory / name, std::string(manual::FindPage(name)->file())});
   }
-  plan.files.push_back(
-      {directory / "alertmanager.yml", doctor::AlertmanagerSnippet(daemon.served)});
+  plan.files.push_back({directory / "alertmanager.yml",
+                        doctor::AlertmanagerSnippet(daemon.served, {options.cluster})});
   return {};
 }
 

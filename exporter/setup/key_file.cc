@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kKeyFileBytesMax = std::size_t{64} << 10;
 constexpr Seconds kKeygenTime{30};
+constexpr std::string_view kBeforeCluster = "# The keys of etcd-warden for the cluster ";
+constexpr std::string_view kAfterCluster = ". Keep this file secret";
 
 std::string FindIdentity(std::string_view text) {
   for (const std::string_view line : Split(text, '\n')) {
@@ -49,6 +51,9 @@ Result<KeyFile> KeyFile::Read(Files& files, const Files::Path& file) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(file));
   WARDEN_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(files, file, kKeyFileBytesMax));
   KeyFile read{.manifest_keys = keys.keys(), .age_identity = FindIdentity(text)};
+  if (const std::size_t end = text.find(kAfterCluster);
+      text.starts_with(kBeforeCluster) && end != std::string::npos)
+    read.cluster = text.substr(kBeforeCluster.size(), end - kBeforeCluster.size());
   if (read.age_identity.empty() || text.find(kKeyLabel) != std::string::npos) return read;
   return Status(Code::kInvalidArgument,
                 file.string() +
@@ -56,10 +61,10 @@ Result<KeyFile> KeyFile::Read(Files& files, const Files::Path& file) {
                     "manifest.key with --key-file");
 }
 
-std::string KeyFile::Format(const std::string& cluster, const std::string& command,
+std::string KeyFile::Format(const std::string& name, const std::string& command,
                             const std::vector<std::string>& remarks) const {
-  std::string text = "# The keys of etcd-warden for the cluster " + cluster +
-                     ". Keep this file secret, and away from the cluster.\n"
+  std::string text = std::string(kBeforeCluster) + name + std::string(kAfterCluster) +
+                     ", and away from the cluster.\n"
                      "# If the cluster and the machine of etcd-warden are lost, run:\n#\n#   " +
                      command + " --key-file " + kKeyFileName + "\n#\n";
   for (const std::string& remark : remarks) text += "# " + remark + "\n";

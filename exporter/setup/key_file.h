@@ -15,11 +15,12 @@ inline constexpr const char* kKeyFileName = "recovery.key";
 struct KeyFile {
   std::vector<std::string> manifest_keys = {};
   std::string age_identity = {};  // empty: the file has no private key
+  std::string cluster = {};       // the name in the comment; empty: the file has none
 
   // Also reads a file that has only manifest keys.
   static Result<KeyFile> Read(Files& files, const Files::Path& file);
   // `command` is the command for a recovery, without --key-file.
-  std::string Format(const std::string& cluster, const std::string& command,
+  std::string Format(const std::string& name, const std::string& command,
                      const std::vector<std::string>& remarks) const;
 };
 

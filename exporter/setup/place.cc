@@ -123,6 +123,17 @@ Result<offsite::SavedSettings> ReadPlace(const PlaceOptions& options, Files& fil
     WARDEN_ASSIGN_OR_RETURN(facts, ReadNewestCopy(destination, keys, deadline));
   }
   WARDEN_RETURN_IF_ERROR(CheckKey(facts, options, remote));
+  const auto& all = there.records().descriptions;
+  const auto newest = std::find_if(all.rbegin(), all.rend(), [&](const offsite::Description& each) {
+    return offsite::ShareAnId(each.Ids(), own);
+  });
+  if (newest == all.rend() || newest->proof != ManifestProof::kForged) return facts.settings;
+  const std::string stale = "the newest records at " + remote + " are signed with a key that " +
+                            options.key_file.string() +
+                            " lacks, so the newest backups cannot be proven; if the key was "
+                            "changed, add the new key to this file";
+  if (options.needs_newest_key) return Status(Code::kUnauthenticated, stale);
+  if (options.warn) options.warn(stale);
   return facts.settings;
 }
 

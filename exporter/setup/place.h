@@ -2,6 +2,7 @@
 // from the destination what it needs.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,9 @@ struct PlaceOptions {
   bool accepts_unproven = false;
   Files::Path directory = {};  // becomes the backup directory
   Files::Path rclone_config = {};
+  // If the destination has a newer key than the key file: fail, or else call `warn`.
+  bool needs_newest_key = false;
+  std::function<void(const std::string&)> warn = {};
 };
 
 // Returns the settings in the description or, at a destination of an earlier version, those of the
