@@ -8,9 +8,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 from harness.archived import FLAGS, ArchiveTest
-from harness.patroni import SCOPE, PatroniNode, find_postgres
 from harness.restores import RestoreTest, ask, place_flags, read_all
 
+from lab.patroni import SCOPE, PatroniNode, find_postgres
 from lab.waiting import wait_until
 
 INSERT = "INSERT INTO orders SELECT generate_series(1, {})"

@@ -10,6 +10,7 @@ import shutil
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import yaml
@@ -45,6 +46,7 @@ class Monitoring:
     def __init__(self, warden: Warden, speedup: int = SPEEDUP) -> None:
         self.warden = warden
         self.notifications: list[Notification] = []
+        self.other_rules: Path | None = None  # Prometheus evaluates them, but nobody is notified
         self._told: set[tuple[str, str]] = set()
         self._speedup = speedup
         self._directory = directory = TOP / "monitoring"
@@ -66,8 +68,12 @@ class Monitoring:
         for job in config["scrape_configs"]:
             for discovery in job.get("http_sd_configs", []):
                 job["scrape_interval"] = discovery["refresh_interval"] = "10s"
+        config["rule_files"] += [str(self.other_rules)] if self.other_rules else []
         (own / "prometheus.yml").write_text(json.dumps(config))
         config = yaml.safe_load((given / "alertmanager.yml").read_text())
+        others = {"matchers": ['alertname!~"Etcd.+|Watchdog"'], "receiver": "nobody"}
+        config["route"]["routes"].insert(0, others)
+        config["receivers"].append({"name": "nobody"})
         config["route"]["group_wait"] = f"{30 // self._speedup}s"
         config["route"]["group_interval"] = f"{300 // self._speedup}s"
         [people] = (each for each in config["receivers"] if each["name"] == "people")

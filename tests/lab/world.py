@@ -127,10 +127,11 @@ class World:
             self.report.skip(what, reason)
 
     def adopt(self) -> None:
-        """Tells each backup directory the id of the new cluster, as the runbook says."""
+        """Accepts the new cluster and its data in each backup directory, as the runbooks say."""
         cluster_id = int(self.cluster.insist("maintenance/status")["header"]["cluster_id"])
         for warden in self.wardens:
             warden.run("backup", "adopt", f"--cluster-id={cluster_id:x}")
+            warden.run("backup", "adopt")
 
     def repair(self) -> None:
         """Makes the cluster whole by hand, after all faults have ended."""

@@ -19,12 +19,11 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 
 import shop
-from control_plane import ControlPlane
 from harness.support import LabTest, cluster_section, etcd_release, write_config
 
+from lab.control_plane import PROGRAMS, ControlPlane
 from lab.waiting import LabError, wait_until
 
-PROGRAMS = ROOT / "build" / "kubernetes" / "programs"
 ROUNDS = int(os.environ.get("WARDEN_ROUNDS", "20"))
 KEY = {"keys": [{"name": "key1", "secret": "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="}]}
 

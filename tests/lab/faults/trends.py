@@ -1,9 +1,11 @@
-"""Faults that never end, or that write past the witness, so that no seed can choose them.
+"""Faults that never end, take long, or write past the witness, so that no seed can choose them.
 
 Each begins its fault, and yields.
 """
 
+import os
 import re
+import signal
 import socket
 import threading
 import time
@@ -15,6 +17,7 @@ from lab import credentials
 from lab.gateway import ALL_KEYS, LONG_TIMEOUT, PORT, EtcdError, encode
 from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT
+from lab.process import Process
 from lab.sandbox import BIN, LOGS, NETWORK, TOP, run
 from lab.terminal import as_user
 from lab.waiting import wait_until
@@ -108,6 +111,62 @@ def watchers_leak(world: World) -> Iterator[None]:
         script = f"(yes 'watch /none' | head -n 2500; sleep 600) | {client}"
         member.machine.spawn(LOGS / "watchers.log", "sh", "-c", script)
         _let_daemon_read(world)
+    yield
+
+
+def watcher_stops_reading(world: World) -> Iterator[None]:
+    member, value = world.ranks[1], encode(bytes(10_000))
+    argv = [BIN / "etcdctl", *world.cluster.client_flags([member]), "watch", "/busy"]
+    watcher = Process("stopped watcher", member.machine.in_network(*argv), LOGS / "watchers.log")
+    watcher.start()
+    time.sleep(3)
+    os.kill(watcher.pid, signal.SIGSTOP)
+    gateway = member.connect()
+    for _ in range(1500):  # more than the connection and etcd's buffers take
+        gateway.call("kv/put", LONG_TIMEOUT, key=encode(b"/busy"), value=value)
+    time.sleep(120)
+    yield
+    watcher.kill()
+
+
+def new_connections_are_dropped(world: World) -> Iterator[None]:
+    machine = world.ranks[1].machine
+    table = machine.drop(f"tcp dport {PORT} tcp flags & (syn | ack) == syn")
+    for _ in range(8):
+        _let_daemon_read(world)
+    yield
+    machine.admit(table)
+
+
+def member_lacks_processor(world: World) -> Iterator[None]:
+    """As under a limit of its container, the process runs for a fifth of each period."""
+    pid, is_over = world.ranks[1].pid(), threading.Event()
+
+    def throttle() -> None:
+        while not is_over.wait(0.15):
+            os.kill(pid, signal.SIGSTOP)
+            time.sleep(0.6)
+            os.kill(pid, signal.SIGCONT)
+
+    threading.Thread(target=throttle, daemon=True).start()
+    time.sleep(270)
+    yield
+    is_over.set()
+
+
+def database_fills_steadily(world: World) -> Iterator[None]:
+    """The quota would be reached after half an hour."""
+    world.witness.compact()
+    _fill(world, 0.2, is_one_key=False)
+
+    def keep_writing() -> None:
+        gateway, value = world.ranks[0].connect(), encode(bytes(QUOTA // 2400))
+        for number in range(1800):
+            gateway.call("kv/put", LONG_TIMEOUT, key=encode(b"/log/%d" % number), value=value)
+            time.sleep(1)
+
+    threading.Thread(target=keep_writing, daemon=True).start()
+    time.sleep(310)
     yield
 
 

@@ -1,4 +1,4 @@
-"""A healthy cluster under load and maintenance, which must give no critical finding."""
+"""A healthy cluster under load and maintenance, which must notify nobody."""
 
 import threading
 import time
@@ -13,12 +13,13 @@ from lab.report import Report
 from lab.runner import Scenario
 from lab.waiting import LabError
 from lab.world import World
+from long.incidents import untidy
 from long.incidents.judge import find_findings
 
 # Besides the writes of the witness, each member gets a transaction of 20 KB five times a second.
 LOAD_PAUSE = 0.2
 COMPACTION_SECONDS = 30
-SCRAPE_PAUSE = 2
+SCRAPE_PAUSE = 5
 RESTARTS_SECONDS = 600
 
 
@@ -54,24 +55,48 @@ def _keep_restarting(world: World, pause: float, restarts: list[str]) -> None:
 
 @dataclass(frozen=True)
 class Healthy(Scenario):
+    """`name` is that of an installer, or one of untidy.py."""
+
+    name: str
     minutes: float
-    installation: Installation
-    title = "healthy"
+
+    @property
+    def installation(self) -> Installation:
+        if self.name in untidy.BY_NAME:
+            return Installation(version="3.5", is_tuned=True)
+        return Installation.choose(
+            0, installer=self.name, members=3, wardens=1, runs_as="service", is_tuned=True
+        )
+
+    @property
+    def title(self) -> str:
+        return f"healthy {self.name}"
+
+    @property
+    def arguments(self) -> str:
+        return f"--incidents --healthy {self.minutes:g} {self.name}"
 
     @property
     def limit(self) -> float:
-        return 60 * self.minutes + 600
+        return 60 * self.minutes + 900
 
     def play(self, report: Report) -> None:
-        report.results.append(_play(World(self.installation, report, speedup=1), self.minutes))
-        report.judge("silent", None)
+        world = World(self.installation, report, speedup=1)
+        world.start()
+        if self.name in untidy.BY_NAME:
+            untidy.BY_NAME[self.name](world)
+        report.results.append(_play(world, self.minutes))
+        sent = [alert for each in world.monitoring.notifications for alert in each.alerts]
+        for alert in sent:
+            report.judge("silent", f"people are notified of {alert}", world.tags())
+        if not sent:
+            report.judge("silent", None)
 
     def __str__(self) -> str:
         return f"  installation: {self.installation}"
 
 
 def _play(world: World, minutes: float) -> str:
-    world.start()
     restarts: list[str] = []
     work = [(_keep_loading, [member]) for member in world.cluster.members]
     work += [(_keep_compacting, [world])]
@@ -82,18 +107,17 @@ def _play(world: World, minutes: float) -> str:
     scrapes, end = 0, time.monotonic() + 60 * minutes
     while time.monotonic() < end:
         found = {f"{each['level']} {each['cause']}" for each in find_findings(world)}
-        if scrapes % 5 == 0:
-            alerts = [each for each in world.monitoring.firing() if each["severity"] == "critical"]
-            found |= {f"critical {each['alertname']}" for each in alerts}
         if found:
             print(f"{time.time():.1f}", sorted(found), flush=True)
         seen.update(found)
         scrapes += 1
         time.sleep(SCRAPE_PAUSE)
     backups = world.wardens[0].metrics().value("backup_successes_total")
+    pending = sorted({each["alertname"] for each in world.monitoring.alerts()})
     summary = (
         f"{scrapes} scrapes, {len(restarts)} restarts, {backups:g} backups, "
-        f"revision {world.witness.history.newest}; scrapes with findings: {dict(seen)}"
+        f"revision {world.witness.history.newest}; scrapes with findings: {dict(seen)}; "
+        f"pending at the end: {pending}"
     )
     if any(each.startswith("critical") for each in seen) or len(restarts) < 3 or not backups:
         raise LabError(summary)

@@ -5,12 +5,13 @@ import re
 import time
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 import yaml
 
 from lab import ROOT
-from lab.alerting import SECONDS
+from lab.alerting import SECONDS, SPEEDUP
 from lab.faults import trends
 from lab.faults.members import MemberValueChanged
 from lab.installation import Installation
@@ -37,11 +38,18 @@ def _waiting_time(alert: str) -> int:
     return sum(int(count) * SECONDS[unit] for count, unit in parts)
 
 
-def _start(incident: Incident, installation: Installation, report: Report) -> World:
+def start_world(
+    incident: Incident,
+    installation: Installation,
+    report: Report,
+    speedup: int = SPEEDUP,
+    other_rules: Path | None = None,
+) -> World:
     flags = {"quota-backend-bytes": str(trends.QUOTA)} if incident.has_small_quota else {}
     if incident.cause == "alarm_corrupt":
         flags |= MemberValueChanged(0).etcd_flags(installation)
-    world = World(installation, report, flags=flags)
+    world = World(installation, report, flags=flags, speedup=speedup)
+    world.monitoring.other_rules = other_rules
 
     def read_often(section: dict[str, Any]) -> None:
         section["member_metrics"]["interval"] = f"{trends.READING_SECONDS}s"
@@ -120,9 +128,7 @@ def _check_status(world: World, incident: Incident) -> None:
         raise LabError(f"writes fail, but status ends with {result}")
     if any(each["cause"] == "user_refused" for each in findings):
         raise LabError(f"status blames the user, whose password is right: {findings}")
-    # A stuck apply can block the metrics page, too. To one command, the member then looks frozen.
-    causes = {incident.cause, "call_hangs"} if incident.cause == "apply_stuck" else {incident.cause}
-    if not incident.needs_daemon and all(each["cause"] not in causes for each in findings):
+    if all(each["cause"] != incident.cause for each in findings):
         raise LabError(f"status does not name {incident.cause}: {findings}")
 
 
@@ -204,7 +210,7 @@ class Row(Scenario):
 
     def play(self, report: Report) -> None:
         incident = BY_NAME[self.name]
-        report.results.append(_play(incident, _start(incident, self.installation, report)))
+        report.results.append(_play(incident, start_world(incident, self.installation, report)))
         report.judge("verdict", None)
 
     def __str__(self) -> str:

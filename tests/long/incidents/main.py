@@ -5,38 +5,56 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lab import programs, runner, sandbox
-from lab.installation import VERSIONS, Installation
+from lab import known, programs, runner, sandbox
+from lab.installation import VERSIONS
+from lab.installers import INSTALLERS
+from long.incidents import untidy
 from long.incidents.healthy import Healthy
 from long.incidents.judge import Row
+from long.incidents.notifications import TimedRow
 from long.incidents.table import BY_NAME
 from long.incidents.table_test import JOBS
+
+HEALTHY = [*untidy.BY_NAME, *INSTALLERS]
+
+
+def _list_scenarios(options: argparse.Namespace) -> list[runner.Scenario]:
+    if options.healthy:
+        return [Healthy(name, options.healthy) for name in options.names or HEALTHY]
+    rows = [
+        (name, each) for each in options.version or ["3.7"] for name in options.names or BY_NAME
+    ]
+    if not options.real_time:
+        return [Row(*row) for row in rows]
+    stock_rules = options.stock_rules and options.stock_rules.resolve()
+    return [TimedRow(*row, options.real_time, stock_rules) for row in rows]
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tests/run --incidents", description=__doc__)
     add = parser.add_argument
-    add("names", nargs="*", metavar="NAME", help=f"default: all of {', '.join(BY_NAME)}")
+    names = f"{', '.join(BY_NAME)}; with --healthy, of {', '.join(HEALTHY)}"
+    add("names", nargs="*", metavar="NAME", help=f"default: all of {names}")
     add("--version", action="append", choices=VERSIONS, help="of etcd (default: 3.7)")
-    add("--healthy", type=float, metavar="MINUTES", help="play a healthy cluster instead")
+    add("--healthy", type=float, metavar="MINUTES", help="play healthy clusters instead")
+    add("--real-time", type=float, metavar="MINUTES", help="count notifications of so long faults")
+    add("--stock-rules", type=Path, metavar="FILE", help="etcd's own rules, for --real-time")
+    add("--jobs", type=int, default=JOBS, help=f"clusters at the same time (default: {JOBS})")
     add("--binary", type=Path, help="default: $WARDEN_BINARY, or build/dev/etcd-warden")
     options = parser.parse_args()
-    if unknown := set(options.names) - set(BY_NAME):
-        parser.error(f"no such incident: {', '.join(sorted(unknown))}; --help lists them")
+    if unknown := set(options.names) - set(HEALTHY if options.healthy else BY_NAME):
+        parser.error(f"no such name: {', '.join(sorted(unknown))}; --help lists them")
+    if options.stock_rules and not (options.real_time and options.stock_rules.is_file()):
+        parser.error("--stock-rules needs a file that exists, and --real-time")
     if not sandbox.is_possible():
         parser.error(f"{sandbox.NEEDS_ROOT}; run the command with sudo")
-    scenarios: list[runner.Scenario] = []
-    for version in options.version or ["3.7"]:
-        installation = Installation(version=version, tls=True, is_tuned=True)
-        if missing := programs.missing_server(installation):
+    scenarios = _list_scenarios(options)
+    for scenario in scenarios:
+        if missing := programs.missing_server(scenario.installation):
             parser.error(missing)
-        if options.healthy:
-            scenarios.append(Healthy(options.healthy, installation))
-        else:
-            scenarios += [Row(name, version) for name in options.names or BY_NAME]
-    has_failed = False
-    with ThreadPoolExecutor(JOBS) as pool:
-        for outcome in pool.map(lambda each: runner.play(each, options.binary), scenarios):
+    has_failed, faults = False, known.load()
+    with ThreadPoolExecutor(options.jobs) as pool:
+        for outcome in pool.map(lambda each: runner.play(each, options.binary, faults), scenarios):
             print(outcome, flush=True)
             has_failed |= bool(outcome.failures()) or not outcome.report.results
     return int(has_failed)

@@ -6,10 +6,11 @@ from dataclasses import dataclass
 
 from lab.faults import trends
 from lab.faults.base import Fault
-from lab.faults.clusters import QuotaExceeded
+from lab.faults.clusters import ClusterComesBackEmpty, ClusterSetBack, QuotaExceeded
 from lab.faults.members import (
     AllLinksCut,
     LinkCut,
+    MemberCrashLoop,
     MemberDiskHangs,
     MemberDiskSlow,
     MemberKilled,
@@ -41,12 +42,12 @@ class Incident:
     hurts: bool = True  # a write fails; otherwise the incident is a slow trend
     # These members may also have critical findings, because the fault takes them along.
     affected: tuple[int, ...] = ()
-    needs_daemon: bool = False
     reads_often: bool = False  # only the members' pages show the fault
     size: int = 3
     tls: bool = False
     auth: bool = False
     has_small_quota: bool = False
+    is_long: bool = False  # it needs minutes, so the default run of the tests leaves it out
 
 
 def together(*faults: Fault):
@@ -88,7 +89,7 @@ INCIDENTS = (
     Incident("peer-port-is-blocked", LinkCut(1, "all", "one-way").apply, "link_cut", (1, 0),
              FAILED_REQUESTS),
     Incident("one-member-loses-large-packets", trends.large_packets_are_lost(1),
-             "replication_stuck", (1,), FAILED_REQUESTS, needs_daemon=True),
+             "replication_stuck", (1,), FAILED_REQUESTS),
     Incident("all-members-lose-large-packets", trends.large_packets_are_lost(*ALL), "writes_stall",
              None, FAILED_REQUESTS, affected=ALL, reads_often=True),
     Incident("peer-certificate-expires", trends.peer_certificate_expires,
@@ -101,8 +102,7 @@ INCIDENTS = (
     Incident("quorum-is-killed", together(MemberKilled(1), MemberKilled(2)), "no_quorum", None,
              NO_LEADER, affected=ALL, auth=True),
     _trend("member-never-starts", trends.member_never_starts, "not_started", None),
-    _trend("elections-repeat", trends.leader_loses_elections, "elections", (0,), LEADER_CHANGES,
-           needs_daemon=True),
+    _trend("elections-repeat", trends.leader_loses_elections, "elections", (0,), LEADER_CHANGES),
     _trend("keys-fill-the-database", trends.keys_fill_database, "quota_near", None,
            QUOTA_LOW_SPACE, size=1, **_SMALL),
     _trend("compaction-never-runs", trends.compaction_never_runs, "no_compaction", ALL, **_SMALL),
@@ -111,13 +111,26 @@ INCIDENTS = (
              **_SMALL),
     Incident("value-changes-on-disk", MemberValueChanged(1).apply, "alarm_corrupt", None,
              FAILED_REQUESTS, affected=ALL),
-    _trend("watchers-leak", trends.watchers_leak, "watchers_grow", (1,), needs_daemon=True),
-    _trend("leases-leak", trends.leases_leak, "leases_grow", None, needs_daemon=True),
+    _trend("watchers-leak", trends.watchers_leak, "watchers_grow", (1,)),
+    _trend("leases-leak", trends.leases_leak, "leases_grow", None),
     _trend("client-lists-everything", trends.client_lists_everything, "expensive_requests", (0,),
-           size=1, needs_daemon=True),
+           size=1),
     Incident("memory-runs-out", trends.memory_runs_out, "memory_low", (0,), size=1,
-             needs_daemon=True, reads_often=True),
+             reads_often=True),
     _trend("descriptors-run-out", trends.descriptors_run_out, "descriptors_low", (1,)),
+    _trend("cluster-comes-back-empty", ClusterComesBackEmpty().apply, "data_lost", None,
+           affected=ALL),
+    _trend("cluster-is-set-back", ClusterSetBack(with_wardens=False).apply, "data_lost", None,
+           affected=ALL),
+    _trend("member-crashes-in-a-loop", MemberCrashLoop(1).apply, "restarts", (1,)),
+    _trend("new-connections-are-dropped", trends.new_connections_are_dropped,
+           "no_new_connections", (1,)),
+    _trend("watcher-stops-reading", trends.watcher_stops_reading, "watchers_behind", (1,),
+           is_long=True),
+    _trend("member-lacks-processor", trends.member_lacks_processor, "link_slow", (1, 0, 2),
+           is_long=True),
+    _trend("database-fills-steadily", trends.database_fills_steadily, "quota_near", None,
+           size=1, is_long=True, **_SMALL),
     _trend("clock-is-off", ClockSteps(0, 600).apply, "clock_off", ALL),
 )
 # fmt: on

@@ -13,7 +13,8 @@ JOBS = 4  # an incident mostly waits
 
 class TableTest(unittest.TestCase):
     def test_each_incident_gets_its_member_and_cause(self) -> None:
-        for outcome in runner.check_all(self, [Row(name, VERSION) for name in BY_NAME], JOBS):
+        rows = [Row(name, VERSION) for name, each in BY_NAME.items() if not each.is_long]
+        for outcome in runner.check_all(self, rows, JOBS):
             with self.subTest(outcome.scenario.title):
                 if "verdict" not in outcome.report.passed:
                     self.skipTest(outcome.report.not_checked[0])

@@ -7,9 +7,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness.support import ROOT
-
-from lab import ports
+from lab import ROOT, ports
 from lab.process import Process
 from lab.waiting import LabError
 

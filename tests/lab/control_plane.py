@@ -6,11 +6,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from lab import ports
+from lab import ROOT, ports
 from lab.certificates import Certificates
 from lab.process import Process, environment
 from lab.waiting import LabError, wait_until
 
+PROGRAMS = ROOT / "build" / "kubernetes" / "programs"
 TOKEN = "admin-of-the-test"
 
 
