@@ -80,8 +80,11 @@ Status Follower::End(const std::string& reason, Ending ending) {
                  {{"etcd_cluster", tools_.cluster},
                   {"chain", recorder_.recorded().chain},
                   {"reason", reason}});
-  if (ending == Ending::kAbandoned && tools_.on_other_history)
-    tools_.on_other_history(recorder_.recorded(), reason);
+  if (ending == Ending::kAbandoned && tools_.on_other_history) {
+    Recorded last = recorder_.recorded();
+    last.covered = recorder_.LastSeen();
+    tools_.on_other_history(last, reason);
+  }
   gaps_ = 0;
   stalls_ = 0;
   return Recording(recorder_.End(reason, ending));

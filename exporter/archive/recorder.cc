@@ -135,6 +135,10 @@ Status Recorder::TakeOver() {
   return Close(earlier, "etcd-warden was restarted");
 }
 
+WallTime Recorder::LastSeen() const {
+  return chain_ ? std::max({recorded_.covered, chain_->covered, chain_->begun()}) : clock_.Now();
+}
+
 void Recorder::UseChain(Chain chain, std::int64_t last, std::int64_t newest) {
   tracker_.emplace(clock_, chain.periods, newest);
   is_inherited_ = false;

@@ -95,6 +95,7 @@ class Recorder {
   std::optional<SteadyTime> waiting_since() const;
 
   const Recorded& recorded() const { return recorded_; }
+  WallTime LastSeen() const;  // when this or an earlier process last saw the chain continue
   // The leases that keys have named for the first time since the last call.
   std::vector<std::int64_t> TakeNewLeases() { return std::exchange(new_leases_, {}); }
 

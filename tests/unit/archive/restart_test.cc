@@ -112,6 +112,14 @@ TEST_F(RestartTest, OnlyTheSameProcessContinuesAChain) {
   EXPECT_FALSE(chains[0].is_open());
 }
 
+TEST_F(RestartTest, ANewProcessKnowsWhenTheHistoryWasLastSeen) {
+  const WallTime stopped = clock_.Now();
+  clock_.Advance(Seconds(3600));
+  Recorder recorder(store_, clock_, {.writer = "second"});
+  ASSERT_TRUE(recorder.Resume().ok());
+  EXPECT_LE(std::chrono::abs(recorder.LastSeen() - stopped), Seconds(1));
+}
+
 TEST_F(RestartTest, IsNoGapHereOrAtTheDestination) {
   const std::int64_t before = history_.last();
   const WallTime pause = clock_.Now() + Seconds(30);
