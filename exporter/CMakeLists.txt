@@ -243,8 +243,9 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis drill etcd machine offsite snapshot upkeep
-  SOURCES assess.cc assess_backups.cc cluster.cc data_watch.cc disk_reader.cc facts.cc incident_store.cc)
+  USES archive backup base collector config diagnosis drill etcd machine mvcc offsite snapshot upkeep
+  SOURCES assess.cc assess_backups.cc backup_sample.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
+          incident_store.cc)
 
 warden_module(http
   LAYER faces

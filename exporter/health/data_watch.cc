@@ -5,6 +5,7 @@
 
 #include "exporter/backup/summary_cache.h"
 #include "exporter/diagnosis/diagnose.h"
+#include "exporter/health/backup_sample.h"
 #include "exporter/snapshot/attest.h"
 #include "exporter/snapshot/verify.h"
 
@@ -26,6 +27,7 @@ DataWatch::DataWatch(const config::ClusterConfig& config, std::shared_ptr<etcd::
                      Files& files, const Clock& clock, Logger& log)
     : name_(config.name),
       directory_(config.backup ? config.backup->directory : Files::Path()),
+      options_(etcd::OptionsOf(config)),
       cluster_(std::move(cluster)),
       files_(files),
       clock_(clock),
@@ -148,9 +150,16 @@ bool DataWatch::HasDataOfBackup(const DataLoss& loss, const std::stop_token& sto
   if (!keys.ok()) return false;
   const snapshot::AttestTools tools{*cluster_, clock_, config::AttestPolicy::kAll,
                                     loss.before.cluster_id};
-  return snapshot::Attest(tools, *keys, witness->revision.value_or(0),
-                          {.at = clock_.Steady() + 2 * snapshot::kAttestTimeout, .stop = stop})
-             .verdict == snapshot::Verdict::kAttested;
+  const std::int64_t revision = witness->revision.value_or(0);
+  const Deadline deadline{.at = clock_.Steady() + 3 * snapshot::kAttestTimeout, .stop = stop};
+  const snapshot::Verdict by_hash = snapshot::Attest(tools, *keys, revision, deadline).verdict;
+  if (by_hash != snapshot::Verdict::kUnattested) return by_hash == snapshot::Verdict::kAttested;
+  // The first writes of a new cluster can be the same as those of the old one.
+  const std::int64_t halfway = (loss.found.revision + revision) / 2;
+  const std::unique_ptr<etcd::Reads> reads = etcd::MakeReads(options_, clock_);
+  return std::ranges::any_of(options_.endpoints, [&](const config::Endpoint& endpoint) {
+    return HasWritesAfter(halfway, *keys, *reads, endpoint, deadline);
+  });
 }
 
 void DataWatch::LookForEnd(State& state, const DataMark& now, const std::stop_token& stop) {

@@ -56,6 +56,7 @@ class DataWatch {
 
   const std::string name_;
   const Files::Path directory_;  // empty: the cluster has no backups
+  const etcd::ClusterOptions options_;
   const std::shared_ptr<etcd::Cluster> cluster_;
   Files& files_;
   const Clock& clock_;
