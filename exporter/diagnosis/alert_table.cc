@@ -48,7 +48,9 @@ constexpr auto kAlertTable = std::to_array<AlertKind>({
            "check whether etcd runs, and run `etcd-warden doctor`"),
     Outage("EtcdWritesStalled", kMembers, kNoWrites, kRunStatus),
     Outage("EtcdAlarmNoSpace", kSpace, "All writes fail; reads and deletions work.",
-           "run `etcd-warden defragment --dry-run`, which says how much space can be freed", true),
+           "run `etcd-warden defragment --dry-run`, which says how much space can be freed. If old "
+           "revisions fill the database, add --compact-after 5m",
+           true),
 
     Failure("EtcdEndpointWrongCluster", kMembers, Urgency::kCritical,
             "Clients of this endpoint get the data of another cluster.",

@@ -105,10 +105,31 @@ const Finding& ChooseTop(const std::vector<const Finding*>& findings, bool is_cr
   });
 }
 
-void UpdateAnnouncement(Announcement& announcement, const Announcement& current, Stage stage,
-                        WallTime now) {
+// Whether the finding keeps the alert true. An alert about a member that is back must end.
+bool Supports(const Finding& finding, const Announcement& announcement) {
   const AlertKind* kind = FindAlertKind(announcement.alert);
-  if (kind != nullptr && stage >= kind->stage) announcement.held = now;
+  if (kind == nullptr || KindOf(finding).stage < kind->stage) return false;
+  return !kind->names_member || finding.member == announcement.member || IsSymptom(finding) ||
+         KindOf(finding).stage == Stage::kClusterFails;
+}
+
+// Returns nullptr if no finding is about the member and the stage of the alert.
+const Finding* FindSubject(const Announcement& announcement, const Finding& top,
+                           const std::vector<const Finding*>& findings) {
+  const AlertKind* kind = FindAlertKind(announcement.alert);
+  const auto fits = [&](const Finding* each) {
+    return kind != nullptr && KindOf(*each).stage == kind->stage &&
+           (!kind->names_member || each->member == announcement.member);
+  };
+  if (fits(&top)) return &top;
+  const auto found = std::ranges::find_if(findings, fits);
+  return found == findings.end() ? nullptr : *found;
+}
+
+void UpdateAnnouncement(Announcement& announcement, const Announcement& current,
+                        const std::vector<const Finding*>& findings, WallTime now) {
+  const auto supports = [&](const Finding* each) { return Supports(*each, announcement); };
+  if (std::ranges::any_of(findings, supports)) announcement.held = now;
   // The rule of EtcdMemberNotWorking waits only half a minute, less than a restart may take.
   const bool stays_due = announcement.is_due && announcement.held == now &&
                          current.Rank() >= announcement.Rank() &&
@@ -141,13 +162,13 @@ void Announce(Incident& incident, const std::vector<const Finding*>& findings,
   });
   if (!is_covered) all.push_back(current);
   for (Announcement& each : all) {
-    UpdateAnnouncement(each, current, KindOf(*findings.front()).stage, now);
-    const AlertKind* kind = FindAlertKind(each.alert);
-    if (kind == nullptr || kind->stage != KindOf(top).stage) continue;
+    UpdateAnnouncement(each, current, findings, now);
+    const Finding* subject = FindSubject(each, top, findings);
+    if (subject == nullptr) continue;
     const Nanoseconds age_max = std::max<Nanoseconds>(kWordingAgeMin, (now - incident.began) / 3);
-    if (each.subject == top.cause && std::chrono::abs(now - each.worded) < age_max) continue;
-    each.message = WordMessage(top, findings, verdict);
-    each.subject = top.cause;
+    if (each.subject == subject->cause && std::chrono::abs(now - each.worded) < age_max) continue;
+    each.message = WordMessage(*subject, findings, verdict);
+    each.subject = subject->cause;
     each.worded = now;
   }
   std::erase_if(all, is_over);

@@ -127,20 +127,31 @@ bool SendsRaftMessages(const Subject& subject, const Interval& interval) {
   });
 }
 
+// The member with the most cut links is named first, and no link is reported twice.
 void CheckLinks(const Context& context) {
+  std::vector<std::pair<const Subject*, std::vector<const Subject*>>> cuts;
+  const auto works = [](const Subject& each) { return each.member.listed && each.member.works(); };
   for (const Subject& subject : context.subjects) {
-    if (!subject.member.listed || !subject.member.works()) continue;
+    std::vector<const Subject*> peers;
     for (const Subject& other : context.subjects) {
-      if (&other == &subject || !other.member.listed || !other.member.works()) continue;
-      const bool is_cut = HasLostTwice(subject, other) || HasLostTwice(other, subject);
-      if (is_cut && ComesBefore(subject.member.Label(), other.member.Label())) {
-        Finding finding = DescribeCut(context, subject, {&other});
-        finding.found = "works, but " + finding.found;
-        finding.alert = "EtcdMemberAtRisk";
-        context.verdict.cut_links.emplace_back(subject.member.id, other.member.id);
-        context.Add(subject, std::move(finding));
-      }
+      if (&other == &subject || !works(subject) || !works(other)) continue;
+      if (HasLostTwice(subject, other) || HasLostTwice(other, subject)) peers.push_back(&other);
     }
+    if (!peers.empty()) cuts.emplace_back(&subject, std::move(peers));
+  }
+  std::ranges::sort(cuts, [](const auto& one, const auto& other) {
+    if (one.second.size() != other.second.size()) return one.second.size() > other.second.size();
+    return ComesBefore(one.first->member.Label(), other.first->member.Label());
+  });
+  for (const auto& [subject, peers] : cuts) {
+    if (peers.empty()) continue;
+    Finding finding = DescribeCut(context, *subject, peers);
+    finding.found = "works, but " + finding.found;
+    finding.alert = "EtcdMemberAtRisk";
+    for (const Subject* peer : peers)
+      context.verdict.cut_links.emplace_back(subject->member.id, peer->member.id);
+    context.Add(*subject, std::move(finding));
+    for (auto& each : cuts) std::erase(each.second, subject);
   }
 }
 

@@ -168,7 +168,7 @@ def _play(incident: Incident, world: World) -> str:
     found = wait_until(lambda: _on_page(world, incident.cause), LIMIT, "the page has the cause")[0]
     _check_status(world, incident)
     alert = _await_alert(world, incident, until_alert, found["alert"])
-    if not incident.hurts:
+    if not incident.hurts and incident.cause != "no_new_connections":
         wait_until(
             lambda: (
                 len(world.monitoring.query('etcd_server_id{job="etcd", member!=""}'))

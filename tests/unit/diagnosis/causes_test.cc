@@ -392,6 +392,14 @@ TEST_F(Causes, WatchersThatReconnectAreNoLeak) {
   EXPECT_EQ(Summary(), "");
 }
 
+TEST_F(Causes, CutLinksNameTheirCommonMember) {
+  Cut(0, 2);
+  Cut(1, 2);
+  Pass(kTwoReadings);
+  EXPECT_EQ(Summary(), "link_cut m3, no_tolerance");
+  EXPECT_EQ(Text(), "m3 works, but its links to m1 and m2 are cut");
+}
+
 TEST_F(Causes, SlowLinksNameTheirCommonMember) {
   const auto slow_down = [&] {
     for (const std::size_t other : {0U, 1U}) {

@@ -94,6 +94,19 @@ TEST_F(IncidentLogTest, ALostQuorumMakesTheSameIncidentWorse) {
   EXPECT_EQ(All().at(0).ended, view.started);
 }
 
+TEST_F(IncidentLogTest, TheAlertAboutAMemberEndsWithItsReturn) {
+  Stop(1);
+  Pass(3 * kMinute);
+  StartAll();
+  Stop(2);
+  Pass(kReading);
+  for (const Announcement& each : All().at(0).announcements)
+    EXPECT_TRUE(each.message.summary.starts_with(each.member)) << each.message.summary;
+  Pass(kMinute);
+  ASSERT_EQ(All().at(0).announcements.size(), 1U);
+  EXPECT_EQ(All()[0].announcements[0].member, "m3");
+}
+
 TEST_F(IncidentLogTest, AFullDatabaseIsNoPartOfAnotherIncident) {
   Stop(2);
   pages[0].quota_bytes = 21'300'000;
