@@ -7,6 +7,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdBackendCommitSlow", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdBackendCommitSlow", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdBackendCommitSlow", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -30,6 +33,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdSlowApplies"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSlowApplies", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdSlowApplies", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdSlowApplies", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdSlowApplies"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -53,6 +59,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWalFsyncSlow", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdWalFsyncSlow", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdWalFsyncSlow", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -95,6 +104,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerRoundTripSlow", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdPeerRoundTripSlow", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -120,6 +132,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdPeerSendFailing"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerSendFailing", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdPeerSendFailing", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdPeerSendFailing", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdPeerSendFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -172,6 +187,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdGrpcErrors"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrors", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdGrpcErrors", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdGrpcErrors", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdGrpcErrors"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -198,6 +216,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrorsHigh", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdGrpcErrorsHigh", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -224,6 +245,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdGrpcSlow"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcSlow", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdGrpcSlow", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdGrpcSlow", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdGrpcSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -248,6 +272,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdProposalsFailing"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsFailing", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdProposalsFailing", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdProposalsFailing", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdProposalsFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -271,6 +298,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdProposalsPending"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsPending", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdProposalsPending", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdProposalsPending", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdProposalsPending"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )

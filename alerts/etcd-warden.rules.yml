@@ -370,6 +370,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdDataLost"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDataLost", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdDataLost", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdDataLost", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdDataLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -390,6 +393,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberAtRisk", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -405,6 +411,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberAtRisk", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -429,8 +438,11 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberNotWorking"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberNotWorking", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberNotWorking", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberNotWorking", due="true"}
-              unless etcdwarden_incident_alert{alert="EtcdMemberNotWorking"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless etcdwarden_incident_alert{alert="EtcdMemberNotWorking"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
               unless on (etcd_cluster, member_id) etcdwarden_member_working == 1
           )
           or (
@@ -454,6 +466,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberRestarting"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberRestarting", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberRestarting", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberRestarting", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdMemberRestarting"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -475,6 +490,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdWritesStalled"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWritesStalled", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdWritesStalled", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdWritesStalled", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdWritesStalled"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -663,6 +681,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdClusterUnreachable"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdClusterUnreachable", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdClusterUnreachable", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdClusterUnreachable", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdClusterUnreachable"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
               unless on (etcd_cluster) etcdwarden_up == 1
@@ -721,6 +742,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdEndpointWrongCluster", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdEndpointWrongCluster", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -759,6 +783,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdFrequentLeaderChanges", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdFrequentLeaderChanges", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -843,8 +870,11 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical", due="true"}
-              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
               unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
           )
         for: 2m
@@ -860,8 +890,11 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberUnreachable", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning", due="true"}
-              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
               unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
           )
           or (
@@ -891,8 +924,11 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberUnstarted", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical", due="true"}
-              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
           )
         for: 5m
         labels:
@@ -906,8 +942,11 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberUnstarted", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning", due="true"}
-              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+              unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
           )
           or (
           max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
@@ -944,6 +983,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdNoFaultTolerance", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdNoFaultTolerance", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdNoFaultTolerance", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -966,6 +1008,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdQuorumLost"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuorumLost", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdQuorumLost", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdQuorumLost", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdQuorumLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
               unless on (etcd_cluster) etcdwarden_cluster_quorum_read_success == 1
@@ -990,6 +1035,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdSplitView"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSplitView", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdSplitView", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdSplitView", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdSplitView"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1032,6 +1080,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseSizeSkew", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdDatabaseSizeSkew", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1096,6 +1147,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdHashMismatch"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdHashMismatch", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdHashMismatch", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdHashMismatch", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdHashMismatch"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1117,6 +1171,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdMemberLagging"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberLagging", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdMemberLagging", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdMemberLagging", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdMemberLagging"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1147,6 +1204,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdRevisionDivergence"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdRevisionDivergence", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdRevisionDivergence", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdRevisionDivergence", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdRevisionDivergence"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1187,6 +1247,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmCorrupt", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdAlarmCorrupt", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdAlarmCorrupt", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1208,6 +1271,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmNoSpace", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdAlarmNoSpace", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdAlarmNoSpace", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1229,6 +1295,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdDatabaseFilling"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseFilling", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdDatabaseFilling", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdDatabaseFilling", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdDatabaseFilling"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1270,6 +1339,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdQuotaCritical"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaCritical", severity="critical", alertstate="firing"}
+            or ALERTS{alertname="EtcdQuotaCritical", severity="critical", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdQuotaCritical", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdQuotaCritical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )
@@ -1292,6 +1364,9 @@ groups:
           max by (etcd_cluster, member_id, cause, peer, member, address) (
             etcdwarden_incident_alert{alert="EtcdQuotaHigh"}
               and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaHigh", severity="warning", alertstate="firing"}
+            or ALERTS{alertname="EtcdQuotaHigh", severity="warning", alertstate="firing"}
+              and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+              unless on (etcd_cluster) etcdwarden_incidents_open
             or etcdwarden_incident_alert{alert="EtcdQuotaHigh", due="true"}
               unless etcdwarden_incident_alert{alert="EtcdQuotaHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
           )

@@ -13,6 +13,9 @@ function(c, w)
   // Rules with windows of five minutes still see a fault for so long after its end.
   local afterwards = w.window('6m');
 
+  // An alert outlasts so long a time in which the daemon is not scraped.
+  local gap = w.window('10m');
+
   local isFiring(names) = 'ALERTS{alertname=~"%s", alertstate="firing"}' % names;
   local failures = 'Etcd(ClusterUnreachable|QuorumLost|WritesStalled|MemberNotWorking|MemberUnreachable|MemberRestarting)';
 
@@ -31,6 +34,7 @@ function(c, w)
     '\n    unless on (%s) etcdwarden_%s == 1' % [w[labels], metric];
 
   // `reports`: the daemon names this alert for incidents (exporter/diagnosis/alert_table.cc).
+  // `current`: no window delays the end of the fault, so only alerts that still fire hold this one back.
   // `rises`: the alert is critical if a consequence is, and then waits no longer than this.
   local reported(silence, more={}) = { silence: silence, reports: true } + more;
   local judged = {
@@ -69,9 +73,9 @@ function(c, w)
   } + {
     EtcdQuorumLost: reported(byDaemon, { doubt: unlessSeen('cluster', 'cluster_quorum_read_success') }),
     EtcdClusterUnreachable: reported(byDaemon, { doubt: unlessSeen('cluster', 'up') }),
-    EtcdMemberNotWorking: reported(byDaemon, { doubt: unlessSeen('member', 'member_working') }),
-    EtcdMemberUnreachable: reported(byDaemon, { doubt: unlessSeen('member', 'member_up'), rises: '5m' }),
-    EtcdMemberUnstarted: reported(byDaemon, { rises: '5m' }),
+    EtcdMemberNotWorking: reported(byDaemon, { doubt: unlessSeen('member', 'member_working'), current: true }),
+    EtcdMemberUnreachable: reported(byDaemon, { doubt: unlessSeen('member', 'member_up'), rises: '5m', current: true }),
+    EtcdMemberUnstarted: reported(byDaemon, { rises: '5m', current: true }),
     EtcdMemberAtRisk: reported(duringIncident, { rises: '5m' }),
     // Prometheus knows the growth also in the first minutes after a start of the daemon.
     EtcdDatabaseFilling: reported(duringIncident),
@@ -119,22 +123,27 @@ function(c, w)
 
   // An alert continues while the daemon names it. It begins if it is due, unless people know of the
   // incident through an alert of the same or a higher rank.
-  local ofIncident(name, severity, selected, doubt) = |||
+  local ofIncident(name, severity, selected, how) = |||
     max by (%(identity)s, member, address) (
       %(announced)s{%(selector)s}
-        and on (%(identity)s) ALERTS{alertname="%(name)s", severity="%(severity)s", alertstate="firing"}
+        and on (%(identity)s) %(own)s
+      or %(own)s
+        and on (%(cluster)s) last_over_time(%(open)s[%(gap)s])
+        unless on (%(cluster)s) %(open)s
       or %(announced)s{%(selector)s, due="true"}
         unless %(announced)s{%(selector)s} <= on (%(incident)s) group_left () %(notified)s%(doubt)s
     )
   ||| % {
     announced: announced,
-    notified: notified,
+    notified: if std.get(how, 'current', false) then firing else notified,
+    own: 'ALERTS{alertname="%s", severity="%s", alertstate="firing"}' % [name, severity],
+    open: byDaemon,
+    gap: gap,
+    cluster: w.cluster,
     identity: identity,
     incident: incident,
-    name: name,
-    severity: severity,
     selector: 'alert="%s"%s' % [name, if selected then ', severity="%s"' % severity else ''],
-    doubt: doubt,
+    doubt: std.get(how, 'doubt', ''),
   };
 
   local withMessage(name, alert) =
@@ -158,11 +167,10 @@ function(c, w)
 
   local reportRules(name, alert, how) =
     local rises = std.objectHas(how, 'rises') && alert.severity == 'warning';
-    local doubt = std.get(how, 'doubt', '');
     local worded = withMessage(name, alert);
     local sooner = if rises && w.seconds(how.rises) < w.seconds(alert['for']) then how.rises else alert['for'];
-    (if rises then [worded { severity: 'critical', 'for': sooner, expr: ofIncident(name, 'critical', true, doubt) }] else [])
-    + [worded { expr: ofIncident(name, alert.severity, rises, doubt) + 'or ' + silenced(alert, how.silence) }];
+    (if rises then [worded { severity: 'critical', 'for': sooner, expr: ofIncident(name, 'critical', true, how) }] else [])
+    + [worded { expr: ofIncident(name, alert.severity, rises, how) + 'or ' + silenced(alert, how.silence) }];
 
   {
     // The rules for one alert of the other files: one, or two with different severities.

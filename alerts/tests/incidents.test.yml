@@ -98,6 +98,39 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdMemberNotWorking"}', value: 1}
 
+  - name: an alert outlasts ten minutes without a scrape of the daemon
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod"}', values: '1x4 stale'}
+      - series: >-
+          etcdwarden_incident_alert{etcd_cluster="prod", incident="1", alert="EtcdMemberUnreachable",
+          severity="critical", due="true", member_id="a3"}
+        values: '5x4 stale'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="EtcdMemberUnreachable"}', value: 1}
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+
+  - name: a member that stays down after an outage gets its own alert
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod"}', values: '1x20'}
+      - series: >-
+          etcdwarden_incident_alert{etcd_cluster="prod", incident="1", alert="EtcdQuorumLost",
+          severity="critical", due="true"}
+        values: '6x4 stale'
+      - series: >-
+          etcdwarden_incident_alert{etcd_cluster="prod", incident="1", alert="EtcdMemberUnreachable",
+          severity="critical", due="true", member_id="a3"}
+        values: '_x5 5x15'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="EtcdMemberUnreachable"}', value: 1}
+
   - name: the rules on the facts are silent while a daemon judges them
     interval: 1m
     input_series:

@@ -78,7 +78,7 @@ std::string AlertmanagerSnippet(const Served& served,
          "      continue: true\n"
          "    - matchers: ['alertname!=\"Watchdog\"']   # yours: people get these alerts, too\n"
          "receivers:\n"
-         "  - name: people   # yours\n"
+         "  - name: people   # yours; `etcd-warden help alerts` has the text for Slack\n"
          "  - name: etcd-warden\n"
          "    webhook_configs:\n"
          "      - url: " +

@@ -377,6 +377,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdDataLost"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDataLost", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdDataLost", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdDataLost", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdDataLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -397,6 +400,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberAtRisk", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -412,6 +418,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberAtRisk", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberAtRisk", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdMemberAtRisk", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -436,8 +445,11 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberNotWorking"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberNotWorking", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberNotWorking", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberNotWorking", due="true"}
-                unless etcdwarden_incident_alert{alert="EtcdMemberNotWorking"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+                unless etcdwarden_incident_alert{alert="EtcdMemberNotWorking"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
                 unless on (etcd_cluster, member_id) etcdwarden_member_working == 1
             )
             or (
@@ -461,6 +473,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberRestarting"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberRestarting", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberRestarting", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberRestarting", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdMemberRestarting"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -482,6 +497,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdWritesStalled"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWritesStalled", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdWritesStalled", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdWritesStalled", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdWritesStalled"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -670,6 +688,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdClusterUnreachable"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdClusterUnreachable", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdClusterUnreachable", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdClusterUnreachable", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdClusterUnreachable"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
                 unless on (etcd_cluster) etcdwarden_up == 1
@@ -728,6 +749,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdEndpointWrongCluster", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdEndpointWrongCluster", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdEndpointWrongCluster"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -766,6 +790,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdFrequentLeaderChanges", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdFrequentLeaderChanges", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdFrequentLeaderChanges"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -850,8 +877,11 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical", due="true"}
-                unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+                unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
                 unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
             )
           for: 2m
@@ -867,8 +897,11 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnreachable", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberUnreachable", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning", due="true"}
-                unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+                unless etcdwarden_incident_alert{alert="EtcdMemberUnreachable", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
                 unless on (etcd_cluster, member_id) etcdwarden_member_up == 1
             )
             or (
@@ -898,8 +931,11 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberUnstarted", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical", due="true"}
-                unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+                unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="critical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
             )
           for: 5m
           labels:
@@ -913,8 +949,11 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberUnstarted", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberUnstarted", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning", due="true"}
-                unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
+                unless etcdwarden_incident_alert{alert="EtcdMemberUnstarted", severity="warning"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:firing
             )
             or (
             max by (etcd_cluster, member_id) (etcdwarden_member_started) == 0
@@ -951,6 +990,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdNoFaultTolerance", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdNoFaultTolerance", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdNoFaultTolerance", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdNoFaultTolerance"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -973,6 +1015,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdQuorumLost"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuorumLost", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdQuorumLost", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdQuorumLost", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdQuorumLost"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
                 unless on (etcd_cluster) etcdwarden_cluster_quorum_read_success == 1
@@ -997,6 +1042,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdSplitView"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSplitView", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdSplitView", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdSplitView", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdSplitView"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1039,6 +1087,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseSizeSkew", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdDatabaseSizeSkew", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdDatabaseSizeSkew"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1103,6 +1154,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdHashMismatch"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdHashMismatch", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdHashMismatch", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdHashMismatch", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdHashMismatch"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1124,6 +1178,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdMemberLagging"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdMemberLagging", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdMemberLagging", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdMemberLagging", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdMemberLagging"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1154,6 +1211,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdRevisionDivergence"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdRevisionDivergence", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdRevisionDivergence", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdRevisionDivergence", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdRevisionDivergence"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1194,6 +1254,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmCorrupt", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdAlarmCorrupt", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdAlarmCorrupt", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdAlarmCorrupt"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1215,6 +1278,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdAlarmNoSpace", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdAlarmNoSpace", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdAlarmNoSpace", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1236,6 +1302,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdDatabaseFilling"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdDatabaseFilling", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdDatabaseFilling", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdDatabaseFilling", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdDatabaseFilling"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1277,6 +1346,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdQuotaCritical"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaCritical", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdQuotaCritical", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdQuotaCritical", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdQuotaCritical"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1299,6 +1371,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdQuotaHigh"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdQuotaHigh", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdQuotaHigh", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdQuotaHigh", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdQuotaHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1385,6 +1460,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdBackendCommitSlow", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdBackendCommitSlow", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdBackendCommitSlow", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdBackendCommitSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1408,6 +1486,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdSlowApplies"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdSlowApplies", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdSlowApplies", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdSlowApplies", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdSlowApplies"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1431,6 +1512,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdWalFsyncSlow", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdWalFsyncSlow", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdWalFsyncSlow", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdWalFsyncSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1473,6 +1557,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerRoundTripSlow", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdPeerRoundTripSlow", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdPeerRoundTripSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1498,6 +1585,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdPeerSendFailing"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdPeerSendFailing", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdPeerSendFailing", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdPeerSendFailing", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdPeerSendFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1550,6 +1640,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdGrpcErrors"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrors", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdGrpcErrors", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdGrpcErrors", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdGrpcErrors"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1576,6 +1669,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcErrorsHigh", severity="critical", alertstate="firing"}
+              or ALERTS{alertname="EtcdGrpcErrorsHigh", severity="critical", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdGrpcErrorsHigh"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1602,6 +1698,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdGrpcSlow"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdGrpcSlow", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdGrpcSlow", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdGrpcSlow", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdGrpcSlow"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1626,6 +1725,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdProposalsFailing"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsFailing", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdProposalsFailing", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdProposalsFailing", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdProposalsFailing"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
@@ -1649,6 +1751,9 @@ spec:
             max by (etcd_cluster, member_id, cause, peer, member, address) (
               etcdwarden_incident_alert{alert="EtcdProposalsPending"}
                 and on (etcd_cluster, member_id, cause, peer) ALERTS{alertname="EtcdProposalsPending", severity="warning", alertstate="firing"}
+              or ALERTS{alertname="EtcdProposalsPending", severity="warning", alertstate="firing"}
+                and on (etcd_cluster) last_over_time(etcdwarden_incidents_open[10m])
+                unless on (etcd_cluster) etcdwarden_incidents_open
               or etcdwarden_incident_alert{alert="EtcdProposalsPending", due="true"}
                 unless etcdwarden_incident_alert{alert="EtcdProposalsPending"} <= on (etcd_cluster, incident) group_left () etcd_cluster_incident:etcdwarden_incident_alert:notified
             )
