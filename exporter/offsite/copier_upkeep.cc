@@ -94,9 +94,10 @@ Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, bool 
       backup != nullptr && backup->verified() && round.destination.abilities().can_repair;
   // Without a retention here, rules of the store delete the old copies. So does the writer of a
   // later copy, which may be this machine before it was set back.
+  WARDEN_ASSIGN_OR_RETURN(const std::set<std::string> only_read, store_.ListKeptFromRetention());
   const bool is_promised =
       IsHeld(ledger.WithMarks(*copy), *local, tools_.clock.Now()) ||
-      (destination_.retention && !has_other_writer && !store_.WasFound(fault.id));
+      (destination_.retention && !has_other_writer && !only_read.contains(fault.id));
   // Only the record can show that a file which is there is not the copy.
   if (can_copy || fault.is_missing) WARDEN_RETURN_IF_ERROR(store_.Forget(fault.id));
   if (can_copy) return std::string("the backup is copied again");

@@ -30,11 +30,15 @@ std::string AwsRegion() {
   return FirstVariable("AWS_REGION", "AWS_DEFAULT_REGION");
 }
 
-// The keys of a section [s3] in rclone's own configuration still count.
+// A section [s3] in rclone's own configuration still counts, but the variables of AWS come first.
 std::vector<std::string> SettingsForUrl() {
   std::vector<std::string> settings = {"RCLONE_CONFIG_S3_TYPE=s3", "RCLONE_S3_ENV_AUTH=true"};
   if (!AwsEndpoint().empty()) settings.push_back("RCLONE_S3_ENDPOINT=" + AwsEndpoint());
   if (!AwsRegion().empty()) settings.push_back("RCLONE_S3_REGION=" + AwsRegion());
+  if (!FirstVariable("AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY").empty()) {
+    for (const char* name : {"ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN"})
+      settings.push_back("RCLONE_S3_" + std::string(name) + "=");
+  }
   return settings;
 }
 

@@ -199,6 +199,19 @@ TEST_F(DestinationTest, TheCopiesOfAnEarlierMachineExcuseNoLoss) {
   EXPECT_TRUE(TheStore().ReadLedger().lost.contains(own.id));
 }
 
+TEST_F(DestinationTest, TheLossOfACopyThatWasHandedOverIsCounted) {
+  KeepLast(3);
+  const backup::Manifest earlier = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("new");
+  Store(2);
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(Rebuild().ok());
+  std::filesystem::remove(FileOf(earlier));
+  CopyAnHourLater();
+  EXPECT_TRUE(TheStore().ReadLedger().lost.contains(earlier.id));
+}
+
 TEST_F(DestinationTest, AQuarantineKeepsAnotherMachineFromTheCopy) {
   const std::string good = Store(1).id;
   const std::string bad = Store(2).id;
