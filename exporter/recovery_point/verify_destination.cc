@@ -28,6 +28,26 @@ Status ReadSegments(const archive::ArchiveReader& reader, VerifiedArchive& verif
   return {};
 }
 
+// Retention deletes the first segments of a chain, too, so only the backups show that one is
+// missing.
+void CheckEndIsReached(const archive::ArchiveReader& reader,
+                       const std::vector<backup::Manifest>& backups, WallTime now,
+                       VerifiedArchive& verified) {
+  const backup::Manifest* latest = archive::FindLatestBase(backups, now);
+  const std::vector<archive::Chain>& chains = reader.listing().chains;
+  if (latest == nullptr || chains.empty() || !verified.findings.empty()) return;
+  const archive::Chain& chain = chains.back();
+  const std::int64_t newest = std::min(reader.listing().NewestOf(chain), chain.usable_until());
+  if (chain.cluster_id != latest->cluster_id || chain.is_abandoned || latest->revision >= newest)
+    return;
+  const auto reaches_end = [&](const archive::Range& range) {
+    return range.last_revision >= newest;
+  };
+  if (std::ranges::any_of(archive::FindCoverage(reader, backups).ranges, reaches_end)) return;
+  verified.findings.push_back("no backup and no segments lead to its last revision, " +
+                              std::to_string(newest));
+}
+
 Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& cluster,
                                                const config::DestinationConfig& destination,
                                                const CopiesToVerify& options, const Tools& tools) {
@@ -98,7 +118,10 @@ VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::s
   const auto read = [&]() -> Status {
     WARDEN_ASSIGN_OR_RETURN(const auto states,
                             ArchivedStates::OpenOnly(cluster, destination, fetch, tools));
-    return ReadSegments(states->reader(), verified, tools);
+    WARDEN_RETURN_IF_ERROR(ReadSegments(states->reader(), verified, tools));
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states->Backups());
+    CheckEndIsReached(states->reader(), *backups, tools.clock.Now(), verified);
+    return {};
   };
   if (const Status failure = read(); !failure.ok())
     verified.findings = {"cannot be checked: " + failure.message()};
