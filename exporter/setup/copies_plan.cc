@@ -88,6 +88,12 @@ Status ChooseRecipients(const InitOptions& options, bool has_file, KeyFile& keys
     WARDEN_ASSIGN_OR_RETURN(keys.age_identity, MakeAgeIdentity());
   }
   if (keys.age_identity.empty() || !(options.encrypts || choices.age_recipients.empty())) return {};
+  if (keys.has_several_identities) {
+    if (!choices.age_recipients.empty()) return {};
+    return {Code::kInvalidArgument,
+            "the key file has several private keys of age, and one may be retired; give the "
+            "public key for new copies with --age-recipient"};
+  }
   WARDEN_ASSIGN_OR_RETURN(const std::string own, RecipientOf(keys.age_identity));
   if (std::ranges::count(choices.age_recipients, own) == 0) choices.age_recipients.push_back(own);
   return {};

@@ -13,12 +13,13 @@ namespace {
 
 constexpr std::size_t kKeyFileBytesMax = std::size_t{64} << 10;
 constexpr Seconds kKeygenTime{30};
+constexpr std::string_view kIdentityPrefix = "AGE-SECRET-KEY-";
 constexpr std::string_view kBeforeCluster = "# The keys of etcd-warden for the cluster ";
 constexpr std::string_view kAfterCluster = ". Keep this file secret";
 
 std::string FindIdentity(std::string_view text) {
   for (const std::string_view line : Split(text, '\n')) {
-    if (Trim(line).starts_with("AGE-SECRET-KEY-")) return std::string(Trim(line));
+    if (Trim(line).starts_with(kIdentityPrefix)) return std::string(Trim(line));
   }
   return "";
 }
@@ -51,6 +52,7 @@ Result<KeyFile> KeyFile::Read(Files& files, const Files::Path& file) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(file));
   WARDEN_ASSIGN_OR_RETURN(const std::string text, ReadTextFile(files, file, kKeyFileBytesMax));
   KeyFile read{.manifest_keys = keys.keys(), .age_identity = FindIdentity(text)};
+  read.has_several_identities = text.find(kIdentityPrefix) != text.rfind(kIdentityPrefix);
   if (const std::size_t end = text.find(kAfterCluster);
       text.starts_with(kBeforeCluster) && end != std::string::npos)
     read.cluster = text.substr(kBeforeCluster.size(), end - kBeforeCluster.size());

@@ -16,6 +16,7 @@ struct KeyFile {
   std::vector<std::string> manifest_keys = {};
   std::string age_identity = {};  // empty: the file has no private key
   std::string cluster = {};       // the name in the comment; empty: the file has none
+  bool has_several_identities = false;
 
   // Also reads a file that has only manifest keys.
   static Result<KeyFile> Read(Files& files, const Files::Path& file);
