@@ -29,12 +29,12 @@ function(c, w)
       or max(max_over_time(%s[%s]))
   ||| % [isFiring(failures), afterwards, announced, afterwards];
 
-  // Another replica of etcd-warden may see what this one does not.
+  // Another replica of etcd-warden may see what this replica does not.
   local unlessSeen(labels, metric) =
     '\n    unless on (%s) etcdwarden_%s == 1' % [w[labels], metric];
 
   // `reports`: the daemon names this alert for incidents (exporter/diagnosis/alert_table.cc).
-  // `current`: no window delays the end of the fault, so only alerts that still fire hold this one back.
+  // `current`: no window delays the end of the fault, so only alerts that still fire hold this alert back.
   // `rises`: the alert is critical if a consequence is, and then waits no longer than this.
   local reported(silence, more={}) = { silence: silence, reports: true } + more;
   local judged = {

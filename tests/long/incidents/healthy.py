@@ -1,4 +1,4 @@
-"""A healthy cluster under load and maintenance, which must notify nobody."""
+"""A healthy cluster under load and maintenance, which must cause no notification."""
 
 import threading
 import time
