@@ -103,6 +103,17 @@ Result<std::string> FormatAwsSection(Files& files) {
                               {"region", region.empty() ? settings["region"] : region}});
 }
 
+// The service gets the settings that the commands use (offsite/url.h). Keys that expire stay out.
+void ApplyAwsVariables(Section& section) {
+  if (!GetVariable("AWS_ACCESS_KEY_ID").empty() && GetVariable("AWS_SESSION_TOKEN").empty()) {
+    section["access_key_id"] = GetVariable("AWS_ACCESS_KEY_ID");
+    section["secret_access_key"] = GetVariable("AWS_SECRET_ACCESS_KEY");
+    section.erase("session_token");
+  }
+  if (!offsite::AwsEndpoint().empty()) section["endpoint"] = offsite::AwsEndpoint();
+  if (!offsite::AwsRegion().empty()) section["region"] = offsite::AwsRegion();
+}
+
 }  // namespace
 
 Result<std::string> MakeRcloneConfig(Files& files, const std::string& remote,
@@ -110,8 +121,9 @@ Result<std::string> MakeRcloneConfig(Files& files, const std::string& remote,
   Result<std::string> text = ReadTextFile(files, file, kIniBytesMax);
   // Only rclone can read a file that it has encrypted.
   if (text.ok() && text->find("RCLONE_ENCRYPT_V0:") != std::string::npos) return text;
-  const std::map<std::string, Section> sections = ParseIni(text.ok() ? *text : "");
+  std::map<std::string, Section> sections = ParseIni(text.ok() ? *text : "");
   const std::string name = offsite::RemoteName(remote);
+  if (offsite::IsUrl(remote) && sections.contains(name)) ApplyAwsVariables(sections[name]);
   if (sections.contains(name)) return SelectSections(sections, name);
   if (offsite::IsUrl(remote)) return FormatAwsSection(files);
   if (!text.ok()) {
