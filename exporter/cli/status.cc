@@ -95,7 +95,11 @@ Json ToJson(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& ve
   json["faults"] = member.faults;
   Json& findings = json["findings"] = Json::array();
   for (const Finding& finding : verdict.findings) {
-    if (!finding.member.empty() && finding.member != member.Label()) continue;
+    // Only the daemon may know the name of a member that does not answer.
+    const bool has_row = std::ranges::any_of(
+        verdict.members,
+        [&](const diagnosis::MemberVerdict& each) { return each.Label() == finding.member; });
+    if (has_row && finding.member != member.Label()) continue;
     findings.push_back({{"cause", CauseName(finding.cause)},
                         {"level", diagnosis::LevelName(finding.severity)},
                         {"member", finding.member},
