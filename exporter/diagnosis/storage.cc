@@ -90,6 +90,7 @@ bool WeighSize(const Context& context, const MemberVerdict& member, Finding& fin
   const auto quota = static_cast<double>(*member.quota.bytes);
   const auto file = static_cast<double>(member.status->db_bytes);
   const double used = file / quota;
+  const bool is_half_full = used > kQuotaProjectedFrom;
   const double free = file - static_cast<double>(member.status->db_in_use_bytes);
   const std::optional<Seconds> soon = ForecastByLastMinutes(context, member);
   const std::optional<Seconds> later = soon ? std::nullopt : ForecastByLastHour(context, member);
@@ -101,11 +102,9 @@ bool WeighSize(const Context& context, const MemberVerdict& member, Finding& fin
     finding.alert = "EtcdDatabaseFilling";
   } else if (used * 100 >= context.limits().quota_warning_percent) {
     finding.alert = "EtcdQuotaHigh";
-  } else if (used <= kQuotaProjectedFrom) {
-    return false;
-  } else if (finding.cause == Cause::kNoCompaction) {
+  } else if (is_half_full && finding.cause == Cause::kNoCompaction) {
     finding.alert = "EtcdMemberAtRisk";
-  } else if (later) {
+  } else if (is_half_full && later) {
     finding.severity = Severity::kNote;
     finding.alert = "EtcdQuotaProjected";
   } else if (used > kDefragmentationUsed && free > kDefragmentationFree * quota) {
