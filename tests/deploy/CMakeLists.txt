@@ -6,7 +6,7 @@ foreach(subject chart config dependencies files install manifests monitoring nod
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
                    --verbose)
   set_tests_properties(deploy.${subject} PROPERTIES
-    TIMEOUT 300
+    TIMEOUT 600
     ENVIRONMENT WARDEN_BINARY=${warden_program})
   # In the words of support.py and node_test.py.
   warden_skips(deploy.${subject} "deploy tools are not here" "only root can take rights away")

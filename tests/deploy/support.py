@@ -26,7 +26,7 @@ NAMESPACE = "warden-system"
 Object = dict[str, Any]
 
 
-class Loader(yaml.SafeLoader):
+class Loader(yaml.CSafeLoader):
     """YAML as Kubernetes reads it: a key that comes twice is an error, a bare `=` is a text."""
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:

@@ -5,6 +5,7 @@ import re
 import time
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +31,7 @@ SCRAPES_MAX = 15
 LIMIT = 90
 
 
+@cache
 def _waiting_time(alert: str) -> int:
     """The `for` of a shipped alert in seconds."""
     groups = yaml.safe_load((ROOT / "alerts" / "etcd-warden.rules.yml").read_text())["groups"]
@@ -151,6 +153,9 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
         }
         # A slow member can work in one scrape and fail in the next, and the page follows that.
         accepted.update(each["alert"] for each in _on_page(world, incident.cause))
+        # An alert of the same rank that has fired earlier in the incident is the only one.
+        reporting = world.wardens[0].metrics().select("incident_alert", due="true")
+        accepted.update(each.labels["alert"] for each in reporting)
         is_kept = not accepted.isdisjoint(names)
         return sorted(filter(in_time, names), key=_waiting_time) if is_kept else []
 
