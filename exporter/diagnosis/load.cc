@@ -68,7 +68,7 @@ etcd::CallMetrics CallsWithin(const Interval& interval, const std::string& metho
 
 // Returns the worst finding about a method. A burst of errors that is over stays a warning.
 std::optional<Finding> FindBadCalls(const Context& context, const Interval& window,
-                                    const Interval& lately) {
+                                    const Interval& recent) {
   std::optional<Finding> found;
   for (const auto& [method, unused] : window.now.calls) {
     const etcd::CallMetrics calls = CallsWithin(window, method);
@@ -86,8 +86,11 @@ std::optional<Finding> FindBadCalls(const Context& context, const Interval& wind
                       .found = "has failed " + FormatCount(calls.failed) + of_all,
                       .advice = "read the log of this member",
                       .alert = "EtcdGrpcErrors"};
-      if (calls.failed > kCriticalFailureFactor * allowed &&
-          CallsWithin(lately, method).failed > 0) {
+      const auto is_critical = [&](const etcd::CallMetrics& each) {
+        return each.failed * 100 >
+               kCriticalFailureFactor * context.limits().failed_calls_percent * each.all;
+      };
+      if (is_critical(calls) && is_critical(CallsWithin(recent, method))) {
         found->alert = "EtcdGrpcErrorsHigh";
         return found;
       }
@@ -108,7 +111,9 @@ std::optional<Finding> FindBadCalls(const Context& context, const Interval& wind
 std::optional<Finding> FindBadRequests(const Context& context, const Subject& subject) {
   const std::optional<Interval> window = subject.readings->Window();
   const std::optional<Interval> lately = subject.readings->Lately();
-  std::optional<Finding> calls = window ? FindBadCalls(context, *window, *lately) : std::nullopt;
+  std::optional<Finding> calls =
+      window ? FindBadCalls(context, *window, subject.readings->Recent().value_or(*window))
+             : std::nullopt;
   if (calls && calls->alert == "EtcdGrpcErrorsHigh") return calls;
   if (auto expensive = FindExpensiveRequests(context, subject)) return expensive;
   const std::optional<Interval> recent = subject.readings->Recent();

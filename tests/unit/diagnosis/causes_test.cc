@@ -285,6 +285,14 @@ TEST_F(Causes, RequestsFail) {
   EXPECT_EQ(Summary(), "failing_requests m2");
 }
 
+TEST_F(Causes, FailuresThatAreOverAreNotCritical) {
+  etcd::CallMetrics& calls = pages[1].calls["Range"];
+  Pass(kFiveMinutes, [&] { calls = {.all = calls.all + 100, .failed = calls.failed + 60}; });
+  EXPECT_EQ(verdict.findings.at(0).alert, "EtcdGrpcErrorsHigh");
+  Pass(kTwoReadings, [&] { calls = {.all = calls.all + 100, .failed = calls.failed + 1}; });
+  EXPECT_EQ(verdict.findings.at(0).alert, "EtcdGrpcErrors");
+}
+
 TEST_F(Causes, OnlyGrowthWithoutDecreaseIsALeak) {
   Pass(kTwoReadings, [&] {
     pages[1].watchers += 10'000;
