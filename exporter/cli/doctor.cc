@@ -24,7 +24,8 @@ namespace {
 struct DoctorFlags {
   ConnectionFlags connection;
   FormatFlag format;
-  std::string listen_address;
+  std::string listen_address = doctor::DaemonFlags().listen_address;
+  const CLI::Option* listen_flag = nullptr;
   std::string web_config_file;
 };
 
@@ -133,9 +134,10 @@ Result<doctor::DaemonSetup> ChooseDaemon(const DoctorFlags& flags, const std::st
                                          Patient& patient) {
   patient.daemon = FindDaemonOf(config_file);
   doctor::DaemonFlags daemon = patient.daemon.value_or(doctor::DaemonFlags());
-  if (!flags.listen_address.empty()) daemon.listen_address = flags.listen_address;
+  const bool has_address = flags.listen_flag->count() > 0;
+  if (has_address) daemon.listen_address = flags.listen_address;
   if (!flags.web_config_file.empty()) daemon.web_config_file = flags.web_config_file;
-  if (patient.daemon || !flags.listen_address.empty()) patient.daemon = daemon;
+  if (patient.daemon || has_address) patient.daemon = daemon;
   WARDEN_ASSIGN_OR_RETURN(doctor::DaemonSetup setup,
                           doctor::LoadDaemonSetup(daemon.listen_address, daemon.web_config_file));
   setup.flags = daemon;
@@ -205,10 +207,11 @@ Run DeclareDoctor(CLI::App& app) {
   app.get_option("--command-timeout")
       ->description("Time limit for the members of each cluster, and for each destination");
   flags->format.Declare(app);
-  app.add_option(
-         "--web.listen-address", flags->listen_address,
-         "Address on which `serve` listens; default: that of the running daemon or of its service")
-      ->type_name("ADDRESS");
+  flags->listen_flag = app.add_option("--web.listen-address", flags->listen_address,
+                                      "Address on which `serve` listens. Without this flag, the "
+                                      "address of the running daemon or of its service comes first")
+                           ->type_name("ADDRESS")
+                           ->capture_default_str();
   app.add_option("--web.config.file", flags->web_config_file,
                  "Web configuration file that `serve` uses")
       ->type_name("FILE");
