@@ -26,7 +26,7 @@ from support import (
 # The selector of etcd's own mixin, which etcd's manifests and kube-prometheus ship.
 STOCK_SELECTOR = r".*etcd.*"
 # `wardenSelector` in alerts/config.libsonnet.
-WARDEN_SELECTOR = r".*warden.*"
+WARDEN_SELECTOR = r"warden|warden-clusters|.*etcd[-_]?warden.*"
 
 
 def setUpModule() -> None:

@@ -53,7 +53,8 @@ class Quickstart(LabTest):
             shipped, copied = ((place / name).read_text().split("\n") for place in (ALERTS, state))
             self.assertEqual(len(shipped), len(copied), name)
             changed += [pair for pair in zip(shipped, copied) if pair[0] != pair[1]]
-        self.assertEqual([("        for: 2m", "        for: 10s")], changed)
+        # The alert has one rule for each severity.
+        self.assertEqual([("        for: 2m", "        for: 10s")] * 2, changed)
         used = (state / "alertmanager.yml").read_text()
         as_shipped = used.replace(f"127.0.0.1:{12379 + shift}/", "127.0.0.1:12379/")
         self.assertEqual((ALERTS / "alertmanager.yml").read_text(), as_shipped)

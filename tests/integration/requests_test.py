@@ -300,7 +300,8 @@ class OnTheCommandLine(RequestedTest):
         )
         self.assert_fails(done, "did not end within", "connection refused; ", "next attempt at 2")
         attempts = done.stderr.count("next attempt at")
-        self.assertEqual(attempts, done.stderr.count("connection refused"), done.stderr)
+        # The last line repeats the last error.
+        self.assertEqual(attempts + 1, done.stderr.count("connection refused"), done.stderr)
         self.assertNotIn("level=", done.stderr, "the command speaks to people")
 
     def test_pins_hold_while_the_daemon_runs(self) -> None:

@@ -26,9 +26,9 @@ from lab.waiting import LabError, wait_until
 NOT_HERE = [*OF_A_MACHINE, *OF_KUBERNETES]
 NOT_HERE += [name for name in ("jq", "lsof", "ss") if not shutil.which(name)]
 # Lines with one of them, or with the files of a kubelet; comments, and values that are examples. The
-# tests of `member replace` need a machine of their own.
+# tests of `member replace` and `recover` need a machine of their own.
 LEFT_OUT = re.compile(
-    rf"{calls(NOT_HERE).pattern}|/etc/kubernetes/manifests| --kubeadm$|^etcd-warden member replace"
+    rf"{calls(NOT_HERE).pattern}|/etc/kubernetes/manifests| --kubeadm$|^etcd-warden (member replace|recover)"
     r"|^#|^(export )?[A-Z_]+=[^$ ]+$"
 )
 # What passes by itself.

@@ -12,7 +12,7 @@ Block = list[str]  # a command each
 # Programs that need systemd or rights over the machine, that watch its hardware for seconds, or that
 # find the processes of others. tests/deploy/runbooks_test.py types their lines on a machine of its own.
 OF_A_MACHINE = (
-    "dmesg iostat journalctl mtr nc pgrep pidstat ping prlimit systemctl timedatectl vmstat"
+    "dmesg findmnt iostat journalctl mtr nc pgrep pidstat ping prlimit systemctl timedatectl vmstat"
 ).split()
 # These need a control plane.
 OF_KUBERNETES = "crictl kubeadm kubectl".split()
