@@ -22,7 +22,7 @@ class DoctorTest(LabTest):
         """The checks by their subjects; the worst one where several have the same."""
         done = self.command.run("doctor", "-w", "json", *arguments)
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
-        order = ["ok", "note", "warning", "error"]
+        order = ["ok", "note", "not checked", "warning", "error"]
         checks = sorted(
             json.loads(done.stdout), key=lambda check: order.index(check["severity"])
         )

@@ -119,13 +119,13 @@ class Monitoring:
             return self._prometheus.query(expression)
 
     def alerts(self) -> list[dict[str, Any]]:
-        """The labels of each pending or firing alert, with `group`, `state` and `description`."""
+        """The labels of each pending or firing alert, with `group`, `state` and its texts."""
         with self.warden.machine.network():
             groups = get_json(f"{self._prometheus.url}/api/v1/rules?type=alert")["data"]["groups"]
         return [
             alert["labels"]
             | {"group": group["name"], "state": alert["state"]}
-            | {"description": alert["annotations"].get("description", "")}
+            | {part: alert["annotations"].get(part, "") for part in ("summary", "description")}
             for group in groups
             for rule in group["rules"]
             for alert in rule["alerts"]

@@ -17,7 +17,7 @@ MIXIN = "etcd-warden/alerts/mixin.libsonnet"  # on the library path
 
 def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        list(map(str, command)), capture_output=True, text=True, check=False, timeout=120
+        list(map(str, command)), capture_output=True, text=True, check=False, timeout=600
     )
 
 

@@ -106,7 +106,10 @@ def check_alerts(world: World) -> None:
 
     def fires() -> bool:
         alerts[:] = world.monitoring.firing()
-        return is_reported(alerts, {member.id for member in blocked}, is_outage)
+        # One alert reports an incident, and its text names the other members.
+        texts = " ".join(each["summary"] + each["description"] for each in alerts)
+        unnamed = {each.id for each in blocked if f"{each.name} (" not in texts}
+        return is_reported(alerts, unnamed, is_outage)
 
     with suppress(LabError):
         wait_until(fires, ALERT_LIMIT, "an alert fires", interval=2)
