@@ -30,7 +30,7 @@ std::string CompareWithListing(const backup::Brief& copy, const SizesByName& siz
 Status CheckIsReadable(const DestinationStore& store, const std::string& id,
                        const config::DestinationConfig& destination, const Deadline& deadline) {
   const Result<backup::Manifest> record = store.Find(id);
-  const Status read = record.ok() ? CheckCopy(*record, destination, true, deadline) : Status();
+  Status read = record.ok() ? CheckCopy(*record, destination, true, deadline) : Status();
   if (read.ok() || read.code() == Code::kDataLoss) return {};
   if (IsAboutDestination(read.code())) return read;
   return {Code::kPermissionDenied, "the newest copy cannot be read: " + read.message()};
