@@ -28,7 +28,7 @@ RULE_FILES = ("etcd-warden.rules.yml", "etcd-native.rules.yml")
 SECTIONS = ["Meaning", "Impact", "Diagnosis", "Mitigation", "When to restore", "See also"]
 # Programs that an administrator has or can install.
 COMMON_PROGRAMS = (
-    "amtool awk cat cp crictl curl cut date df dmesg du echo export grep head iostat journalctl jq"
+    "amtool awk cat cp crictl curl cut date df dmesg findmnt du echo export grep head iostat journalctl jq"
     " kill kubeadm kubectl ls lsof mkdir mtr mv nc openssl pgrep pidstat ping prlimit promtool"
     " ps rclone sed sha256sum sort ss systemctl tail timedatectl uniq vmstat wc"
 )
