@@ -32,7 +32,7 @@ struct ArchiveAccess {
   bool reads_catalogue = true;  // otherwise only the destination is read, as by a new machine
   // The only state that is wanted, so that less is read at the destination; nullopt: any state.
   std::optional<offsite::CopySearch> search = {};
-  Seconds answer_time{120};  // for the first answer of the destination
+  Seconds answer_time{120};          // for the first answer of the destination
   bool uses_upload_records = false;  // also without the catalogue; they can show damage
 };
 
