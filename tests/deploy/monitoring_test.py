@@ -60,7 +60,15 @@ class Jobs(unittest.TestCase):
         self.assertLessEqual(3, len(found))
         for job in found:
             self.assertIsNone(re.fullmatch(STOCK_SELECTOR, job), job)
-            self.assertIsNotNone(re.fullmatch(WARDEN_SELECTOR, job), job)
+
+    def test_the_rules_select_the_jobs_of_the_chart(self) -> None:
+        for name, job in (("default", "warden"), ("monitored", "warden-prod")):
+            objects = rendered(values(name), "prometheusRule.enabled=true")
+            groups = one(objects, "PrometheusRule")["spec"]["groups"]
+            [rule] = [r for g in groups for r in g["rules"] if r.get("alert") == "EtcdWardenDown"]
+            selector = re.search(r'up\{job=~"(.*?)"', rule["expr"])[1]
+            for each in {job, f"{job}-clusters", *jobs(objects)}:
+                self.assertIsNotNone(re.fullmatch(selector, each), each)
 
     def test_without_the_relabeling_they_would_be(self) -> None:
         service = one(rendered(values("external")), "Service")["metadata"]["name"]
@@ -130,6 +138,9 @@ class Rules(unittest.TestCase):
         expected = [rule for group in self.groups for rule in group["rules"]]
         expected = [rule for rule in expected if rule.get("alert") != "Watchdog"]
         for rule in expected:
+            rule["expr"] = rule["expr"].replace(
+                "warden|warden-clusters", "warden-prod|warden-prod-clusters"
+            )
             if "alert" in rule:
                 rule["labels"] |= {"namespace": NAMESPACE, "team": "platform"}
         self.assertEqual(expected, rules)

@@ -172,7 +172,7 @@ monitoring:
   # Labels that your Prometheus and Alertmanager select, for example {release: kube-prometheus-stack}.
   labels: {}
   # Name of the scrape job. It must not contain "etcd", because the alerts of etcd's mixin count every target of a job like
-  # ".*etcd.*" as a member. It must contain "warden", because the rules of etcd-warden select ".*warden.*".
+  # ".*etcd.*" as a member. The rules of this chart select this name.
   jobName: warden
   interval: 30s
   scrapeTimeout: 10s

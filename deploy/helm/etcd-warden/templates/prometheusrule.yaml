@@ -12,7 +12,8 @@ metadata:
     {{- include "etcd-warden.monitoringLabels" . | nindent 4 }}
 spec:
   groups:
-    {{- range (.Files.Get "files/prometheusrule.yaml" | fromYaml).spec.groups }}
+    {{- $jobs := printf "%s|%[1]s-clusters" .Values.monitoring.jobName }}
+    {{- range (.Files.Get "files/prometheusrule.yaml" | replace "warden|warden-clusters" $jobs | fromYaml).spec.groups }}
     {{- $rules := list }}
     {{- range .rules }}
     {{- if not (has (default "" .alert) $.Values.prometheusRule.leaveOut) }}
