@@ -50,13 +50,13 @@ std::optional<AnyMember::Failure> AnyMember::AskPatiently(const Deadline& deadli
   std::optional<Failure> failure = Ask(deadline, call);
   const Nanoseconds left = deadline.at - connections_.clock().Steady();
   if (!failure || !SaysNoAnswer(failure->error) || left <= kTooShort) return failure;
-  if (failure->error.reason == Reason::kTimeout) return AskEach(deadline, left, call);
   // gRPC gives up a silent connection after five seconds, unless the call waits for a new one.
   const auto waiting = [&call](Connection& member, grpc::ClientContext& context) {
     context.set_wait_for_ready(true);
     return call(member, context);
   };
-  return AskEach(deadline, left / std::ssize(connections_.All()), waiting);
+  const bool is_slow = failure->error.reason == Reason::kTimeout;
+  return AskEach(deadline, is_slow ? left : left / std::ssize(connections_.All()), waiting);
 }
 
 std::optional<AnyMember::Failure> AnyMember::AskEach(const Deadline& deadline,
