@@ -87,6 +87,7 @@ function(c, w)
   };
 
   // Alerts that do not begin while one of their causes fires, nor in the minutes after it.
+  // `lasts`: this gauge outlasts the cause, so for a day only a rise of the gauge begins the alert.
   local outages = 'Etcd(ClusterUnreachable|QuorumLost|WritesStalled)';
   local wrongData = 'Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)';
   local noBackup = 'EtcdBackup(TooOld|Missing|Lost|Unknown)';
@@ -109,8 +110,8 @@ function(c, w)
     EtcdDefragmentationRecommended: follows(['EtcdQuota(High|Critical)', 'EtcdAlarmNoSpace']),
     EtcdCertificateExpiring: follows(['EtcdCertificateExpiringSoon'], w.certificate),
     EtcdArchiveBehind: follows([outages, 'EtcdDataLost']),
-    EtcdArchiveQuarantined: follows([wrongData]),
-    EtcdBackupQuarantined: follows([wrongData]),
+    EtcdArchiveQuarantined: follows([wrongData]) { lasts: 'etcdwarden_archive_quarantined' },
+    EtcdBackupQuarantined: follows([wrongData]) { lasts: 'etcdwarden_backup_quarantined' },
     EtcdBackupFailing: follows([outages, wrongData, noBackup, 'EtcdDataLost']),
     EtcdBackupScheduleLate: follows([noBackup]),
     EtcdBackupMissing: follows(['EtcdBackupLost']),
@@ -178,6 +179,16 @@ function(c, w)
       if c.allAlerts then [alert]
       else if std.objectHas(consequences, name) then
         local how = consequences[name];
+        local unchanged =
+          if !std.objectHas(how, 'lasts') then ''
+          else '\nunless on (%(labels)s) (\n  max_over_time(%(causes)s[%(day)s])\n  and on (%(labels)s) %(gauge)s <= %(gauge)s offset %(short)s\n  unless on (%(labels)s) %(own)s\n)' % {
+            labels: how.labels,
+            causes: isFiring(how.causes),
+            day: w.window('1d'),
+            gauge: how.lasts,
+            short: w.window('5m'),
+            own: isFiring(name),
+          };
         [alert {
           expr: '(\n%s\n)\nunless on (%s) (\n  max_over_time(%s[%s])\n  unless on (%s) %s\n)' % [
             text.content(alert.expr),
@@ -186,7 +197,7 @@ function(c, w)
             afterwards,
             how.labels,
             isFiring(name),
-          ],
+          ] + unchanged,
         }]
       else if !std.objectHas(judged, name) then [alert]
       else if std.objectHas(judged[name], 'reports') then reportRules(name, alert, judged[name])

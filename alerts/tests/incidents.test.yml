@@ -166,3 +166,15 @@ tests:
                 quorum, or this member is cut off from the others. etcd-warden is not scraped, so
                 the cause is unknown. Run `etcd-warden status` on the machine of this member.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoLeader.md
+
+  - name: the quarantine of a corruption stays silent after its end, but a further one does not
+    interval: 1m
+    input_series:
+      - series: 'ALERTS{alertname="EtcdAlarmCorrupt", alertstate="firing", etcd_cluster="prod"}'
+        values: '1x9 stale'
+      - {series: 'etcdwarden_backup_quarantined{etcd_cluster="prod"}', values: '0 1x28 2x20'}
+    promql_expr_test:
+      - expr: &quarantined count(ALERTS{alertname="EtcdBackupQuarantined", alertstate="firing"})
+        eval_time: 29m
+        exp_samples: []
+      - {expr: *quarantined, eval_time: 45m, exp_samples: [{labels: '{}', value: 1}]}
