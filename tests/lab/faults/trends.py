@@ -9,7 +9,7 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -61,6 +61,18 @@ def _let_daemon_read(world: World) -> None:
     time.sleep(0.3)
 
 
+def _keep_doing(step: Callable[[], object], pause: float) -> None:
+    """Lets a trend go on for as long as an alert waits."""
+
+    def repeat() -> None:
+        while True:
+            time.sleep(pause)
+            with suppress(EtcdError):
+                step()
+
+    threading.Thread(target=repeat, daemon=True).start()
+
+
 def _fill(world: World, share: float, is_one_key: bool) -> None:
     gateway, value = world.ranks[0].connect(), encode(bytes(64 << 10))
     for number in range(10_000):
@@ -107,10 +119,15 @@ def watchers_leak(world: World) -> Iterator[None]:
     client = " ".join(
         [str(BIN / "etcdctl"), *world.cluster.client_flags([member]), "watch", "--interactive"]
     )
-    for _ in range(3):
-        script = f"(yes 'watch /none' | head -n 2500; sleep 600) | {client}"
+
+    def leak(count: int) -> None:
+        script = f"(yes 'watch /none' | head -n {count}; sleep 1200) | {client}"
         member.machine.spawn(LOGS / "watchers.log", "sh", "-c", script)
+
+    for _ in range(3):
+        leak(2500)
         _let_daemon_read(world)
+    _keep_doing(lambda: leak(500), 30)
     yield
 
 
@@ -176,6 +193,7 @@ def leases_leak(world: World) -> Iterator[None]:
         for _ in range(400):
             gateway.call("lease/grant", TTL=3600)
         _let_daemon_read(world)
+    _keep_doing(lambda: gateway.call("lease/grant", TTL=3600), 0.3)
     yield
 
 
@@ -190,9 +208,10 @@ def client_lists_everything(world: World) -> Iterator[None]:
     def keep_listing() -> None:
         request = {"sort_target": "MOD", "sort_order": "DESCEND", "limit": 5000, **ALL_KEYS}
         client = member.connect()
-        with suppress(EtcdError):
-            while True:
+        while True:
+            with suppress(EtcdError):
                 client.call("kv/range", LONG_TIMEOUT, **request)
+            time.sleep(0.1)
 
     # Several clients at once make each request slow on a fast machine, too.
     for _ in range(3):
@@ -220,6 +239,7 @@ def descriptors_run_out(world: World) -> Iterator[None]:
     while len(list(files.iterdir())) < 360:
         clients.append(member.connect())
         clients[-1].revision()
+    _keep_doing(lambda: [each.revision() for each in clients], 20)
     yield
 
 

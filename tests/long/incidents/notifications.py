@@ -1,7 +1,7 @@
 """Plays one incident in real time, and counts what Alertmanager sends to people."""
 
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from threading import Thread
@@ -14,6 +14,8 @@ from long.incidents.table import BY_NAME
 
 # Windows of five minutes still show a fault after its end, and Alertmanager then waits.
 AFTERMATH_SECONDS = 420
+# Alertmanager waits half a minute before the first message of a group.
+GROUP_SECONDS = 60
 # An alert can fire one evaluation of the lab's Prometheus later than another with the same delay.
 EVALUATION_SECONDS = 10
 OUTAGES = {"EtcdQuorumLost", "EtcdClusterUnreachable", "EtcdWritesStalled", "EtcdAlarmNoSpace"}
@@ -22,9 +24,10 @@ OUTAGES = {"EtcdQuorumLost", "EtcdClusterUnreachable", "EtcdWritesStalled", "Etc
 def _note_alerts(world: World, first_fired: dict[tuple[str, str], float]) -> None:
     """Keeps the first time of each name and severity, also of the stock rules."""
     while True:
-        for alert in world.monitoring.firing():
-            if alert.get("severity") in ("warning", "critical"):
-                first_fired.setdefault((alert["alertname"], alert["severity"]), time.time())
+        with suppress(OSError):  # Prometheus is slow on a busy machine
+            for alert in world.monitoring.firing():
+                if alert.get("severity") in ("warning", "critical"):
+                    first_fired.setdefault((alert["alertname"], alert["severity"]), time.time())
         time.sleep(3)
 
 
@@ -62,8 +65,11 @@ class TimedRow(Row):
             world.repair()
             ended = time.time()
             time.sleep(AFTERMATH_SECONDS)
+        else:
+            time.sleep(GROUP_SECONDS)
+            ended = time.time()
         sent = [alert for each in world.monitoring.notifications for alert in each.alerts]
-        report.judge("one-notification", _find_excess(sent))
+        report.judge("one-notification", _find_excess(sent) if sent or incident.notifies else None)
         ours = {key: at - began for key, at in fired.items() if key[0].startswith("Etcd")}
         stock = {key: at - began for key, at in fired.items() if key not in ours}
         # An alert that was about to fire at the end is not late.

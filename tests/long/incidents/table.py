@@ -47,6 +47,7 @@ class Incident:
     tls: bool = False
     auth: bool = False
     has_small_quota: bool = False
+    notifies: bool = True  # otherwise the member is back at once, and the finding is a note
     is_long: bool = False  # it needs minutes, so the default run of the tests leaves it out
 
 
@@ -116,7 +117,7 @@ INCIDENTS = (
     _trend("client-lists-everything", trends.client_lists_everything, "expensive_requests", (0,),
            size=1),
     Incident("memory-runs-out", trends.memory_runs_out, "memory_low", (0,), size=1,
-             reads_often=True),
+             reads_often=True, notifies=False),
     _trend("descriptors-run-out", trends.descriptors_run_out, "descriptors_low", (1,)),
     _trend("cluster-comes-back-empty", ClusterComesBackEmpty().apply, "data_lost", None,
            affected=ALL),
