@@ -14,7 +14,6 @@
 namespace warden::restore {
 namespace {
 
-constexpr std::string_view kKubernetesPrefix = "/registry/";
 // While all its nodes are stopped, Patroni has keys but no leases.
 constexpr std::string_view kUsualPatroniPrefix = "/service/";
 
@@ -36,6 +35,18 @@ bool HoldsPrefix(const mvcc::Census& census, std::string_view wanted) {
   return std::ranges::any_of(prefixes, [&](const mvcc::NamedPrefix& prefix) {
     return prefix.prefix.starts_with(wanted) && prefix.count.records > 0;
   });
+}
+
+// The API server can have another prefix than /registry/, and always stores Namespaces and ranges.
+bool HoldsKubernetes(const mvcc::Census& census) {
+  const auto prefixes = census.Prefixes(mvcc::Census::kPrefixesMax);
+  return HoldsPrefix(census, "/registry/") ||
+         std::ranges::any_of(prefixes, [&](const mvcc::NamedPrefix& each) {
+           const std::string_view name = each.prefix;
+           const std::size_t root = name.rfind("/namespaces/");
+           return root != name.npos &&
+                  HoldsPrefix(census, std::string(name.substr(0, root)) + "/ranges/");
+         });
 }
 
 SnapshotFacts FactsOf(const snapshot::Verification& verification) {
@@ -61,7 +72,7 @@ SnapshotFacts FactsOf(const snapshot::Verification& verification) {
   }
   facts.members = OldMembers(contents.members);
   facts.removed_members = contents.removed_members;
-  facts.holds_kubernetes = HoldsPrefix(inspection.census, kKubernetesPrefix);
+  facts.holds_kubernetes = HoldsKubernetes(inspection.census);
   return facts;
 }
 
