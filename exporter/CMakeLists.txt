@@ -184,7 +184,8 @@ warden_module(archive
   SOURCES activity.cc archiver.cc assemble.cc bases.cc branches.cc chain.cc copies.cc copy_names.cc
           copy_records.cc coverage.cc deleted.cc
           destination.cc destination_check.cc destination_merge.cc eras.cc folders.cc follower.cc history.cc
-          incidents.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
+          incident_tracker.cc incidents.cc index.cc inspector.cc inventory.cc keeper.cc leases.cc mass_deletion.cc
+          merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
           retention.cc segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
           write_moment.cc)
@@ -215,13 +216,15 @@ warden_module(drill
 warden_module(keys
   LAYER procedures
   USES backup base etcd kubernetes mvcc
-  SOURCES comparison.cc forecast.cc living.cc losses.cc order.cc past.cc readability.cc receipt.cc related.cc
-          restore.cc restorer.cc room.cc selection.cc transactions.cc undo.cc)
+  SOURCES comparison.cc effects.cc finished.cc forecast.cc living.cc losses.cc order.cc past.cc planner.cc
+          readability.cc receipt.cc related.cc restore.cc restorer.cc room.cc selection.cc transactions.cc undo.cc
+          undo_plan.cc volumes.cc)
 
 warden_module(history
   LAYER procedures
   USES archive base etcd kubernetes mvcc recovery_point snapshot
-  SOURCES archive_log.cc change_log.cc deletions.cc events.cc live.cc snapshot_log.cc usage.cc values.cc)
+  SOURCES archive_log.cc before.cc change_log.cc deletions.cc events.cc live.cc replay.cc snapshot_log.cc
+          usage.cc values.cc)
 
 warden_module(upkeep
   LAYER procedures

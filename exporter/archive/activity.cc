@@ -42,6 +42,30 @@ void Activity::Add(const etcd::WatchMessage& message, std::int64_t known, WallTi
   while (!minutes.empty() && minutes.front().begin < now - kActivitySpan) minutes.pop_front();
 }
 
+Status Activity::TakeInventory(const Base& base, const History& history,
+                               const std::stop_token& stop) {
+  Inventory inventory(no_keys_);
+  const auto take_entry = [&](const mvcc::Entry& entry) {
+    inventory.Apply(entry.record, std::nullopt);
+    return true;
+  };
+  WARDEN_RETURN_IF_ERROR(base.snapshot->keys->ForEach(take_entry, stop));
+  inventory.MarkComplete();
+  const auto take_revision = [&](const ArchivedRevision& each) {
+    const auto take = [&](const ArchivedRecord& record) {
+      inventory.Apply(record.Parse(each.revision), each.time);
+    };
+    return ForEachRecord(each.content, take).ok();
+  };
+  const Position position{.cluster_id = base.manifest.cluster_id,
+                          .revision = base.manifest.revision.value_or(0)};
+  WARDEN_ASSIGN_OR_RETURN(const Reading reading,
+                          history.ForEachAfter(position, take_revision, stop));
+  const MutexLock lock(mutex_);
+  tracker_.inventory().Adopt(std::move(inventory), reading.reached.revision);
+  return {};
+}
+
 CountsByResource Activity::Totals() const {
   const MutexLock lock(mutex_);
   return totals_;
@@ -49,6 +73,7 @@ CountsByResource Activity::Totals() const {
 
 std::vector<Incident> Activity::Incidents() const {
   const MutexLock lock(mutex_);
+  if (!recent_.minutes.empty()) tracker_.ForgetBefore(recent_.minutes.back().begin - kActivitySpan);
   return tracker_.List();
 }
 

@@ -8,7 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "exporter/archive/incidents.h"
+#include "exporter/archive/bases.h"
+#include "exporter/archive/history.h"
+#include "exporter/archive/incident_tracker.h"
 #include "exporter/base/mutex.h"
 #include "exporter/etcd/watch.h"
 
@@ -41,6 +43,11 @@ class Activity {
 
   // Leaves out the revisions up to `known`, which a new watch sends again.
   void Add(const etcd::WatchMessage& message, std::int64_t known, WallTime now)
+      WARDEN_EXCLUDES(mutex_);
+
+  // Learns the keys that were written before the daemon started, from a base and the changes after
+  // it. Fails if the base cannot be read.
+  Status TakeInventory(const Base& base, const History& history, const std::stop_token& stop)
       WARDEN_EXCLUDES(mutex_);
 
   CountsByResource Totals() const WARDEN_EXCLUDES(mutex_);

@@ -1,108 +1,73 @@
-// Groups deletions into incidents, and finds the revision at which each began. Pure.
-//
-// The deletion of an object begins when it gets a deletionTimestamp; its key can stay for minutes.
-// Deletions belong together if they are in one namespace or below one prefix and less than a minute
-// apart, or if they begin within seconds of each other. An incident ends early when half of its
-// keys have been created again. Events, keys with leases and finished pods do not count.
+// An incident is a group of deletions that have one cause. Pure.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
-#include <unordered_set>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/clock.h"
-#include "exporter/kubernetes/encryption.h"
-#include "exporter/mvcc/record.h"
 
 namespace warden::archive {
 
-inline constexpr Seconds kIncidentPause{60};
+// The id of an incident names its first deletion: the revision, and a checksum of the key. So all
+// readers of an archive find the same id, and another history does not have it.
+std::string MakeIncidentId(std::int64_t revision, std::string_view key);
+// nullopt: the text is not an id.
+std::optional<std::int64_t> RevisionOfIncident(std::string_view id);
+
+// The deleted keys of one resource, or below one prefix.
+struct DeletedResource {
+  std::string name;
+  bool is_derived = false;  // controllers make such objects
+  bool has_namespaces = false;
+  std::uint64_t keys = 0;
+  double age_weight = 0;                     // the sum of WeighAge
+  std::optional<std::uint64_t> before = {};  // the objects that the resource had
+
+  // The deleted part of the resource, from 0 to 1.
+  std::optional<double> share() const;
+};
+
+// From 0.01 for a new key to 1 for a key of a day or more. A key of unknown age counts as old.
+double WeighAge(std::optional<Nanoseconds> age);
 
 struct Incident {
+  std::string id;
+  std::string tenant = {};  // see kubernetes::ObjectKey; empty: the keys are not objects
   // The last good state is the revision before the first revision.
   std::int64_t first_revision = 0;
   std::int64_t last_revision = 0;
   WallTime began{};
   WallTime ended{};
+  bool is_routine = true;
+  bool is_unfinished = false;  // a namespace or a definition is still being deleted
   std::uint64_t keys = 0;
-  std::uint64_t derived = 0;              // of the keys: objects that controllers replace routinely
-  std::uint64_t rewritten = 0;            // of the keys: they were written after the first revision
-  bool was_recreated = false;             // half of the keys were created again
+  std::uint64_t restored = 0;  // of the keys: they exist again, and objects have their old uids
+  std::uint64_t created = 0;   // other keys of these resources, during the incident
   std::set<std::string> namespaces = {};  // of the deleted objects
   std::set<std::string> deleted_namespaces = {};
-  std::map<std::string, std::uint64_t> prefixes = {};  // with their numbers of keys
-  std::vector<std::string> examples = {};              // the first keys
-  // The first of the keys that are in no namespace, and the prefixes of all of them.
-  std::set<std::string> other_keys = {};
-  std::set<std::string> other_prefixes = {};
+  std::set<std::string> deleted_definitions = {};
+  std::map<std::string, DeletedResource> resources = {};  // by their prefixes
+  std::vector<std::string> examples = {};                 // the first keys
 
-  bool is_routine() const { return derived == keys; }
+  // New keys have taken the place of the deleted keys, as in a queue.
+  bool is_turnover() const { return 2 * created > keys; }
+  // The sum of WeighAge. A key counts up to three times, as its whole resource is deleted.
+  double Weight() const;
+  double MeanAgeWeight() const;
   // "namespace shop, 214 objects"
   std::string Describe() const;
-  // The command that previews the restore of the keys. `source` has the flag --from.
-  std::string RestoreCommand(const std::string& source) const;
-  void Add(const Incident& part);
+  // "routine", "still being deleted", "restored", "12 restored", or empty.
+  std::string DescribeState() const;
+  // The command that previews the restore of the keys. `flags` follow it after a blank.
+  std::string RestoreCommand(const std::string& flags) const;
 };
 
-// For one thread. Its memory is bounded.
-class IncidentTracker {
- public:
-  // Only the newest `kept_max` incidents are kept. `encryption` outlives the tracker.
-  IncidentTracker(const kubernetes::EncryptionKeys& encryption, std::size_t kept_max)
-      : encryption_(encryption), kept_max_(kept_max) {}
-
-  // Takes the changes in their order. A Namespace that is not `selected` only dates the deletion
-  // of its objects.
-  void Add(const mvcc::Record& change, WallTime time, bool is_selected = true);
-  // The oldest first.
-  std::vector<Incident> List();
-
- private:
-  enum class Mark : std::uint8_t { kBeingDeleted, kDoesNotCount };
-  struct Open {
-    Incident incident;
-    std::uint64_t number = 0;
-    WallTime last_own{};        // of a key that is not derived
-    WallTime last_joined{};     // when its newest scope came
-    bool began_hidden = false;  // with a write of an encrypted Namespace
-    std::uint64_t created = 0;
-    bool is_closed = false;
-    std::unordered_set<std::uint64_t> written = {};
-  };
-  struct Begin {
-    std::int64_t revision = 0;
-    WallTime time{};
-  };
-  struct Scope {
-    std::uint64_t incident = 0;  // its number
-    bool is_being_deleted = false;
-    // The last write of a Namespace that cannot be decrypted. It may have begun a deletion.
-    std::optional<Begin> hidden_write = {};
-  };
-
-  void NoteWrite(const mvcc::Record& change, const std::string& scope, bool is_derived);
-  void NoteDeletion(const mvcc::Record& change, const std::string& scope, bool is_selected);
-  void FinishRevision();
-  Open& Choose(Scope& scope, const Incident& part);
-  bool Continues(const Open& open, const Scope& scope, const Incident& part) const;
-  Open* FindOpen(const std::string& scope);
-  Open* FindByNumber(std::uint64_t number);
-  void Forget();
-
-  const kubernetes::EncryptionKeys& encryption_;
-  const std::size_t kept_max_;
-  Begin now_;
-  std::map<std::string, Incident> parts_;  // of the current revision, by their scopes
-  std::map<std::string, Scope> scopes_;    // namespaces and prefixes
-  std::deque<Open> incidents_;
-  std::uint64_t numbered_ = 0;
-  std::unordered_map<std::uint64_t, Mark> marks_;  // by the hashes of the keys
-};
+// Puts the heaviest missing keys first, and routine incidents last.
+void SortByWeight(std::vector<Incident>& incidents);
 
 }  // namespace warden::archive

@@ -105,6 +105,7 @@ Status Keeper::Look(const std::stop_token& stop) {
   awaits_range_ = false;
   base_settings_.reset();
   const Chain* chain = archive.listing().Find(standing.recorded.chain);
+  if (chain != nullptr) TakeInventory(archive, *chain, inspection.intact_backups, keys, stop);
   const bool is_growing = chain != nullptr && kept.growth && kept.growth->chain == chain->id;
   const Status looked =
       chain == nullptr ? Status() : LookAfterChain(archive, *chain, inspection, is_growing, stop);
@@ -117,18 +118,37 @@ Status Keeper::Look(const std::stop_token& stop) {
   return merged;
 }
 
+// After a failure, the next look tries again. Until then, unknown keys count as old and lasting.
+void Keeper::TakeInventory(const ArchiveReader& archive, const Chain& chain,
+                           const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
+                           const std::stop_token& stop) {
+  if (tools_.activity == nullptr || inventory_chain_ == chain.id) return;
+  const Era era = archive.eras().Of(chain);
+  const backup::Manifest* newest = nullptr;
+  for (const backup::Manifest& each : backups) {
+    const bool is_newer = newest == nullptr || each.revision > newest->revision;
+    if (CanBeBase(each) && is_newer && archive.EraOf(each) == era) newest = &each;
+  }
+  if (newest == nullptr) return;
+  const Result<Base> base = OpenBase(tools_.files, tools_.catalogue, *newest, keys, stop);
+  if (base.ok() && tools_.activity->TakeInventory(*base, History(archive, era), stop).ok()) {
+    inventory_chain_ = chain.id;
+  }
+}
+
 void Keeper::NoticeMassDeletions() {
   if (tools_.activity == nullptr) return;
   const std::vector<Incident> found =
-      FindMassDeletions(tools_.activity->Incidents(), tools_.mass_deletion, tools_.clock.Now());
-  std::set<WallTime> noticed;
+      FindMassDeletions(tools_.activity->Incidents(), tools_.mass_deletion);
+  std::set<std::string> noticed;
   for (const Incident& each : found) {
-    noticed.insert(each.began);
-    if (noticed_.contains(each.began)) continue;
+    noticed.insert(each.id);
+    if (noticed_.contains(each.id)) continue;
     tools_.log.Log(LogLevel::kWarn, "a mass deletion has begun",
                    {{"etcd_cluster", tools_.cluster},
+                    {"incident", each.id},
                     {"revision_before", std::to_string(each.first_revision - 1)}});
-    tools_.board.NoteMassDeletion(each.began);
+    tools_.board.NoteMassDeletion({.time = each.began, .incident = each.id});
     unkept_.push_back(each);
     keep_again_ = {};
   }

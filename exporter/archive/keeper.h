@@ -41,7 +41,7 @@ struct KeeperTools {
   std::function<ClusterSettings(bool with_users, const std::stop_token&)> read_settings;
   Seconds merge_after{300};
   std::function<void()> on_judgement = [] {};  // the board has a new judgement
-  const Activity* activity = nullptr;
+  Activity* activity = nullptr;
   std::uint64_t mass_deletion = 0;  // as in the configuration
   // Why the copies of this backup need other keys than those of today; empty: they do not.
   std::function<std::string(const std::string&)> find_key_change = {};
@@ -74,6 +74,9 @@ class Keeper {
                const std::stop_token& stop);
   Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& before,
                  const backup::Manifest& after, const std::stop_token& stop);
+  void TakeInventory(const ArchiveReader& archive, const Chain& chain,
+                     const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
+                     const std::stop_token& stop);
   void NoticeMassDeletions();
   void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
@@ -98,7 +101,8 @@ class Keeper {
   SteadyTime asked_for_users_{};
   std::vector<std::string> reported_holes_;
   std::string reported_;
-  std::set<WallTime> noticed_;    // the begins of mass deletions
+  std::string inventory_chain_;    // the activity knows the keys of this chain
+  std::set<std::string> noticed_;  // the ids of mass deletions
   std::vector<Incident> unkept_;  // mass deletions whose earlier state is not pinned yet
   SteadyTime keep_again_{};
   Recorded seen_;

@@ -9,22 +9,45 @@ namespace {
 
 constexpr int kUsualRepetitions = 3;
 constexpr std::chrono::hours kUsualWithin{24};
-// Controllers get so long to replace deleted pods.
-constexpr Seconds kReplacementTime{30};
+// The reason of a pin ends with this text and the id.
+constexpr std::string_view kIncidentOfHold = "; incident ";
+
+// Few objects have no namespace, and each matters to the whole cluster.
+bool IsWipedOut(const DeletedResource& resource, std::uint64_t keys_min) {
+  constexpr double kNearlyAll = 0.75;
+  const std::uint64_t least = keys_min / (resource.has_namespaces ? 5 : 30);
+  return resource.share().value_or(0) >= kNearlyAll &&
+         resource.keys >= std::max<std::uint64_t>(least, 3);
+}
+
+bool IsLarge(const Incident& incident, std::uint64_t keys_min) {
+  if (keys_min == 0 || incident.is_routine || incident.is_turnover()) return false;
+  return incident.keys >= keys_min ||
+         std::ranges::any_of(incident.resources,
+                             [&](const auto& each) { return IsWipedOut(each.second, keys_min); });
+}
+
+// The earlier incident had half as many keys, which were not much younger. Old keys must also be
+// in the same place, so the namespaces of a build system never excuse that of production.
+bool IsAlike(const Incident& earlier, const Incident& incident) {
+  const bool is_young = incident.MeanAgeWeight() < WeighAge(std::chrono::hours(6));
+  const bool has_same_kinds = std::ranges::any_of(
+      incident.resources, [&](const auto& each) { return earlier.resources.contains(each.first); });
+  return !earlier.is_routine && has_same_kinds && 2 * earlier.keys >= incident.keys &&
+         2 * earlier.MeanAgeWeight() >= incident.MeanAgeWeight() &&
+         (is_young || earlier.namespaces == incident.namespaces);
+}
 
 }  // namespace
 
 std::vector<Incident> FindMassDeletions(const std::vector<Incident>& incidents,
-                                        std::uint64_t keys_min, WallTime now) {
-  const auto is_replacement = [&](const Incident& each) {
-    return each.is_routine() && (each.was_recreated || now - each.began < kReplacementTime);
-  };
+                                        std::uint64_t keys_min) {
   std::vector<Incident> found;
   for (const Incident& each : incidents) {
-    if (keys_min == 0 || each.keys < keys_min || is_replacement(each)) continue;
+    if (!IsLarge(each, keys_min)) continue;
     const auto similar = std::ranges::count_if(incidents, [&](const Incident& other) {
       return other.began < each.began && each.began - other.began < kUsualWithin &&
-             2 * other.keys >= each.keys && other.is_routine() == each.is_routine();
+             IsAlike(other, each);
     });
     if (similar < kUsualRepetitions) found.push_back(each);
   }
@@ -48,25 +71,30 @@ Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path&
   if (moment.is_replayed()) kept = AssembleBackup(catalogue, archive, moment, tools);
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
-  const backup::Hold hold{
-      .by = kDeletionHold,
-      .since = incident.began,
-      .until = now + kAssembledHold,
-      .reason = "a mass deletion began after revision " + std::to_string(moment.revision)};
+  const backup::Hold hold{.by = kDeletionHold,
+                          .since = incident.began,
+                          .until = now + kAssembledHold,
+                          .reason = "a mass deletion began after revision " +
+                                    std::to_string(moment.revision) + std::string(kIncidentOfHold) +
+                                    incident.id};
   WARDEN_RETURN_IF_ERROR(backup::Pin(tools.files, catalogue, kept->id, hold).status());
   return kept->id;
 }
 
-std::optional<MassDeletion> NewestMassDeletion(std::optional<WallTime> noticed,
+std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,
                                                const backup::Summary* backups) {
-  std::optional<MassDeletion> newest;
+  std::optional<MassDeletion> newest = std::move(noticed);
   // A manifest has whole milliseconds.
-  if (noticed) newest = {.time = std::chrono::floor<Milliseconds>(*noticed)};
+  if (newest) newest->time = std::chrono::floor<Milliseconds>(newest->time);
   if (backups == nullptr) return newest;
   for (const backup::Brief& backup : backups->backups) {
     for (const backup::Hold& hold : backup.holds) {
       if (hold.by != kDeletionHold || (newest && hold.since < newest->time)) continue;
-      newest = {.time = hold.since, .backup = backup.id};
+      const std::size_t at = hold.reason.rfind(kIncidentOfHold);
+      newest = {.time = hold.since,
+                .incident =
+                    at == std::string::npos ? "" : hold.reason.substr(at + kIncidentOfHold.size()),
+                .backup = backup.id};
     }
   }
   return newest;

@@ -9,16 +9,17 @@
 
 #include "exporter/archive/assemble.h"
 #include "exporter/archive/incidents.h"
+#include "exporter/archive/standing.h"
 #include "exporter/backup/summary.h"
 
 namespace warden::archive {
 
 inline constexpr const char* kDeletionHold = "mass deletion";
 
-// Returns the incidents with at least `keys_min` keys; 0: none. An incident is usual if three
-// others in the day before it had half of its size. Pure.
+// Returns the incidents with at least `keys_min` keys, or with nearly all objects of a resource;
+// 0: none. An incident is usual if three others in the day before it were alike. Pure.
 std::vector<Incident> FindMassDeletions(const std::vector<Incident>& incidents,
-                                        std::uint64_t keys_min, WallTime now);
+                                        std::uint64_t keys_min);
 
 // Assembles and pins the state before the incident. Returns the id of the backup. Fails as
 // FindMoment and AssembleBackup.
@@ -27,13 +28,9 @@ Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path&
                                     const std::vector<backup::Manifest>& backups,
                                     const AssembleTools& tools);
 
-struct MassDeletion {
-  WallTime time{};
-  std::string backup = {};  // has the state before it; empty: the state is not kept yet
-};
 // The newest mass deletion: the one that the daemon has `noticed`, or that of a pin. `backups` may
 // be null.
-std::optional<MassDeletion> NewestMassDeletion(std::optional<WallTime> noticed,
+std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,
                                                const backup::Summary* backups);
 
 }  // namespace warden::archive

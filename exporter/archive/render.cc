@@ -57,6 +57,11 @@ void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubjec
   gauge("archive_mass_deletion_timestamp_seconds",
         "Time at which the newest unusual mass deletion began. 0 if none is known.",
         subject.mass_deletion ? ToUnixSeconds(subject.mass_deletion->time) : 0);
+  if (subject.mass_deletion && !subject.mass_deletion->incident.empty()) {
+    page.Gauge("archive_mass_deletion_info",
+               "Always 1. The label has the id of the newest unusual mass deletion.", 1,
+               {label, {"incident", subject.mass_deletion->incident}});
+  }
   gauge("archive_following", "1 if the continuous archive follows the cluster.",
         standing.is_following ? 1 : 0);
   gauge("archive_covered_timestamp_seconds",

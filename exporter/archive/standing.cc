@@ -57,9 +57,9 @@ void StandingBoard::GrowSpan() {
   span.to = std::max(span.to, std::min(recorded.covered, growth.limit));
 }
 
-void StandingBoard::NoteMassDeletion(WallTime began) {
+void StandingBoard::NoteMassDeletion(MassDeletion deletion) {
   MutexLock lock(mutex_);
-  standing_.mass_deletion = began;
+  standing_.mass_deletion = std::move(deletion);
 }
 
 void StandingBoard::SetKept(const Kept& kept) {

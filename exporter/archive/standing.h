@@ -39,13 +39,19 @@ struct Kept {
   std::optional<Growth> growth = {};
 };
 
+struct MassDeletion {
+  WallTime time{};
+  std::string incident = {};  // its id; empty: an earlier release has pinned the state
+  std::string backup = {};    // has the state before it; empty: the state is not kept yet
+};
+
 struct Standing {
   Recorded recorded;
   bool is_following = false;
   std::string trouble;       // why it does not follow, one line; empty: it does, or has just begun
   std::int64_t newest = 0;   // of the cluster, as far as was asked; 0: unknown
   std::optional<Kept> kept;  // nullopt: nobody has looked yet
-  std::optional<WallTime> mass_deletion = {};  // the newest that this process has noticed
+  std::optional<MassDeletion> mass_deletion = {};  // the newest that this process has noticed
 };
 
 // The newest time that can be restored.
@@ -75,7 +81,7 @@ class StandingBoard {
 
   void AddPulse(std::uint64_t cluster_id, const Pulse& pulse) WARDEN_EXCLUDES(mutex_);
   std::vector<Pulse> TakePulses() WARDEN_EXCLUDES(mutex_);
-  void NoteMassDeletion(WallTime began) WARDEN_EXCLUDES(mutex_);
+  void NoteMassDeletion(MassDeletion deletion) WARDEN_EXCLUDES(mutex_);
   void SetKept(const Kept& kept) WARDEN_EXCLUDES(mutex_);
 
   // Judgements for the follower, which alone writes the files of chains.

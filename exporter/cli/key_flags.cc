@@ -12,8 +12,8 @@ namespace warden::cli {
 void SelectorFlags::Declare(CLI::App& app, const std::string& action) {
   app.add_option("KEY", names_,
                  action +
-                     " these keys, or these objects of Kubernetes, such as deployment/web or "
-                     "secret db")
+                     " these keys, or these objects of Kubernetes, such as deployment/web, "
+                     "secret db, or secrets,configmaps")
       ->type_name("KEY");
   app.add_option("--prefix", prefixes_,
                  action + " the keys that begin with this prefix; can be given several times")
@@ -24,6 +24,12 @@ void SelectorFlags::Declare(CLI::App& app, const std::string& action) {
                  "all its objects. Can be given several times")
       ->allow_extra_args(false)
       ->type_name("NAME");
+  app.add_flag("-A,--all-namespaces", all_namespaces_,
+               "Look for the named objects in all namespaces")
+      ->excludes("--namespace");
+  app.add_option("--etcd-prefix", etcd_prefix_,
+                 "Prefix of the API server whose objects are meant, if several share this etcd")
+      ->type_name("PREFIX");
 }
 
 Result<kubernetes::Selector> SelectorFlags::Read() const {
@@ -36,6 +42,15 @@ Result<kubernetes::Selector> SelectorFlags::Read() const {
   kubernetes::Selector selector = kubernetes::ReadNames(names_);
   selector.prefixes = prefixes_;
   selector.namespaces = namespaces_;
+  selector.has_all_namespaces = all_namespaces_;
+  if (!etcd_prefix_.empty()) {
+    selector.tenant = (etcd_prefix_.starts_with('/') ? "" : "/") + etcd_prefix_ +
+                      (etcd_prefix_.ends_with('/') ? "" : "/");
+  }
+  if (all_namespaces_ && names_.empty()) {
+    return Status(Code::kInvalidArgument, "--all-namespaces needs a type, such as secrets");
+  }
+  if (!etcd_prefix_.empty() && selector.empty()) selector.prefixes = {selector.tenant};
   return selector;
 }
 
@@ -49,6 +64,10 @@ void EncryptionFlag::Declare(CLI::App& app) {
 Result<kubernetes::EncryptionKeys> EncryptionFlag::Read() const {
   PosixFiles files;
   return kubernetes::EncryptionKeys::Read(files, file_);
+}
+
+std::string EncryptionFlag::Repeat() const {
+  return file_.empty() ? "" : " --encryption-config " + ShellWord(file_);
 }
 
 void ShowFlags::Declare(CLI::App& app) {
@@ -89,10 +108,21 @@ void DeclareLimit(CLI::App& app, std::size_t& limit, const std::string& help) {
       ->capture_default_str();
 }
 
-void DeclareBeforeDeletion(CLI::App& app, bool& given, const std::string& action) {
-  app.add_flag("--before-deletion", given,
-               action + " the keys as they were just before their last deletion began")
+void BeforeFlags::Declare(CLI::App& app, const std::string& action) {
+  app.add_option("--incident", incident,
+                 action +
+                     " the keys that this incident has deleted, each with its last value. "
+                     "`keys history --deleted` lists the ids")
+      ->check([](const std::string& id) { return id.empty() ? "the id is empty" : ""; })
+      ->type_name("ID")
       ->excludes("--at-time", "--at-revision");
+  app.add_flag("--before-deletion", deletion,
+               "As --incident, with the last incident that has deleted these keys")
+      ->excludes("--at-time", "--at-revision", "--incident");
+  app.add_flag(
+         "--before-change", change,
+         action + " one key as it was before its last change. Changes of the status do not count")
+      ->excludes("--at-time", "--at-revision", "--incident", "--before-deletion");
 }
 
 Status PastSource::Finish(const history::ChangeLog& log) {
@@ -110,7 +140,7 @@ void PastFlags::Declare(CLI::App& app) {
 }
 
 std::string PastFlags::Repeat() const {
-  return "--from " + ShellWord(from_) +
+  return (from_ == "latest" ? "" : " --from " + ShellWord(from_)) +
          (destination_.empty() ? "" : " --destination " + ShellWord(destination_)) +
          (key_file_->count() == 0 ? "" : " --key-file " + ShellWord(key_file_->as<std::string>())) +
          (unproven_ ? " --unproven" : "") +

@@ -14,7 +14,7 @@
 
 namespace warden::cli {
 
-// The arguments KEY, and the flags --prefix and --namespace.
+// The arguments KEY, and the flags --prefix, --namespace, --all-namespaces and --etcd-prefix.
 class SelectorFlags {
  public:
   // `action` is what the command does with the keys: "Show".
@@ -26,6 +26,8 @@ class SelectorFlags {
   std::vector<std::string> names_;
   std::vector<std::string> prefixes_;
   std::vector<std::string> namespaces_;
+  bool all_namespaces_ = false;
+  std::string etcd_prefix_;
 };
 
 // The flag --encryption-config.
@@ -33,6 +35,8 @@ class EncryptionFlag {
  public:
   void Declare(CLI::App& app);
   Result<kubernetes::EncryptionKeys> Read() const;
+  // The given flag for another command, after a blank.
+  std::string Repeat() const;
 
  private:
   std::string file_;
@@ -53,8 +57,16 @@ class ShowFlags {
 void DeclarePeriod(CLI::App& app, history::Period& period, const std::string& since_help);
 
 void DeclareLimit(CLI::App& app, std::size_t& limit, const std::string& help);
-// Declare it after --at-time and --at-revision.
-void DeclareBeforeDeletion(CLI::App& app, bool& given, const std::string& action);
+// The flags that name a state by what came after it.
+struct BeforeFlags {
+  // Declare them after --at-time and --at-revision.
+  void Declare(CLI::App& app, const std::string& action);
+  bool given() const { return deletion || change || !incident.empty(); }
+
+  std::string incident;
+  bool deletion = false;
+  bool change = false;
+};
 
 // Where the past is, and what is needed to read it. Make it before any thread.
 struct PastSource {
@@ -73,7 +85,7 @@ struct PastSource {
 class PastFlags {
  public:
   void Declare(CLI::App& app);
-  // The given flags for another command, with --from in any case.
+  // The given flags for another command, each after a blank.
   std::string Repeat() const;
   // Loads the configuration, unless --from names a file.
   Result<std::unique_ptr<PastSource>> Open(Console& console, const ConfigFlags& config) const;

@@ -69,7 +69,7 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
     return {Code::kInvalidArgument,
             "the earlier state is missing; add --since or --since-revision"};
   }
-  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, flags.selector.Read());
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
   const recovery_point::Tools tools = source->ForRecovery();
@@ -78,6 +78,9 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(const history::State before, history::State::Open(request, tools));
   request.target = flags.period.until;
   WARDEN_ASSIGN_OR_RETURN(const history::State after, history::State::Open(request, tools));
+  for (const history::State* state : {&before, &after}) {
+    WARDEN_RETURN_IF_ERROR(history::DefineTypes(*state, options.encryption, tools.stop, selector));
+  }
   Note(console, "comparing " + before.Name() + " with " + after.Name());
   WARDEN_ASSIGN_OR_RETURN(const KeyChanges changes,
                           history::DiffStates(before, after, selector, tools.stop));

@@ -1,5 +1,6 @@
 // `keys history`: lists the changes of keys, or their deletions as incidents.
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <ostream>
 
@@ -9,7 +10,6 @@
 #include "exporter/cli/output.h"
 #include "exporter/history/deletions.h"
 #include "exporter/history/events.h"
-#include "exporter/kubernetes/resource.h"
 
 namespace warden::cli {
 namespace {
@@ -62,68 +62,78 @@ void PrintEvents(Console& console, Format format, const history::Events& found) 
   if (found.events.empty()) Note(console, "no change of these keys is known in this period");
 }
 
-// Routine deletions give way first.
-void KeepNewestIncidents(Console& console, std::size_t limit, std::vector<archive::Incident>& all) {
-  if (all.size() <= limit) return;
-  std::size_t surplus = all.size() - limit;
-  Note(console,
-       Count(surplus, "incident") + " left out, the routine and the oldest first; raise --limit");
-  for (const bool only_routine : {true, false}) {
-    std::erase_if(all, [&](const archive::Incident& each) {
-      return surplus > 0 && (each.is_routine() || !only_routine) && surplus-- > 0;
-    });
-  }
+Json IncidentToJson(const archive::Incident& incident, bool has_times, const std::string& flags) {
+  const auto known = [&](WallTime at) {
+    return TimeOrNull(has_times ? std::optional(at) : std::nullopt);
+  };
+  Json prefixes = Json::object();
+  for (const auto& [prefix, each] : incident.resources) prefixes[prefix] = each.keys;
+  return {{"id", incident.id},
+          {"began", known(incident.began)},
+          {"ended", known(incident.ended)},
+          {"description", incident.Describe()},
+          {"keys", incident.keys},
+          {"restored", incident.restored},
+          {"routine", incident.is_routine},
+          {"unfinished", incident.is_unfinished},
+          {"weight", incident.is_routine ? 0 : incident.Weight()},
+          {"namespaces", incident.namespaces},
+          {"prefixes", std::move(prefixes)},
+          {"revision_before", incident.first_revision - 1},
+          {"last_revision", incident.last_revision},
+          {"command", incident.RestoreCommand(flags)}};
 }
 
-void PrintIncidents(Console& console, Format format, const history::Incidents& incidents,
-                    const std::string& source) {
-  std::vector<Row> rows;
-  Json json = Json::array();
-  std::string command;
-  WallTime chosen_end{Seconds(-3600)};
-  for (const archive::Incident& each : incidents.all) {
-    const auto known = [&](WallTime at) {
-      return TimeOrNull(incidents.has_times ? std::optional(at) : std::nullopt);
-    };
-    rows.push_back({incidents.has_times ? Absolute(each.began) : "unknown", each.Describe(),
-                    std::to_string(each.first_revision - 1)});
-    json.push_back({{"began", known(each.began)},
-                    {"ended", known(each.ended)},
-                    {"description", each.Describe()},
-                    {"keys", each.keys},
-                    {"routine", each.is_routine()},
-                    {"namespaces", each.namespaces},
-                    {"prefixes", each.prefixes},
-                    {"revision_before", each.first_revision - 1},
-                    {"last_revision", each.last_revision},
-                    {"command", each.RestoreCommand(source)}});
-    // A volume with the policy Delete follows its claim after some seconds.
-    const bool follows_claim = each.namespaces.empty() && each.prefixes.size() == 1 &&
-                               each.prefixes.contains(std::string(kubernetes::kVolumes)) &&
-                               each.began - chosen_end <= archive::kIncidentPause;
-    if (each.is_routine() || follows_claim) continue;
-    command = each.RestoreCommand(source);
-    chosen_end = each.ended;
+// The table has the heaviest incidents first. JSON has them in the order of time.
+void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_selection,
+                    history::Incidents incidents) {
+  const Format format = flags.format.format();
+  std::vector<archive::Incident>& all = incidents.all;
+  archive::SortByWeight(all);
+  const auto is_routine = std::mem_fn(&archive::Incident::is_routine);
+  if (format != Format::kJson && !has_selection && std::erase_if(all, is_routine) > 0) {
+    Note(console, "routine deletions are left out; name a type or a namespace to see them");
   }
-  Print(console, format, {"BEGAN (UTC)", "DELETED", "REVISION BEFORE"}, rows, json);
-  if (format == Format::kJson || command.empty()) return;
-  console.out << "To preview the restore of the last deletion that is not routine:\n  " << command
-              << "\n";
+  if (all.size() > flags.limit) {
+    Note(console, Count(all.size() - flags.limit, "lighter incident") + " left out; raise --limit");
+    all.resize(flags.limit);
+  }
+  const std::string repeated =
+      flags.past.Repeat() + flags.config.Repeat() + flags.encryption.Repeat();
+  std::vector<Row> rows;
+  for (const archive::Incident& each : all) {
+    rows.push_back({each.id, incidents.has_times ? Absolute(each.began) : "unknown",
+                    each.Describe(), each.DescribeState()});
+  }
+  std::string advice;
+  if (!all.empty() && !all.front().is_routine) {
+    advice = std::string(all.front().is_unfinished
+                             ? "If this is a mistake, do not wait: the restore ends the deletion.\n"
+                             : "") +
+             "To preview the restore of the first incident:\n  " +
+             all.front().RestoreCommand(repeated) + "\n";
+  }
+  std::ranges::sort(all, {}, &archive::Incident::first_revision);
+  Json json = Json::array();
+  for (const archive::Incident& each : all) {
+    json.push_back(IncidentToJson(each, incidents.has_times, repeated));
+  }
+  Print(console, format, {"INCIDENT", "BEGAN (UTC)", "DELETED", "STATE"}, rows, json);
+  if (format != Format::kJson) console.out << advice;
 }
 
 Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
-  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, flags.selector.Read());
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::EncryptionKeys encryption, flags.encryption.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
   WARDEN_ASSIGN_OR_RETURN(
       const auto log, history::OpenChangeLog(source->request, flags.period, source->ForRecovery()));
+  WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, encryption, selector));
   kubernetes::NameCheck names(selector);
   if (flags.deleted) {
     WARDEN_ASSIGN_OR_RETURN(history::Incidents incidents,
                             history::ListIncidents(*log, selector, encryption));
-    KeepNewestIncidents(console, flags.limit, incidents.all);
-    PrintIncidents(console, flags.format.format(), incidents,
-                   flags.past.Repeat() + flags.config.Repeat());
+    PrintIncidents(console, flags, !selector.empty(), std::move(incidents));
   } else {
     WARDEN_ASSIGN_OR_RETURN(const history::Events events,
                             history::ListEvents(*log, selector, encryption, flags.limit));
@@ -141,10 +151,11 @@ Run DeclareKeysHistory(CLI::App& app) {
   auto flags = std::make_shared<KeysHistoryFlags>();
   flags->selector.Declare(app, "List the changes of");
   app.add_flag("--deleted", flags->deleted,
-               "List only deletions, grouped into incidents. Events, keys with leases and "
-               "finished pods are left out");
+               "List only deletions, grouped into incidents, the heaviest first. Events, keys with "
+               "leases and finished pods are left out");
   DeclarePeriod(app, flags->period, "Default: the begin of the archive");
-  DeclareLimit(app, flags->limit, "Print only this number of the newest rows");
+  DeclareLimit(app, flags->limit,
+               "Print only this number of the newest changes, or of the heaviest incidents");
   flags->encryption.Declare(app);
   flags->past.Declare(app);
   flags->config.Declare(app);

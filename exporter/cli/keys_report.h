@@ -12,6 +12,8 @@ void PrintPlan(Console& console, const keys::RestoreReport& report);
 void PrintRestored(Console& console, const keys::RestoreReport& report);
 Json ToJson(const keys::RestoreReport& report);
 
+void PrintUndoPlan(Console& console, const keys::Undone& undone);
+Json UndoPlanToJson(const keys::Undone& undone);
 void PrintUndone(Console& console, const keys::Undone& undone);
 Json ToJson(const keys::Undone& undone);
 

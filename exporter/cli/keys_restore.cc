@@ -14,8 +14,10 @@
 #include "exporter/cli/key_flags.h"
 #include "exporter/cli/keys_report.h"
 #include "exporter/cli/progress.h"
-#include "exporter/history/deletions.h"
+#include "exporter/history/before.h"
+#include "exporter/history/events.h"
 #include "exporter/keys/readability.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -30,15 +32,15 @@ struct KeysRestoreFlags {
   std::string from;
   std::string destination;
   SelectorFlags selector;
+  BeforeFlags before;
   EncryptionFlag encryption;
   std::vector<std::string> ignored;
   std::string settle = "3s";
-  std::string leases = "drop";
+  std::string leases = "keep";
   std::string receipt;
   int rate = 500;
   bool unproven = false;
   bool all = false;
-  bool before_deletion = false;
   bool with_related = false;
   bool changed = false;
   bool apply = false;
@@ -50,7 +52,8 @@ Result<kubernetes::Selector> ReadSelection(const KeysRestoreFlags& flags) {
   if (!selector.ok()) {
     return Status(Code::kInvalidArgument, selector.error().message() + "; --all selects all keys");
   }
-  if (flags.all == selector->empty()) return selector;
+  if (flags.all == selector->empty() || (!flags.all && !flags.before.incident.empty()))
+    return selector;
   return Status(Code::kInvalidArgument,
                 flags.all
                     ? "--all cannot be used together with other keys"
@@ -64,11 +67,13 @@ Result<keys::RestoreOptions> ReadKeysOptions(const KeysRestoreFlags& flags,
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds settle_time,
                           ParseDuration(flags.settle).WithContext("--settle"));
   return keys::RestoreOptions{
-      .selection = {.prefixes = flags.all ? std::vector<std::string>(1) : selector.prefixes,
+      .selection = {.prefixes = selector.empty() ? std::vector<std::string>(1) : selector.prefixes,
                     .keys = selector.names,
-                    .type = selector.type},
+                    .type = selector.type,
+                    .has_all_namespaces = selector.has_all_namespaces,
+                    .tenant = selector.tenant},
       .namespaces = selector.namespaces,
-      .with_changed = flags.changed,
+      .with_changed = flags.changed || flags.before.change,
       .keep_leases = flags.leases == "keep",
       .is_preview = !flags.apply,
       .allows_other_cluster = flags.into_another_cluster,
@@ -79,17 +84,54 @@ Result<keys::RestoreOptions> ReadKeysOptions(const KeysRestoreFlags& flags,
       .encryption = std::move(encryption),
       .ignored = flags.ignored,
       .with_related = flags.with_related,
-      .is_after_deletion = flags.before_deletion,
       .settle_time = settle_time};
+}
+
+// A user without the right to read this key gets 0, and so no comparison with the archive.
+std::int64_t AskForRevision(etcd::Edits& edits, const kubernetes::Selector& selector,
+                            const Deadline& deadline) {
+  const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
+  const auto page = edits.Read({.from = key, .end = {}}, deadline);
+  return page.ok() ? page->revision : 0;
+}
+
+// Only the archive knows what has happened after a state.
+keys::FindFinished AskArchiveForWork(const recovery_point::Request& request, std::int64_t revision,
+                                     const kubernetes::EncryptionKeys& encryption,
+                                     const recovery_point::Tools& tools) {
+  if (request.cluster == nullptr || !request.cluster->backup ||
+      !recovery_point::NamesBackup(request.source)) {
+    return {};
+  }
+  return [=](const std::set<std::string>& keys) -> Result<std::set<std::string>> {
+    const auto log = history::OpenArchiveLog(request, {}, tools);
+    if (!log.ok() || *log == nullptr) return std::set<std::string>();
+    return history::FindFinished(**log, revision, keys, encryption);
+  };
+}
+
+Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource& source,
+                      const keys::RestoreOptions& options, const keys::Context& context) {
+  WARDEN_ASSIGN_OR_RETURN(keys::KeyRestorer restorer,
+                          keys::KeyRestorer::Prepare(source, options, context));
+  if (format != Format::kJson) PrintPlan(console, restorer.report());
+  Status executed = restorer.Execute();
+  if (format == Format::kJson) {
+    console.out << DumpJson(ToJson(restorer.report()), 2) << "\n";
+  } else {
+    PrintRestored(console, restorer.report());
+  }
+  return executed;
 }
 
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
-  if (flags.from.empty() && !flags.before_deletion) {
-    return {Code::kInvalidArgument, "--from is required; give --from latest, or --before-deletion"};
+  if (flags.from.empty() && !flags.before.given()) {
+    return {Code::kInvalidArgument,
+            "--from is required; give --from latest, --incident ID or --before-deletion"};
   }
-  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
-  WARDEN_ASSIGN_OR_RETURN(const keys::RestoreOptions options,
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, ReadSelection(flags));
+  WARDEN_ASSIGN_OR_RETURN(keys::RestoreOptions options,
                           ReadKeysOptions(flags, selector, target.cluster));
   const Interruption interruption;  // before all threads
   const auto edits = etcd::MakeEdits(target.options, clock);
@@ -103,47 +145,45 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .fetch = flags.identity.ForFetch(flags.unproven),
       .prefers_backup = true,
       .opens_keys = true};
-  if (flags.before_deletion) {
-    // A user without the right to read this key gets no comparison with the archive.
-    const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
-    const auto page = edits->Read({.from = key.empty() ? "/" : key, .end = {}}, target.deadline);
+  const recovery_point::Tools reading = tools.ForRecovery(interruption.token());
+  history::StateBefore before{request};
+  if (flags.before.given()) {
+    const history::EventSearch search{flags.before.incident, flags.before.change,
+                                      AskForRevision(*edits, selector, target.deadline)};
     WARDEN_ASSIGN_OR_RETURN(
-        request, history::BeforeLastDeletion(request, selector, options.encryption,
-                                             tools.ForRecovery(interruption.token()),
-                                             {.living_revision = page.ok() ? page->revision : 0,
-                                              .with_cascade = flags.with_related}));
+        before, history::FindStateBefore(request, search, selector, options.encryption, reading));
   }
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
-                          recovery_point::Open(request, tools.ForRecovery(interruption.token())));
+                          recovery_point::Open(before.request, reading));
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools.ForRecovery()));
   const recovery_point::Location& found = point.location;
   const std::string backup_flags =
       target.place_flags.empty() ? " --config.file " + target.config_file : target.place_flags;
-  const keys::RestoreSource source{
-      .keys = point.snapshot->keys(),
-      .revision = revision,
-      .name = found.name,
-      .file = found.is_backup ? request.source + backup_flags : flags.from,
-      .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
-      .lineage = found.lineage,
-      .newer_values = &found.newer_values,
-      .verify = [&] { return point.snapshot->CheckDigest(); }};
+  keys::RestoreSource source{.keys = point.snapshot->keys(),
+                             .revision = revision,
+                             .name = found.name,
+                             .file = found.is_backup ? request.source + backup_flags : flags.from,
+                             .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
+                             .lineage = found.lineage,
+                             .newer_values = &found.newer_values,
+                             .verify = [&] { return point.snapshot->CheckDigest(); }};
+  if (before.deleted) {
+    source.incident = before.deleted->incident.id;
+    source.incident_keys = &before.deleted->keys;
+    source.later_values = &before.deleted->later_values;
+    options.selection.tenant = before.deleted->incident.tenant;
+  } else {
+    const std::int64_t last =
+        found.assembled || !found.manifest ? revision : found.manifest->revision.value_or(0);
+    source.find_finished =
+        AskArchiveForWork(request, std::min(revision, last), options.encryption, reading);
+  }
   const auto cluster = etcd::MakeCluster(target.options, clock);
   PosixFiles own_files(PosixFiles::NewFiles::kOfCaller);
   ConsoleProgress progress(console, console.err);
-  WARDEN_ASSIGN_OR_RETURN(keys::KeyRestorer restorer,
-                          keys::KeyRestorer::Prepare(source, options,
-                                                     {*cluster, *edits, own_files, clock, progress,
-                                                      interruption.token(), target.timeout}));
-  const bool is_json = flags.format.format() == Format::kJson;
-  if (!is_json) PrintPlan(console, restorer.report());
-  Status executed = restorer.Execute();
-  if (is_json) {
-    console.out << DumpJson(ToJson(restorer.report()), 2) << "\n";
-  } else {
-    PrintRestored(console, restorer.report());
-  }
-  return executed;
+  return PlanAndExecute(
+      console, flags.format.format(), source, options,
+      {*cluster, *edits, own_files, clock, progress, interruption.token(), target.timeout});
 }
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
@@ -158,10 +198,11 @@ void DeclareObjectFlags(CLI::App& app, KeysRestoreFlags& flags) {
   flags.encryption.Declare(app);
   app.add_option("--ignore", flags.ignored,
                  "Write values although the API server may be unable to read them: encryption, "
-                 "version")
+                 "version, format")
       ->delimiter(',')
       ->allow_extra_args(false)
-      ->check(OneOf({std::string(keys::kEncryptionCheck), std::string(keys::kVersionCheck)}))
+      ->check(OneOf({std::string(keys::kEncryptionCheck), std::string(keys::kVersionCheck),
+                     std::string(keys::kFormatCheck)}))
       ->type_name("CHECK");
   app.add_option("--settle", flags.settle,
                  "After this time, check that Kubernetes has kept the written objects")
@@ -176,19 +217,19 @@ Run DeclareKeysRestore(CLI::App& app) {
   app.add_option("--from", flags->from,
                  "Snapshot file, packed or not, the id of a backup, or "
                  "\"latest\": the newest backup, or with --at-time or --at-revision that state of "
-                 "the archive. Default with --before-deletion: latest")
+                 "the archive. Default with --incident and the --before flags: latest")
       ->type_name("SNAPSHOT|BACKUP-ID");
   DeclareDestination(app, flags->destination, flags->unproven);
   flags->selector.Declare(app, "Restore");
   app.add_flag("--all", flags->all, "Restore all keys of the snapshot");
   flags->moment.Declare(app, "Restore");
-  DeclareBeforeDeletion(app, flags->before_deletion, "Restore");
+  flags->before.Declare(app, "Restore");
   DeclareObjectFlags(app, *flags);
   app.add_flag("--changed", flags->changed,
                "Also write the old values of keys that the cluster has with another value");
   app.add_option("--leases", flags->leases,
-                 "drop: write keys that had a lease without it, so they never expire. keep: write "
-                 "them with their lease, and leave out the keys whose lease has ended")
+                 "keep: write keys with their lease, and leave out the keys whose lease has ended. "
+                 "drop: write them without it, so they never expire")
       ->check(CLI::IsMember({"drop", "keep"}).description(""))
       ->type_name("drop|keep")
       ->capture_default_str();
@@ -217,6 +258,7 @@ Run DeclareKeysRestore(CLI::App& app) {
       "key that another client writes meanwhile is left alone. Values are never printed. The\n"
       "receipt contains the replaced values, so protect it like a backup. The user needs the role\n"
       "root, or the permission readwrite on the keys.\n"
+      "  etcd-warden keys restore --incident 48211-9f3e\n"
       "  etcd-warden keys restore --before-deletion --namespace shop\n"
       "  etcd-warden keys restore --from latest --prefix /registry/secrets/shop/");
   return OnTarget(std::move(flags), RunKeysRestore);

@@ -7,7 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/cli/key_flags.h"
 #include "exporter/cli/output.h"
-#include "exporter/history/deletions.h"
+#include "exporter/history/before.h"
 #include "exporter/kubernetes/yaml.h"
 
 namespace warden::cli {
@@ -16,7 +16,7 @@ namespace {
 struct KeysShowFlags {
   SelectorFlags selector;
   MomentFlags moment;
-  bool before_deletion = false;
+  BeforeFlags before;
   ShowFlags show;
   PastFlags past;
   ConfigFlags config;
@@ -62,39 +62,47 @@ Status PrintShown(Console& console, Format format, const history::Values& values
 }
 
 Status CheckAllFound(const kubernetes::Selector& selector, const history::Values& values,
-                     const history::State& state) {
+                     const history::State& state, const std::stop_token& stop) {
   kubernetes::NameCheck check(selector);
   for (const auto& each : values) check.See(each.first);
   const std::string missing = check.Missing();
   if (missing.empty() && !values.empty()) return {};
+  // The search in the whole state finds the nearest names.
+  const Status searched = history::CheckNames(state, kubernetes::NameCheck(selector), stop);
+  if (!searched.ok())
+    return {searched.code(), searched.message() + "; for deleted keys, add --before-deletion"};
   return {Code::kNotFound, state.Name() + " does not have " +
                                (missing.empty() ? "such keys" : missing) +
                                "; add --before-deletion for deleted keys, or -n for a namespace"};
 }
 
 Status RunKeysShow(Console& console, const KeysShowFlags& flags) {
-  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, flags.selector.Read());
-  if (selector.empty()) {
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
+  if (selector.empty() && flags.before.incident.empty()) {
     return {Code::kInvalidArgument,
             "no keys are selected; name the keys, or add --prefix or --namespace"};
   }
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
   const recovery_point::Tools tools = source->ForRecovery();
-  recovery_point::Request request = source->request;
-  request.target = flags.moment.target();
-  if (flags.before_deletion) {
-    WARDEN_ASSIGN_OR_RETURN(
-        request, history::BeforeLastDeletion(request, selector, options.encryption, tools));
+  history::StateBefore before{source->request};
+  before.request.target = flags.moment.target();
+  if (flags.before.given()) {
+    const history::EventSearch search{flags.before.incident, flags.before.change};
+    WARDEN_ASSIGN_OR_RETURN(before, history::FindStateBefore(before.request, search, selector,
+                                                             options.encryption, tools));
   }
-  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(request, tools));
+  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(before.request, tools));
   Note(console, "reading " + state.Name());
-  WARDEN_ASSIGN_OR_RETURN(const history::Values values,
-                          history::ReadValues(state, selector, tools.stop));
+  WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, options.encryption, tools.stop, selector));
+  WARDEN_ASSIGN_OR_RETURN(
+      const history::Values values,
+      before.deleted ? history::ReadDeletedValues(state, *before.deleted, selector, tools.stop)
+                     : history::ReadValues(state, selector, tools.stop));
   if (!values.empty()) {
     WARDEN_RETURN_IF_ERROR(PrintShown(console, flags.format.format(), values, options));
   }
-  return CheckAllFound(selector, values, state);
+  return CheckAllFound(selector, values, state, tools.stop);
 }
 
 }  // namespace
@@ -103,7 +111,7 @@ Run DeclareKeysShow(CLI::App& app) {
   auto flags = std::make_shared<KeysShowFlags>();
   flags->selector.Declare(app, "Show");
   flags->moment.Declare(app, "Show");
-  DeclareBeforeDeletion(app, flags->before_deletion, "Show");
+  flags->before.Declare(app, "Show");
   flags->show.Declare(app);
   flags->past.Declare(app);
   flags->config.Declare(app);

@@ -84,7 +84,8 @@ Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTabl
 }
 
 // An assembled state has other old values than etcd had, so the default is the newest backup.
-Status CountStored(PastSource& source, const KeysTopFlags& flags, history::UsageTable& table) {
+Status CountStored(PastSource& source, const KeysTopFlags& flags, kubernetes::Selector& selector,
+                   history::UsageTable& table) {
   recovery_point::Request request = source.request;
   request.target = flags.period.until;
   request.prefers_backup = true;
@@ -93,6 +94,7 @@ Status CountStored(PastSource& source, const KeysTopFlags& flags, history::Usage
   Note(source.tools.console(),
        "reading " + state.Name() +
            (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
+  WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, {}, source.interruption.token(), selector));
   WARDEN_RETURN_IF_ERROR(history::CheckNames(state, kubernetes::NameCheck(table.selector()),
                                              source.interruption.token()));
   return history::CountSpace(state.point.snapshot->keys(), state.revision,
@@ -101,7 +103,7 @@ Status CountStored(PastSource& source, const KeysTopFlags& flags, history::Usage
 
 Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
   using history::GroupBy;
-  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, flags.selector.Read());
+  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   history::UsageTable table(flags.by == "key"         ? GroupBy::kKey
                             : flags.by == "namespace" ? GroupBy::kNamespace
                                                       : GroupBy::kResource,
@@ -112,10 +114,11 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
   } else {
     WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.connection.config()));
     if (flags.space) {
-      WARDEN_RETURN_IF_ERROR(CountStored(*source, flags, table));
+      WARDEN_RETURN_IF_ERROR(CountStored(*source, flags, selector, table));
     } else {
       WARDEN_ASSIGN_OR_RETURN(const auto log, history::OpenChangeLog(source->request, flags.period,
                                                                      source->ForRecovery()));
+      WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, {}, selector));
       WARDEN_RETURN_IF_ERROR(history::CountChanges(*log, table));
       const Status named = history::CheckNames(*log, kubernetes::NameCheck(selector));
       damage = source->Finish(*log);

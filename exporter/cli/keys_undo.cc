@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/dry_run.h"
+#include "exporter/cli/key_flags.h"
 #include "exporter/cli/keys_report.h"
 #include "exporter/cli/progress.h"
 #include "exporter/cli/source_flags.h"
@@ -20,40 +21,39 @@ struct KeysUndoFlags {
   ConnectionFlags connection;
   DryRunFlag dry_run;
   FormatFlag format;
+  EncryptionFlag encryption;
   std::string receipt;
   int rate = 500;
 };
 
-int PreviewKeysUndo(Console& console, const KeysUndoFlags& flags, Files& files) {
-  const Result<keys::Receipt> receipt = keys::ReadReceipt(files, flags.receipt);
-  if (!receipt.ok()) return Fail(console, kFailed, receipt.error());
-  std::uint64_t created = 0;
-  std::uint64_t replaced = 0;
-  for (const keys::ReceiptKey& key : receipt->keys) {
-    if (key.outcome != keys::Outcome::kLeft) ++(key.old ? replaced : created);
-  }
-  const std::string cluster = FormatId(receipt->head.cluster_id);
+void PrintPreview(Console& console, const KeysUndoFlags& flags, const keys::UndoReport& report) {
+  if (flags.format.format() != Format::kJson) PrintUndoPlan(console, report.undone);
+  const std::string cluster = FormatId(report.cluster_id);
+  Json json = UndoPlanToJson(report.undone);
+  json["cluster_id"] = cluster;
   flags.dry_run.Report(console, flags.format.format(), "",
-                       "delete " + Count(created, "key") + " and put " + Count(replaced, "value") +
-                           " back in cluster " + cluster +
-                           ", except where other clients have written since",
-                       {{"cluster_id", cluster}, {"created", created}, {"replaced", replaced}});
-  return kSuccess;
+                       "delete " + Count(report.undone.deleted, "key") + " and put " +
+                           Count(report.undone.put_back, "value") + " back in cluster " + cluster,
+                       std::move(json));
 }
 
 int RunKeysUndo(Console& console, const KeysUndoFlags& flags, const Clock& clock,
                 const ConnectionFlags::Target& target) {
   const Interruption interruption;
   PosixFiles files;
-  if (flags.dry_run.given()) return PreviewKeysUndo(console, flags, files);
+  const Result<kubernetes::EncryptionKeys> encryption = flags.encryption.Read();
+  if (!encryption.ok()) return ExitCode(console, encryption.error());
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto edits = etcd::MakeEdits(target.options, clock);
   ConsoleProgress progress(console, console.err);
   const Result<keys::UndoReport> report = keys::UndoRestore(
       flags.receipt, flags.rate,
-      {*cluster, *edits, files, clock, progress, interruption.token(), target.timeout});
+      {*cluster, *edits, files, clock, progress, interruption.token(), target.timeout},
+      {.is_preview = flags.dry_run.given(), .encryption = *encryption});
   if (!report.ok()) return Fail(console, kFailed, report.error());
-  if (flags.format.format() == Format::kJson) {
+  if (flags.dry_run.given()) {
+    PrintPreview(console, flags, *report);
+  } else if (flags.format.format() == Format::kJson) {
     console.out << DumpJson(ToJson(report->undone), 2) << "\n";
   } else {
     PrintUndone(console, report->undone);
@@ -74,13 +74,15 @@ Run DeclareKeysUndo(CLI::App& app) {
       ->check(CLI::Range(1, 100'000).description(""))
       ->type_name("N")
       ->capture_default_str();
+  flags->encryption.Declare(app);
   flags->connection.Declare(app, "10s", {.limits_requests = true});
   flags->format.Declare(app);
-  flags->dry_run.Declare(app, "Read the receipt, and count its keys");
+  flags->dry_run.Declare(app, "List the keys that would be deleted, put back or left alone");
   app.footer(
       "Deletes the keys that `keys restore` created, and puts the values back that it replaced.\n"
-      "Keys that another client has written since then are left alone. This also works after a\n"
-      "restore that was interrupted or killed.\n"
+      "A key stays if another client has changed it since then, or if a remaining object needs "
+      "it;\n"
+      "the exit code is then 1. This also works after a restore that was interrupted or killed.\n"
       "  etcd-warden keys undo keys-restore-20261123T101500042Z-3fa9c1d2.json");
   return OnTarget(std::move(flags), RunKeysUndo);
 }

@@ -51,6 +51,8 @@ class ArchiveLog final : public ChangeLog {
     return {};
   }
 
+  bool is_archive() const override { return true; }
+
   Status Visit(Revisions part, const KeyTest& keys, const ChangeVisitor& visitor) override {
     const archive::History::Part& own = FileOf(part);
     const auto indexed = reader().ReadKeys(*own.file, keys);

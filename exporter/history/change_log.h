@@ -45,6 +45,8 @@ class ChangeLog {
  public:
   virtual ~ChangeLog() = default;
 
+  // Otherwise the log is a snapshot, which does not follow the cluster.
+  virtual bool is_archive() const { return false; }
   // The revisions of the wanted period.
   const Revisions& wanted() const { return wanted_; }
   // All revisions that the log has, in ascending parts that can be read on their own.

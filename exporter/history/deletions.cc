@@ -1,157 +1,250 @@
 #include "exporter/history/deletions.h"
 
 #include <algorithm>
-#include <set>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/kubernetes/resource.h"
+#include "exporter/kubernetes/object.h"
 
 namespace warden::history {
 namespace {
 
+using archive::Deletion;
 using archive::Incident;
 
-constexpr std::size_t kListedIncidentsMax = 2'000;
-// Without times, the distance of two revisions replaces the time between them.
-constexpr Milliseconds kTimeOfRevision{100};
+constexpr std::chrono::hours kRivalsWithin{24};
 
 std::string DescribeIncident(const Incident& incident, bool has_times) {
-  return incident.Describe() + ", " +
-         (has_times ? "at " + Absolute(incident.began) + " UTC, " : "") + "after revision " +
-         std::to_string(incident.first_revision - 1);
+  return incident.id + " (" + incident.Describe() +
+         (has_times ? ", at " + Absolute(incident.began) + " UTC)" : ")");
 }
 
-// Returns whether the incident has a namespace or a prefix that `seen` lacked.
-bool AddScopes(const Incident& incident, std::set<std::string>& seen) {
-  const std::size_t before = seen.size();
-  seen.insert(incident.namespaces.begin(), incident.namespaces.end());
-  for (const std::string& prefix : incident.other_prefixes) seen.insert("/" + prefix);
-  return seen.size() > before;
-}
+// The deletions of each incident, by its id.
+class Members {
+ public:
+  // Routine deletions can be millions. Only the newest, and those at `pinned`, are kept.
+  explicit Members(std::int64_t pinned = 0) : pinned_(pinned) {}
 
-// An owner or a definition is deleted before the objects that go with it.
-Status ExtendToCascade(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
-                       LastDeletion& last) {
-  constexpr std::int64_t kCascadeRevisions = 10'000;
-  const std::int64_t first = last.revision + 1;
-  WARDEN_ASSIGN_OR_RETURN(const Incidents near,
-                          ListIncidents(log, {}, encryption, {first - kCascadeRevisions, first}));
-  const auto cascade = std::ranges::find(near.all, first, &Incident::last_revision);
-  if (cascade == near.all.end() || cascade->first_revision == first) return {};
-  last.revision = cascade->first_revision - 1;
-  last.remarks.push_back("it began with: " + DescribeIncident(*cascade, near.has_times));
-  return {};
-}
-
-// Waits for an archive that is only a moment behind the cluster.
-Result<std::unique_ptr<ChangeLog>> OpenUpTo(const recovery_point::Request& request,
-                                            std::int64_t revision,
-                                            const recovery_point::Tools& tools) {
-  const bool has_daemon = request.cluster != nullptr && request.cluster->backup &&
-                          request.cluster->backup->archive && request.source == "latest";
-  const SteadyTime end = tools.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
-  while (true) {
-    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, tools));
-    if (!has_daemon || log->LastRevision() >= revision || tools.clock.Steady() >= end ||
-        tools.stop.stop_requested()) {
-      return log;
-    }
-    Pause(Milliseconds(300), tools.stop);
+  void Add(const Deletion& deletion, const Incident& incident) {
+    constexpr std::size_t kRoutineKept = 4'000;
+    const auto [own, is_new] = by_incident_.try_emplace(incident.id);
+    own->second.push_back(deletion);
+    if (deletion.revision == pinned_ || !incident.is_routine) kept_.insert(incident.id);
+    if (!is_new || !incident.is_routine) return;
+    routine_.push_back(incident.id);
+    if (routine_.size() <= kRoutineKept) return;
+    if (!kept_.contains(routine_.front())) by_incident_.erase(routine_.front());
+    routine_.pop_front();
   }
+  const std::vector<Deletion>& Of(const Incident& incident) { return by_incident_[incident.id]; }
+
+ private:
+  std::int64_t pinned_;
+  std::map<std::string, std::vector<Deletion>> by_incident_;
+  std::deque<std::string> routine_;
+  std::set<std::string> kept_;
+};
+
+struct DeletionTimes {
+  std::vector<std::pair<std::int64_t, WallTime>> some;  // about one of each minute
+  std::int64_t last = 0;
+};
+
+// When were selected keys deleted? The index lets this search skip most segments.
+Result<DeletionTimes> FindDeletionTimes(ChangeLog& log, const kubernetes::Selector& selector,
+                                        const kubernetes::EncryptionKeys& encryption) {
+  DeletionTimes found;
+  const auto note = [&](const Change& change) {
+    const mvcc::Record& record = change.record;
+    std::string buffer;
+    if (!record.is_tombstone &&
+        !kubernetes::IsBeingDeleted(encryption.Open(record.key, record.value, buffer))) {
+      return;
+    }
+    found.last = record.revision.main;
+    const WallTime time = change.time.value_or(WallTime());
+    if (found.some.empty() || time - found.some.back().second > std::chrono::minutes(1)) {
+      found.some.emplace_back(found.last, time);
+    }
+  };
+  const KeyTest matches = [&](std::string_view key) { return selector.Matches(key); };
+  WARDEN_RETURN_IF_ERROR(VisitChanges(log, log.wanted(), matches, note));
+  return found;
+}
+
+// An encrypted value can have a deletionTimestamp that cannot be seen, so such a key gets the value
+// from before the incident, or its first value.
+Result<DeletedKeys> ReadLastValues(ChangeLog& log, const Incident& incident,
+                                   const std::vector<Deletion>& deletions) {
+  DeletedKeys found{.incident = incident};
+  std::map<std::string_view, const Deletion*> first;
+  for (const Deletion& each : deletions) {
+    first.emplace(each.key, &each);
+    found.keys.insert(each.key);
+  }
+  const auto take = [&](const Change& change) {
+    const mvcc::Record& record = change.record;
+    const Deletion& deletion = *first.at(record.key);
+    const bool counts = !deletion.is_encrypted || record.version <= 1;
+    if (!record.is_tombstone && record.revision.main < deletion.revision && counts) {
+      found.later_values.insert_or_assign(deletion.key, mvcc::OwnedRecord(record));
+    }
+  };
+  const KeyTest is_deleted = [&](std::string_view key) { return first.contains(key); };
+  WARDEN_RETURN_IF_ERROR(
+      VisitChanges(log, {incident.first_revision, incident.last_revision}, is_deleted, take));
+  return found;
+}
+
+// The incidents with selected keys, and which of these keys have not been written again.
+struct Candidates {
+  Incidents incidents;
+  Members members;
+  std::map<std::string, std::string, std::less<>> missing;  // the id of the incident of each key
+};
+
+Result<Candidates> FindCandidates(ChangeLog& log, Revisions wanted,
+                                  const kubernetes::Selector& selector,
+                                  const kubernetes::EncryptionKeys& encryption) {
+  Candidates found;
+  const auto add = [&](const Deletion& deletion, const Incident& incident) {
+    if (!selector.Matches(deletion.key)) return;
+    found.members.Add(deletion, incident);
+    if (!incident.is_routine) found.missing[deletion.key] = incident.id;
+  };
+  const auto note = [&](const Change& change) {
+    const auto missing = found.missing.find(change.record.key);
+    if (missing != found.missing.end() && change.record.version == 1) found.missing.erase(missing);
+  };
+  WARDEN_ASSIGN_OR_RETURN(found.incidents, ReplayIncidents(log, wanted, encryption, {add, note}));
+  std::erase_if(found.incidents.all,
+                [&](const Incident& each) { return found.members.Of(each).empty(); });
+  return found;
+}
+
+// Returns the remarks about the other incidents that still lack selected keys.
+Result<std::vector<std::string>> CheckRivals(Candidates& found, const Incident& newest) {
+  constexpr std::size_t kNamedMax = 5;
+  std::map<std::string_view, std::size_t> missing;
+  for (const auto& each : found.missing) ++missing[each.second];
+  std::vector<Incident> others;
+  std::ranges::copy_if(found.incidents.all, std::back_inserter(others), [&](const Incident& each) {
+    return each.id != newest.id && missing.contains(each.id);
+  });
+  const bool is_unclear = std::ranges::any_of(others, [&](const Incident& each) {
+    return newest.began - each.ended <= kRivalsWithin &&
+           2 * missing[each.id] > found.members.Of(newest).size();
+  });
+  archive::SortByWeight(others);
+  std::vector<std::string> names;
+  for (const Incident& each : others) {
+    if (names.size() < kNamedMax)
+      names.push_back(DescribeIncident(each, found.incidents.has_times));
+  }
+  if (others.size() > kNamedMax)
+    names.push_back(std::to_string(others.size() - kNamedMax) + " more");
+  if (is_unclear) {
+    return Status(Code::kFailedPrecondition,
+                  "several incidents have deleted these keys; the newest is " +
+                      DescribeIncident(newest, found.incidents.has_times) +
+                      ", and before it came " + Join(names, ", ") +
+                      "; choose one with --incident ID");
+  }
+  if (names.empty()) return std::vector<std::string>();
+  return std::vector<std::string>{"other incidents have also deleted selected keys: " +
+                                  Join(names, ", ")};
 }
 
 }  // namespace
 
 Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& selector,
-                                const kubernetes::EncryptionKeys& encryption, Revisions window) {
-  archive::IncidentTracker tracker(encryption, kListedIncidentsMax);
-  Incidents incidents;
-  const KeyTest matters = [&](std::string_view key) {
-    return key.starts_with(kubernetes::kNamespaces) || selector.Matches(key);
-  };
-  const ChangeVisitor add = [&](const Change& change) {
-    incidents.has_times = change.time.has_value();
-    const std::int64_t distance = change.record.revision.main - log.parts().front().first;
-    const WallTime assumed(std::min<std::int64_t>(distance, 1L << 34) * kTimeOfRevision);
-    tracker.Add(change.record, change.time.value_or(assumed), selector.Matches(change.record.key));
-  };
-  for (const Revisions& part : log.WantedParts()) {
-    const Revisions cut{std::max(part.first, window.first), std::min(part.last, window.last)};
-    if (cut.first <= cut.last) WARDEN_RETURN_IF_ERROR(log.Visit(cut, matters, add));
-  }
-  incidents.all = tracker.List();
-  return incidents;
+                                const kubernetes::EncryptionKeys& encryption) {
+  if (selector.empty()) return ReplayIncidents(log, log.wanted(), encryption);
+  WARDEN_ASSIGN_OR_RETURN(const DeletionTimes times, FindDeletionTimes(log, selector, encryption));
+  if (times.some.empty()) return Incidents();
+  WARDEN_ASSIGN_OR_RETURN(
+      Candidates found,
+      FindCandidates(log, {times.some.front().first, times.last}, selector, encryption));
+  return std::move(found.incidents);
 }
 
-Result<LastDeletion> ChooseLastDeletion(const Incidents& incidents) {
-  std::vector<Incident> all = incidents.all;
-  if (!std::ranges::all_of(all, &Incident::is_routine)) {
-    std::erase_if(all, [](const Incident& each) { return each.is_routine(); });
+Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
+                                 const kubernetes::EncryptionKeys& encryption) {
+  const std::optional<std::int64_t> revision = archive::RevisionOfIncident(id);
+  if (!revision) {
+    return Status(Code::kInvalidArgument, "--incident: " + ToSingleLine(id, 64) +
+                                              " is not the id of an incident, such as 48211-9f3e; "
+                                              "`etcd-warden keys history --deleted` lists them");
   }
-  if (all.empty()) {
+  Members members(*revision);
+  std::optional<std::string> named_key;
+  const auto note = [&](const Change& change) {
+    const mvcc::Record& record = change.record;
+    if (record.revision.main == *revision && archive::MakeIncidentId(*revision, record.key) == id) {
+      named_key = record.key;
+    }
+  };
+  WARDEN_ASSIGN_OR_RETURN(const Incidents incidents,
+                          ReplayIncidents(log, {*revision, *revision}, encryption,
+                                          {std::bind_front(&Members::Add, &members), note}));
+  // With the keys of the API server, a deletion can be seen to begin before the named revision.
+  const auto is_named = [&](const Deletion& each) {
+    return each.key == named_key && each.revision <= *revision;
+  };
+  for (auto each = incidents.all.rbegin(); each != incidents.all.rend(); ++each) {
+    if (std::ranges::none_of(members.Of(*each), is_named)) continue;
+    WARDEN_ASSIGN_OR_RETURN(DeletedKeys found, ReadLastValues(log, *each, members.Of(*each)));
+    found.remarks = {"incident " + DescribeIncident(*each, incidents.has_times)};
+    return found;
+  }
+  const bool is_gone = log.parts().empty() || *revision < log.parts().front().first;
+  return Status(Code::kNotFound,
+                "incident " + id + " is not in the history" +
+                    (is_gone ? ", which begins later; give --from with a backup from before it, "
+                               "and name the keys"
+                             : "; `etcd-warden keys history --deleted` lists the incidents"));
+}
+
+Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& selector,
+                                   const kubernetes::EncryptionKeys& encryption) {
+  WARDEN_ASSIGN_OR_RETURN(const DeletionTimes times, FindDeletionTimes(log, selector, encryption));
+  Candidates found;
+  const auto has_only_routine = [&] {
+    return std::ranges::all_of(found.incidents.all, &Incident::is_routine);
+  };
+  // The search begins with the last day, because a longer replay is slow.
+  const auto recent = std::ranges::find_if(times.some, [&](const auto& each) {
+    return times.some.back().second - each.second <= kRivalsWithin;
+  });
+  if (recent != times.some.end()) {
+    WARDEN_ASSIGN_OR_RETURN(found,
+                            FindCandidates(log, {recent->first, times.last}, selector, encryption));
+  }
+  if (recent != times.some.begin() && has_only_routine()) {
+    WARDEN_ASSIGN_OR_RETURN(
+        found, FindCandidates(log, {times.some.front().first, times.last}, selector, encryption));
+  }
+  if (!has_only_routine()) std::erase_if(found.incidents.all, std::mem_fn(&Incident::is_routine));
+  if (found.incidents.all.empty()) {
     return Status(Code::kNotFound,
                   "no deletion of these keys is known; events, keys with leases and finished pods "
                   "do not count; use `keys history` to see their changes, and --at-time or the id "
                   "of a backup for an earlier state");
   }
-  Incident chosen = all.back();
-  LastDeletion last{
-      .remarks = {"the last deletion: " + DescribeIncident(chosen, incidents.has_times)}};
-  std::set<std::string> scopes;
-  AddScopes(chosen, scopes);
-  all.pop_back();
-  while (!all.empty() && chosen.began - all.back().ended <= archive::kIncidentPause &&
-         AddScopes(all.back(), scopes)) {
-    last.remarks.push_back("together with it: " +
-                           DescribeIncident(all.back(), incidents.has_times));
-    chosen.began = all.back().began;
-    chosen.first_revision = all.back().first_revision;
-    chosen.rewritten += all.back().rewritten;
-    all.pop_back();
-  }
-  last.revision = chosen.first_revision - 1;
-  if (chosen.rewritten > 0) {
-    last.remarks.push_back(Count(chosen.rewritten, "key") +
-                           " had a newer value than this state, written during the deletion; "
-                           "`keys history` shows such writes");
-  }
-  if (!all.empty()) {
-    last.remarks.push_back("this state lacks the keys of " + Count(all.size(), "earlier deletion") +
-                           ", which `keys history --deleted` lists; the newest: " +
-                           DescribeIncident(all.back(), incidents.has_times));
-  }
-  return last;
-}
-
-Result<recovery_point::Request> BeforeLastDeletion(recovery_point::Request request,
-                                                   const kubernetes::Selector& selector,
-                                                   const kubernetes::EncryptionKeys& encryption,
-                                                   const recovery_point::Tools& tools,
-                                                   const DeletionSearch& search) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ChangeLog> log,
-                          OpenUpTo(request, search.living_revision, tools));
-  WARDEN_ASSIGN_OR_RETURN(const Incidents incidents, ListIncidents(*log, selector, encryption));
-  for (const std::string& remark : log->remarks()) tools.progress.Note(remark);
-  WARDEN_RETURN_IF_ERROR(log->damage());
-  Result<LastDeletion> chosen = ChooseLastDeletion(incidents);
-  const std::string end = std::to_string(log->LastRevision());
-  if (incidents.has_times && request.source == "latest" && !log->parts().empty() &&
-      log->LastRevision() < search.living_revision) {
-    std::string text = "the last deletion is unknown, because the archive ends at revision " + end +
-                       " and the cluster is at revision " + std::to_string(search.living_revision) +
-                       "; use --from latest --at-revision " + end + " for the end of the archive";
-    if (chosen.ok()) {
-      text += ", or --at-revision " + std::to_string(chosen->revision) +
-              " for the state before the last deletion in it";
-    }
-    return Status(Code::kFailedPrecondition, text);
-  }
-  WARDEN_ASSIGN_OR_RETURN(LastDeletion last, std::move(chosen));
-  if (search.with_cascade) WARDEN_RETURN_IF_ERROR(ExtendToCascade(*log, encryption, last));
-  for (const std::string& remark : last.remarks) tools.progress.Note(remark);
-  request.target = {.revision = last.revision};
-  return request;
+  const Incident newest = *std::ranges::max_element(
+      found.incidents.all, {},
+      [&](const Incident& each) { return found.members.Of(each).front().revision; });
+  WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> remarks, CheckRivals(found, newest));
+  WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys, ReadLastValues(log, newest, found.members.Of(newest)));
+  remarks.insert(remarks.begin(), "the last deletion is incident " +
+                                      DescribeIncident(newest, found.incidents.has_times));
+  keys.remarks = std::move(remarks);
+  return keys;
 }
 
 }  // namespace warden::history

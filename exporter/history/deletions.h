@@ -1,45 +1,37 @@
-// The deletions of a period as incidents, and the state just before a deletion.
+// Lists the incidents of a change log, and finds the keys of one of them.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
-#include "exporter/archive/incidents.h"
-#include "exporter/history/change_log.h"
+#include "exporter/history/replay.h"
 #include "exporter/kubernetes/selector.h"
+#include "exporter/mvcc/owned_record.h"
 
 namespace warden::history {
 
-struct Incidents {
-  std::vector<archive::Incident> all;  // the oldest first
-  bool has_times = true;               // otherwise their times have no meaning
-};
-
+// The incidents of the wanted period that have deleted a selected key.
 Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& selector,
-                                const kubernetes::EncryptionKeys& encryption,
-                                Revisions window = {});
+                                const kubernetes::EncryptionKeys& encryption);
 
-struct LastDeletion {
-  std::int64_t revision = 0;         // of the state before it
-  std::vector<std::string> remarks;  // which deletion it is, and what the state lacks
+// The last value of a key is in `later_values`, or else in the state before the incident.
+struct DeletedKeys {
+  archive::Incident incident;
+  std::set<std::string, std::less<>> keys = {};
+  mvcc::RecordsByKey later_values = {};   // written after the incident began
+  std::vector<std::string> remarks = {};  // which incident it is, and what else was deleted
 };
 
-// Chooses the newest incident. Routine deletions count only if there are no others. Incidents of
-// other namespaces or prefixes in the minute before it belong to it. kNotFound: there is none.
-// Pure.
-Result<LastDeletion> ChooseLastDeletion(const Incidents& incidents);
+// Finds the incident with the deletion that the id names. kInvalidArgument: the text is not an id.
+// kNotFound: the log does not have this deletion.
+Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
+                                 const kubernetes::EncryptionKeys& encryption);
 
-struct DeletionSearch {
-  std::int64_t living_revision = 0;  // an archive that ends before it can lack the last deletion
-  bool with_cascade = false;         // the deletion can begin with keys that are not selected
-};
-
-// Returns the request for the state before the last deletion of the selected keys, and notes the
-// remarks. Fails as OpenChangeLog and ChooseLastDeletion, and if the log is damaged.
-Result<recovery_point::Request> BeforeLastDeletion(recovery_point::Request request,
-                                                   const kubernetes::Selector& selector,
-                                                   const kubernetes::EncryptionKeys& encryption,
-                                                   const recovery_point::Tools& tools,
-                                                   const DeletionSearch& search = {});
+// Chooses the newest incident that has deleted a selected key, and returns only these keys. A
+// routine incident counts only if there is no other. kNotFound: there is none. kFailedPrecondition:
+// an incident of the day before lacks a similar number of selected keys, or more.
+Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& selector,
+                                   const kubernetes::EncryptionKeys& encryption);
 
 }  // namespace warden::history

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "exporter/history/replay.h"
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/present.h"
@@ -144,6 +145,67 @@ Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
   return Events{.events = collector.Finish(), .may_have_more = may_have_more};
 }
 
+Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selector,
+                             const kubernetes::EncryptionKeys& encryption) {
+  constexpr std::size_t kEventsMax = 10'000;
+  const auto is_of_controller = [](const std::string& field) {
+    return field.starts_with("status") || field.starts_with("metadata.finalizers");
+  };
+  const auto counts = [&](const Event& each) {
+    return !each.fields ||
+           (!each.fields->empty() && std::ranges::none_of(*each.fields, is_of_controller));
+  };
+  WARDEN_ASSIGN_OR_RETURN(const Events all, ListEvents(log, selector, encryption, kEventsMax));
+  const std::vector<Event>& events = all.events;
+  if (std::ranges::any_of(events, [&](const Event& each) { return each.key != events[0].key; })) {
+    return Status(Code::kInvalidArgument,
+                  "--before-change takes one key or object; for several, use --at-time");
+  }
+  const auto last = std::find_if(events.rbegin(), events.rend(), counts);
+  if (last != events.rend() && last->kind == Event::Kind::kChanged) return *last;
+  if (last == events.rend()) {
+    return Status(Code::kNotFound, "the history has no change of this key; use an older backup");
+  }
+  return Status(Code::kNotFound,
+                "the last change of " + mvcc::PrintableKey(last->key) + " is " +
+                    (last->kind == Event::Kind::kCreated ? "its creation" : "its deletion") +
+                    "; for a deleted value, use --before-deletion");
+}
+
+Result<std::set<std::string>> FindFinished(ChangeLog& log, std::int64_t revision,
+                                           const std::set<std::string>& keys,
+                                           const kubernetes::EncryptionKeys& encryption) {
+  std::set<std::string> finished;
+  std::set<std::string, std::less<>> running(keys.begin(), keys.end());
+  const auto note = [&](const Change& change) {
+    const mvcc::Record& record = change.record;
+    std::string buffer;
+    const std::string_view value = encryption.Open(record.key, record.value, buffer);
+    const auto key = kubernetes::ParseKey(record.key);
+    // Kubernetes marks each pod that it has stopped as failed or succeeded.
+    const bool has_ended =
+        record.is_tombstone || !key || (key->Is("pods") && kubernetes::IsBeingDeleted(value));
+    if (!has_ended && kubernetes::IsFinished(*key, value)) finished.emplace(record.key);
+    if (has_ended) running.erase(std::string(record.key));
+  };
+  const KeyTest runs = [&](std::string_view key) { return running.contains(key); };
+  WARDEN_RETURN_IF_ERROR(VisitChanges(log, {.first = revision + 1}, runs, note));
+  return finished;
+}
+
+Status DefineTypes(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
+                   kubernetes::Selector& selector) {
+  if (!selector.needs_definitions()) return {};
+  const KeyTest is_definition = [](std::string_view key) {
+    return key.find(kubernetes::kDefinitions) != std::string_view::npos;
+  };
+  const ChangeVisitor define = [&](const Change& change) {
+    selector.Define(change.record.key, change.record.value, encryption);
+  };
+  WARDEN_RETURN_IF_ERROR(log.VisitBase(log.BaseBefore(Revisions().last), is_definition, define));
+  return VisitChanges(log, log.wanted(), is_definition, define);
+}
+
 Status CheckNames(ChangeLog& log, kubernetes::NameCheck check) {
   const KeyTest see = [&](std::string_view key) {
     check.See(key);
@@ -162,8 +224,8 @@ Status CheckNames(ChangeLog& log, kubernetes::NameCheck check) {
       log.VisitBase(log.BaseBefore(Revisions().last), see, [](const Change&) {}));
   WARDEN_RETURN_IF_ERROR(search(log.parts()));
   if (check.is_done()) return {};
-  return {Code::kNotFound, "the history does not have " + check.Missing() +
-                               "; correct the name, or give its namespace with -n"};
+  return {Code::kNotFound, "the history does not have " + check.Missing() + check.Suggestion() +
+                               "; correct the name, or give its namespace with -n or -A"};
 }
 
 }  // namespace warden::history

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,22 @@ struct Events {
 // as far as necessary.
 Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
                           const kubernetes::EncryptionKeys& encryption, std::size_t limit);
+
+// Returns the last change of the one selected key. Writes of the status by a controller do not
+// count. kInvalidArgument: several keys have changed. kNotFound: the key has not changed since its
+// creation, or was deleted.
+Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selector,
+                             const kubernetes::EncryptionKeys& encryption);
+
+// Returns those of the pods and Jobs that have finished after this revision, before their deletion
+// began.
+Result<std::set<std::string>> FindFinished(ChangeLog& log, std::int64_t revision,
+                                           const std::set<std::string>& keys,
+                                           const kubernetes::EncryptionKeys& encryption);
+
+// Teaches the selector the short names in the definitions of the log and of its newest base.
+Status DefineTypes(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
+                   kubernetes::Selector& selector);
 
 // Shows the keys of the log and of its newest base to the check, also those outside of the wanted
 // period. kNotFound: a name has still matched nothing.

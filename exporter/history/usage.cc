@@ -15,7 +15,8 @@ std::string GroupOf(std::string_view key, GroupBy by) {
   if (by == GroupBy::kKey) return std::string(key);
   const auto object = kubernetes::ParseKey(key);
   if (by == GroupBy::kNamespace) return std::string(object ? object->Scope() : "");
-  return object ? object->Resource() : std::string(mvcc::PrefixOf(key));
+  return object && kubernetes::HasUsualRoot(key) ? object->Resource()
+                                                 : std::string(mvcc::PrefixOf(key));
 }
 
 void AddUsage(const Usage& part, Usage& sum) {

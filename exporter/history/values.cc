@@ -14,9 +14,9 @@ namespace {
 
 constexpr std::size_t kShownBytesMax = 256'000'000;
 
-// OpenShift and others store their objects below another prefix, so the kind counts too.
 bool IsSecret(std::string_view key, const Shown& shown) {
-  return key.starts_with("/registry/secrets/") ||
+  const auto object = kubernetes::ParseKey(key);
+  return (object && object->Is("secrets") && kubernetes::HasUsualRoot(key)) ||
          (shown.object && kubernetes::TextAt(*shown.object, "kind") == "Secret");
 }
 
@@ -57,6 +57,26 @@ std::string TextOf(const Shown& shown) {
   return shown.object ? kubernetes::FormatYaml(*shown.object) : shown.bytes;
 }
 
+Result<Values> ReadChosen(const State& state, const KeyTest& is_chosen,
+                          const std::stop_token& stop) {
+  Values values;
+  std::size_t bytes = 0;
+  const auto take = [&](const mvcc::Entry& entry) {
+    const mvcc::Record& record = entry.record;
+    if (record.revision.main > state.revision) return false;
+    if (record.only_raises_revision() || !is_chosen(record.key)) return true;
+    const std::string key(record.key);
+    bytes = bytes - values[key].bytes.size() + record.value.size();
+    values[key] = {std::string(record.value), record.revision.main};
+    if (record.is_tombstone) values.erase(key);
+    return bytes <= kShownBytesMax;
+  };
+  WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(take, stop));
+  if (bytes <= kShownBytesMax) return values;
+  return Status(Code::kResourceExhausted, "the selected values have more than " +
+                                              FormatBytes(kShownBytesMax) + "; choose fewer keys");
+}
+
 }  // namespace
 
 Result<State> State::Open(recovery_point::Request request, const recovery_point::Tools& tools) {
@@ -75,6 +95,16 @@ std::string State::Name() const {
   return "revision " + std::to_string(revision) + " of " + name;
 }
 
+Status DefineTypes(const State& state, const kubernetes::EncryptionKeys& encryption,
+                   const std::stop_token& stop, kubernetes::Selector& selector) {
+  if (!selector.needs_definitions()) return {};
+  const auto define = [&](const mvcc::Entry& entry) {
+    selector.Define(entry.record.key, entry.record.value, encryption);
+    return true;
+  };
+  return state.point.snapshot->keys().ForEach(define, stop);
+}
+
 Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop) {
   const auto see = [&](const mvcc::Entry& entry) {
     if (entry.record.revision.main > state.revision) return false;
@@ -83,28 +113,28 @@ Status CheckNames(const State& state, kubernetes::NameCheck check, const std::st
   };
   WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(see, stop));
   if (check.is_done()) return {};
-  return {Code::kNotFound, state.Name() + " does not have " + check.Missing() +
-                               "; correct the name, or give its namespace with -n"};
+  return {Code::kNotFound, state.Name() + " does not have " + check.Missing() + check.Suggestion() +
+                               "; correct the name, or give its namespace with -n or -A"};
 }
 
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop) {
-  Values values;
-  std::size_t bytes = 0;
-  const auto take = [&](const mvcc::Entry& entry) {
-    const mvcc::Record& record = entry.record;
-    if (record.revision.main > state.revision) return false;
-    if (record.only_raises_revision() || !selector.Matches(record.key)) return true;
-    const std::string key(record.key);
-    bytes = bytes - values[key].bytes.size() + record.value.size();
-    values[key] = {std::string(record.value), record.revision.main};
-    if (record.is_tombstone) values.erase(key);
-    return bytes <= kShownBytesMax;
+  return ReadChosen(
+      state, [&](std::string_view key) { return selector.Matches(key); }, stop);
+}
+
+Result<Values> ReadDeletedValues(const State& state, const DeletedKeys& deleted,
+                                 const kubernetes::Selector& selector,
+                                 const std::stop_token& stop) {
+  const KeyTest is_chosen = [&](std::string_view key) {
+    return deleted.keys.contains(key) && selector.Matches(key);
   };
-  WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(take, stop));
-  if (bytes <= kShownBytesMax) return values;
-  return Status(Code::kResourceExhausted, "the selected values have more than " +
-                                              FormatBytes(kShownBytesMax) + "; choose fewer keys");
+  WARDEN_ASSIGN_OR_RETURN(Values values, ReadChosen(state, is_chosen, stop));
+  for (const auto& [key, later] : deleted.later_values) {
+    const mvcc::Record record = later.View();
+    if (is_chosen(key)) values[key] = {std::string(record.value), record.revision.main};
+  }
+  return values;
 }
 
 Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions& options) {

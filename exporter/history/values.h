@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "exporter/base/json.h"
+#include "exporter/history/deletions.h"
 #include "exporter/kubernetes/encryption.h"
 #include "exporter/kubernetes/selector.h"
 #include "exporter/mvcc/diff.h"
@@ -32,12 +33,19 @@ struct Value {
 };
 using Values = std::map<std::string, Value>;
 
+// Teaches the selector the short names in the definitions of the state.
+Status DefineTypes(const State& state, const kubernetes::EncryptionKeys& encryption,
+                   const std::stop_token& stop, kubernetes::Selector& selector);
 // Shows the keys of the state to the check. kNotFound: a name has still matched nothing.
 Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop);
 
 // kResourceExhausted: the values have more than 256 MB.
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop);
+
+// The last values of the selected keys of an incident. `state` is that before the incident.
+Result<Values> ReadDeletedValues(const State& state, const DeletedKeys& deleted,
+                                 const kubernetes::Selector& selector, const std::stop_token& stop);
 
 struct ShowOptions {
   kubernetes::EncryptionKeys encryption = {};

@@ -4,6 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "exporter/keys/effects.h"
+#include "exporter/keys/living.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
 #include "exporter/mvcc/census.h"
@@ -52,10 +54,7 @@ class LivingReader {
           begin, sought.end(), [&](const Sought& each) { return each.key.starts_with(prefix); });
       WARDEN_RETURN_IF_ERROR(ReadAll({begin, end}));
     }
-    for (const std::string& key : selection.keys) {
-      const auto found = std::ranges::lower_bound(sought, key, {}, &Sought::key);
-      if (found != sought.end() && found->key == key) WARDEN_RETURN_IF_ERROR(ReadAll({found, 1}));
-    }
+    WARDEN_RETURN_IF_ERROR(ReadSingleKeys(selection, sought));
     if (comparison_.revision != 0) return {};
     // The caller needs the id and the revision of the cluster in any case.
     if (!selection.keys.empty())
@@ -65,6 +64,26 @@ class LivingReader {
   }
 
  private:
+  // Many keys of one folder are read as a range, if the user has the right to it.
+  Status ReadSingleKeys(const Selection& selection, std::span<Sought> rest) {
+    constexpr std::size_t kKeysOfRange = 16;
+    while (!rest.empty()) {
+      const std::string folder = rest.front().key.substr(0, rest.front().key.rfind('/') + 1);
+      const auto end = std::ranges::find_if(rest, [&](const Sought& each) {
+        return !selection.keys.contains(each.key) || !each.key.starts_with(folder);
+      });
+      const std::span<Sought> run(rest.begin(), end);
+      rest = rest.subspan(std::max<std::size_t>(run.size(), 1));
+      if (run.size() >= kKeysOfRange) {
+        Status read = ReadAll(run);
+        if (read.ok()) continue;
+        if (read.code() != Code::kPermissionDenied) return read;
+      }
+      for (Sought& each : run) WARDEN_RETURN_IF_ERROR(ReadAll({&each, 1}));
+    }
+    return {};
+  }
+
   Result<etcd::KeyPage> ReadPage(const etcd::KeyRange& range) {
     if (tools_.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
     WARDEN_ASSIGN_OR_RETURN(
@@ -102,7 +121,7 @@ class LivingReader {
       sought[next].create_revision = entry.create_revision;
       std::string buffer;
       sought[next].is_being_deleted =
-          entry.key.starts_with(kubernetes::kObjectPrefix) &&
+          kubernetes::ParseObjectKey(entry.key, entry.value) &&
           kubernetes::IsBeingDeleted(tools_.encryption.Open(entry.key, entry.value, buffer));
       sought[next++].value_hash = mvcc::HashOf(entry.value);
     }
@@ -141,8 +160,18 @@ Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& select
   return living;
 }
 
-bool IsObject(const Difference& difference) {
-  return difference.key.starts_with(kubernetes::kObjectPrefix);
+bool IsObject(const mvcc::Record& record) {
+  return kubernetes::HasUsualRoot(record.key) || kubernetes::HasMarkOfApiServer(record.value) ||
+         kubernetes::ParseObjectKey(record.key, record.value);
+}
+
+// A restore can have written the living key, so its uid counts more than its creation.
+Result<bool> IsSameObject(const Difference& difference, std::string_view old,
+                          const CompareTools& tools) {
+  LivingObjects living(tools);
+  const std::string now = living.Read(difference.key).value_or("");
+  WARDEN_RETURN_IF_ERROR(living.status());
+  return !IsOtherObject(difference, old, now);
 }
 
 void AddTo(const Difference& difference, bool is_to_write, Counts& counts) {
@@ -154,14 +183,19 @@ void AddTo(const Difference& difference, bool is_to_write, Counts& counts) {
 
 }  // namespace
 
+bool Difference::rescues_container() const {
+  const auto parsed = is_dying ? kubernetes::ParseKey(key) : std::nullopt;
+  return parsed && parsed->is_container();
+}
+
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
-                           const CompareTools& tools) {
+                           const CompareTools& tools, bool with_dying) {
   Comparison comparison;
   WARDEN_ASSIGN_OR_RETURN(const std::vector<Living> living,
                           ReadLiving(past, selection, tools, comparison));
   std::size_t place = 0;
   WARDEN_RETURN_IF_ERROR(past.ForEach(
-      [&](const mvcc::Entry& entry) {
+      [&](const mvcc::Entry& entry) -> Status {
         const mvcc::Record& record = entry.record;
         if (!selection.Contains(record.key)) return Status();
         Counts& prefix = comparison.prefixes[std::string(mvcc::PrefixOf(record.key))];
@@ -178,13 +212,22 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
                               .lease = record.lease,
                               .create_revision = record.create_revision,
                               .mod_revision = found.mod_revision,
-                              .living_since = found.create_revision};
-        const bool is_to_write = difference.is_missing() || with_changed;
+                              .living_since = found.create_revision,
+                              .is_object = IsObject(record)};
+        bool is_to_write = difference.is_missing() || with_changed;
+        if (found.is_being_deleted) {
+          std::string buffer;
+          const std::string_view old = tools.encryption.Open(record.key, record.value, buffer);
+          difference.is_dying = !kubernetes::IsBeingDeleted(old);
+          if (with_dying && difference.is_dying && !is_to_write) {
+            WARDEN_ASSIGN_OR_RETURN(is_to_write, IsSameObject(difference, old, tools));
+          }
+        }
         AddTo(difference, is_to_write, prefix);
         AddTo(difference, is_to_write, comparison.total);
         if (is_to_write) {
           comparison.differences.push_back(std::move(difference));
-        } else if (IsObject(difference) &&
+        } else if (difference.is_object &&
                    (found.create_revision != record.create_revision || found.is_being_deleted)) {
           comparison.recreated.push_back(std::move(difference));
         }
@@ -197,13 +240,13 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
 Status ForEachObject(const Past& past, const std::vector<Difference>& differences,
                      const std::stop_token& stop,
                      const std::function<void(const mvcc::Record&, const Difference*)>& visitor) {
-  if (std::ranges::none_of(differences, IsObject)) return {};
+  if (std::ranges::none_of(differences, &Difference::is_object)) return {};
   auto next = differences.begin();
   return past.ForEach(
       [&](const mvcc::Entry& entry) {
         const bool differs = next != differences.end() && entry.number == next->number;
         const Difference* own = differs ? &*next++ : nullptr;
-        if (entry.record.key.starts_with(kubernetes::kObjectPrefix)) visitor(entry.record, own);
+        if (IsObject(entry.record)) visitor(entry.record, own);
         return Status();
       },
       stop);

@@ -25,8 +25,12 @@ struct Difference {
   std::int64_t create_revision = 0;  // in the snapshot
   std::int64_t mod_revision = 0;     // in the cluster; 0: the key is missing
   std::int64_t living_since = 0;     // the create_revision in the cluster
+  bool is_object = false;            // of Kubernetes
+  bool is_dying = false;             // the living object is being deleted, and the old one is not
 
   bool is_missing() const { return mod_revision == 0; }
+  // Whether the write ends the deletion of a namespace or of a definition.
+  bool rescues_container() const;
   std::uint64_t bytes() const { return key.size() + value_bytes; }
 };
 
@@ -63,12 +67,13 @@ struct CompareTools {
 
 // Reads the selected keys of the cluster with their values: an equal revision proves nothing after
 // a restore. Only a part of them is in memory at one time. `with_changed`: the changed keys are to
-// write as well. Fails as Edits::Read or Past::ForEach.
+// write as well. `with_dying`: so are the objects whose deletion has begun. Fails as Edits::Read or
+// Past::ForEach.
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
-                           const CompareTools& tools);
+                           const CompareTools& tools, bool with_dying = false);
 
-// Visits the keys of the snapshot below /registry/, each with its difference or nullptr. Visits
-// nothing if no difference is such a key. Fails as Past::ForEach.
+// Visits the objects of Kubernetes in the snapshot, each with its difference or nullptr. Visits
+// nothing if no difference is an object. Fails as Past::ForEach.
 Status ForEachObject(const Past& past, const std::vector<Difference>& differences,
                      const std::stop_token& stop,
                      const std::function<void(const mvcc::Record&, const Difference*)>& visitor);

@@ -15,7 +15,6 @@
 namespace warden::keys {
 namespace {
 
-using kubernetes::kNamespaces;
 using kubernetes::Object;
 using kubernetes::Owner;
 using Objects = std::vector<const RestoredObject*>;
@@ -51,13 +50,16 @@ class Forecaster {
  private:
   Status ReadObjects() {
     const auto read = [&](const mvcc::Record& record, const Difference* own) {
+      const auto key = kubernetes::ParseKey(record.key);
+      const bool is_namespace = key && key->is_namespace();
+      if (is_namespace) tenants_.emplace(key->Tenant());
       if (own == nullptr) return;
       const auto index = static_cast<std::size_t>(own - differences_.data());
       const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
       if (std::optional<Object> object = kubernetes::ParseObject(value)) {
         restored_uids_.insert(object->uid);
         objects_.push_back({.index = index, .object = *std::move(object)});
-      } else if (IsEncrypted(value) && !record.key.starts_with(kNamespaces)) {
+      } else if (IsEncrypted(value) && !is_namespace) {
         encrypted_.push_back(index);
       }
     };
@@ -131,6 +133,8 @@ class Forecaster {
     perhaps.insert(unclear_uids_.begin(), unclear_uids_.end());
     const Objects doomed = FindDoomed(std::move(perhaps));
     RemarkOnDoomed(doomed);
+    for (const RestoredObject* each : doomed)
+      forecast_.ownerless.insert(differences_[each->index].key);
     Objects unclear = FindDoomed(lasting_uids_);
     std::erase_if(unclear, [&](const RestoredObject* each) {
       return std::ranges::binary_search(doomed, each);  // both are in the order of `objects_`
@@ -177,43 +181,49 @@ class Forecaster {
                                 "; restore with --before-deletion, or from an older backup");
   }
 
+  // The keys of the differences, by the keys of their Namespaces.
+  std::map<std::string, std::vector<std::string>> GroupByNamespace() const {
+    std::map<std::string, std::vector<std::string>> groups;
+    const auto add = [&](std::size_t index, const Object* object) {
+      const std::string& name = differences_[index].key;
+      const auto key = kubernetes::ParseKey(name);
+      // Other programs store such objects too, and have no Namespaces.
+      if (!key || (!kubernetes::HasUsualRoot(name) && !tenants_.contains(key->Tenant()))) return;
+      const std::string_view space = object == nullptr ? key->name_space : object->name_space;
+      if (space.empty() || key->is_namespace()) return;
+      groups[key->KeyOf(kubernetes::kNamespaces, space)].push_back(name);
+    };
+    for (const std::size_t index : encrypted_) add(index, nullptr);
+    for (const RestoredObject& each : objects_) add(each.index, &each.object);
+    return groups;
+  }
+
   void RemarkOnNamespaces() {
-    std::map<std::string, const Object*> restored;  // namespaces by name
-    std::set<std::string> names;
-    const Object encrypted;
-    for (const std::size_t index : encrypted_) {
-      const auto key = kubernetes::ParseKey(differences_[index].key);
-      if (key && !key->name_space.empty()) names.emplace(key->name_space);
-    }
-    for (const Difference& each : differences_) {
-      if (each.key.starts_with(kNamespaces)) {
-        restored[each.key.substr(kNamespaces.size())] = &encrypted;
-      }
-    }
+    std::map<std::string_view, bool> restored;  // whether the value is being deleted
+    for (const Difference& each : differences_) restored[each.key] = false;
     for (const RestoredObject& each : objects_) {
-      const std::string& key = differences_[each.index].key;
-      if (key.starts_with(kNamespaces)) restored[key.substr(kNamespaces.size())] = &each.object;
-      if (!each.object.name_space.empty()) names.insert(each.object.name_space);
+      restored[differences_[each.index].key] = each.object.is_being_deleted;
     }
     std::vector<std::string> missing;
     std::vector<std::string> deleted;
-    for (const std::string& name : names) {
-      std::optional<Object> found;
-      if (const auto own = restored.find(name); own != restored.end()) {
-        found = *own->second;
-      } else if (const auto value = living_.Read(std::string(kNamespaces) + name)) {
-        found = kubernetes::ParseObject(*value).value_or(Object());
-      } else if (living_.doubt().empty()) {
-        missing.push_back(ToSingleLine(name));
-        forecast_.related.insert(std::string(kNamespaces) + name);
+    std::string first_missing;
+    for (const auto& [key, members] : GroupByNamespace()) {
+      const std::string name = ToSingleLine(key.substr(key.rfind('/') + 1));
+      const auto own = restored.find(key);
+      const auto value = own == restored.end() ? living_.Read(key) : std::nullopt;
+      if (own != restored.end() ? own->second : kubernetes::IsBeingDeleted(value.value_or(""))) {
+        deleted.push_back(name);
+        forecast_.in_dying_namespaces.insert(members.begin(), members.end());
+      } else if (own == restored.end() && !value && living_.doubt().empty()) {
+        if (missing.empty()) first_missing = mvcc::PrintableKey(key);
+        missing.push_back(name);
+        forecast_.related.insert(key);
       }
-      if (found && found->is_being_deleted) deleted.push_back(ToSingleLine(name));
     }
     if (!missing.empty()) {
       forecast_.remarks.push_back(
           "the API server refuses changes to objects whose namespace is missing: " +
-          ListNames(missing) + "; restore " + std::string(kNamespaces) + missing.front() +
-          " as well, or create the namespace");
+          ListNames(missing) + "; restore " + first_missing + " as well, or create the namespace");
     }
     if (!deleted.empty()) {
       forecast_.remarks.push_back(
@@ -231,7 +241,7 @@ class Forecaster {
         Count(static_cast<std::uint64_t>(count), "key") +
         " will never expire, because keys lose their leases: " +
         mvcc::PrintableKey(std::ranges::find_if(differences_, has_lease)->key) +
-        "; add --leases keep to leave out keys whose lease has ended");
+        "; without --leases drop, keys whose lease has ended are left out");
   }
 
   static std::string NameOf(const Owner& owner) {
@@ -247,6 +257,7 @@ class Forecaster {
   LivingObjects living_;
   std::vector<RestoredObject> objects_;
   std::vector<std::size_t> encrypted_;  // differences whose owners are unknown
+  std::set<std::string, std::less<>> tenants_;  // those that have Namespaces
   Uids restored_uids_;
   std::map<std::string, std::string> owner_keys_;  // in the snapshot, by uid
   Uids lasting_uids_;

@@ -1,4 +1,5 @@
 #include "exporter/keys/living.h"
+#include "exporter/kubernetes/resource.h"
 
 #include <algorithm>
 
@@ -31,6 +32,27 @@ void LivingObjects::ForEach(std::string_view prefix,
     range.from = page->entries.back().key + '\0';
     range.limit = std::min(range.limit * kGrowth, kLimitMax);
   }
+}
+
+std::vector<std::string> LivingObjects::ListFolders(const std::string& root) {
+  std::vector<std::string> folders;
+  etcd::KeyRange range = etcd::RangeOfPrefix(root);
+  range.limit = 1;
+  while (doubt_.empty()) {
+    const Result<etcd::KeyPage> page = tools_.edits.Read(range, tools_.Within());
+    if (!page.ok()) doubt_ = page.error().message();
+    if (!page.ok() || page->entries.empty()) break;
+    const std::string& name = page->entries.front().key;
+    const auto key = kubernetes::ParseKey(name);
+    if (key) folders.emplace_back(key->folder);
+    range.from = key ? etcd::RangeOfPrefix(key->folder).end : name + '\0';
+  }
+  return folders;
+}
+
+Status LivingObjects::status() const {
+  if (doubt_.empty()) return {};
+  return {Code::kUnavailable, "read the keys of the cluster: " + doubt_};
 }
 
 }  // namespace warden::keys

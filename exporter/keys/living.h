@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "exporter/keys/comparison.h"
 
@@ -22,6 +23,11 @@ class LivingObjects {
   // Visits the stored values with this prefix until the visitor returns false.
   void ForEach(std::string_view prefix, const std::function<bool(const etcd::KeyEntry&)>& visitor);
 
+  // The folders of all resources that have objects below this root.
+  std::vector<std::string> ListFolders(const std::string& root);
+
+  // A failure if the cluster has not answered.
+  Status status() const;
   // Why the cluster has not answered; empty: it has.
   const std::string& doubt() const { return doubt_; }
 

@@ -5,7 +5,9 @@
 
 #include "exporter/base/text.h"
 #include "exporter/keys/living.h"
+#include "exporter/keys/volumes.h"
 #include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
 #include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
@@ -14,6 +16,30 @@ namespace {
 std::optional<kubernetes::ObjectKey> ParseLastingKey(std::string_view key) {
   const auto parsed = kubernetes::ParseKey(key);
   return parsed && !parsed->is_transient() ? parsed : std::nullopt;
+}
+
+constexpr const char* kReplaceAgain =
+    "pause the tool that creates the object, and add --changed, which replaces the new object by "
+    "the old object; names such as `secrets,configmaps -A` limit this to some objects";
+constexpr const char* kLookAtClaim = "run the command again, which then examines the new claim";
+
+// GitOps creates a pruned object again from its manifest, which can lack the data.
+Loss JudgeReplacement(const std::string& name, const kubernetes::ObjectKey& key,
+                      std::string_view old, std::string_view now, LivingObjects& living) {
+  const std::string created = "another object with this name has been created";
+  if (key.is_claim()) return {name, created, true, AdviseOnNewClaim(key, old, now, living)};
+  const auto old_content = kubernetes::ReadContent(old);
+  const auto content = kubernetes::ReadContent(now);
+  if (!old_content || !content) {
+    return {name,
+            "the key has been created again, and only --encryption-config can tell whether it is "
+            "the same object",
+            !key.is_derived(), kReplaceAgain};
+  }
+  if (*old_content == *content) return {name, created + ", with the same content", false};
+  // A new Service gets new addresses.
+  const bool matters = key.is_data() || !(key.is_derived() || key.Is("services"));
+  return {name, created + ", with other content", matters, kReplaceAgain};
 }
 
 }  // namespace
@@ -31,36 +57,39 @@ Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Diffe
     const auto old = kubernetes::ParseObject(value);
     const auto current = kubernetes::ParseObject(*now);
     const bool is_hidden = !kubernetes::EncryptionMark(old ? *now : value).empty();
-    if (kubernetes::IsBeingDeleted(*now) && !kubernetes::IsBeingDeleted(value)) {
-      losses.push_back(
-          {own->key, "the object is still being deleted", after_deletion && !key->is_derived()});
+    const bool is_same = old && current ? old->uid == current->uid : !is_hidden;
+    if (is_same && own->is_dying) {
+      losses.push_back({own->key, "the object is still being deleted",
+                        after_deletion && !key->is_derived(),
+                        "add --changed, which ends the deletion"});
       return;
     }
-    if (old && current ? old->uid == current->uid : !is_hidden) return;
-    losses.push_back(
-        {.key = own->key,
-         .reason = old && current ? "another object with this name has been created"
-                                  : "the key has been created again, and only --encryption-config "
-                                    "can tell whether it is the same object",
-         .is_failure = key->is_claim() || (after_deletion && !key->is_derived())});
+    if (is_same) return;
+    Loss& loss = losses.emplace_back(JudgeReplacement(own->key, *key, value, *now, living));
+    loss.is_failure = key->is_claim() || (loss.is_failure && after_deletion);
   };
   WARDEN_RETURN_IF_ERROR(ForEachObject(past, recreated, tools.stop, check));
-  if (living.doubt().empty()) return losses;
-  return Status(Code::kUnavailable, "read the keys of the cluster: " + living.doubt());
+  WARDEN_RETURN_IF_ERROR(living.status());
+  return losses;
 }
 
 std::vector<Loss> ListOvertaken(const Restored& restored, const std::vector<Difference>& planned) {
   std::set<std::string_view> left;
   for (const LeftKey& each : restored.left) {
-    if (each.why == Ending::kNewer && ParseLastingKey(each.key)) left.insert(each.key);
+    if (each.why == Ending::kNewer) left.insert(each.key);
   }
   std::vector<Loss> losses;
   for (const Difference& each : planned) {
-    if (!left.contains(each.key)) continue;
+    const auto key = ParseLastingKey(each.key);
+    if (!left.contains(each.key) || !each.is_object || !key) continue;
     losses.push_back({.key = each.key,
                       .reason = each.is_missing()
                                     ? "a controller was faster, and created another object"
-                                    : "a controller has changed the living object meanwhile"});
+                                    : "a controller has changed the living object meanwhile",
+                      .is_failure = !key->is_derived(),
+                      .remedy = !each.is_missing() ? "run the command again"
+                                : key->is_claim()  ? kLookAtClaim
+                                                   : kReplaceAgain});
   }
   return losses;
 }
@@ -82,7 +111,9 @@ Result<std::vector<Loss>> FindUndone(const Past& past, const Selection& selectio
     } else if (kubernetes::IsBeingDeleted(living.Read(each.key).value_or(""))) {
       reason = "Kubernetes is deleting the object again";
     }
-    if (!reason.empty()) losses.push_back({each.key, reason, !key->is_derived()});
+    if (!reason.empty())
+      losses.push_back({each.key, reason, !key->is_derived(),
+                        "stop the controller that deletes the object, and run the command again"});
   }
   if (living.doubt().empty()) return losses;
   return Status(Code::kUnavailable, living.doubt());
@@ -92,11 +123,9 @@ Status JudgeLosses(const std::vector<Loss>& losses) {
   const auto first = std::ranges::find_if(losses, &Loss::is_failure);
   if (first == losses.end()) return {};
   const auto count = static_cast<std::uint64_t>(std::ranges::count_if(losses, &Loss::is_failure));
-  return {Code::kAborted,
-          Count(count, "object") + " did not come back; the first is " +
-              mvcc::PrintableKey(first->key) + ": " + first->reason +
-              "; stop the controller or the workload of such an object, and restore its key with "
-              "--changed, which replaces the new object by the old object"};
+  return {Code::kAborted, Count(count, "object") + " did not come back; the first is " +
+                              mvcc::PrintableKey(first->key) + ": " + first->reason + "; " +
+                              first->remedy};
 }
 
 }  // namespace warden::keys

@@ -14,10 +14,12 @@ struct Loss {
   std::string reason;
   // Otherwise the loss is only reported, because controllers replace such objects routinely.
   bool is_failure = true;
+  std::string remedy = {};  // of a failure
 };
 
 // Before the restore: the objects whose names belong to other objects now. A claim is a failure.
-// With `after_deletion`, so is each object that no controller derives. Fails as ReadKey.
+// With `after_deletion`, so is each object with other content that no controller derives. Fails as
+// ReadKey.
 Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Difference>& recreated,
                                        bool after_deletion, const CompareTools& tools);
 

@@ -8,6 +8,7 @@
 namespace warden::keys {
 namespace {
 
+constexpr int kRankOfRescue = 1;
 // Kubernetes deletes a token whose service account is missing.
 constexpr int kRankOfAccounts = 10;
 constexpr int kRankOfData = 20;
@@ -18,8 +19,8 @@ int RankOfResource(std::string_view name) {
   const auto key = kubernetes::ParseKey(name);
   if (!key) return kRankOfOthers;
   if (key->is_namespace()) return kRankOfNamespaces;
-  if (key->folder == kubernetes::kVolumes) return kRankOfVolumes;
-  if (key->Is("serviceaccounts") || key->folder == kubernetes::kDefinitions) return kRankOfAccounts;
+  if (key->IsIn(kubernetes::kVolumes)) return kRankOfVolumes;
+  if (key->Is("serviceaccounts") || key->IsIn(kubernetes::kDefinitions)) return kRankOfAccounts;
   if (key->is_data() || key->Is("endpoints")) return kRankOfData;
   return key->is_workload() ? kRankOfWorkloads : kRankOfOthers;
 }
@@ -74,7 +75,7 @@ void RankUnreadableData(const std::vector<Difference>& differences,
   }
   for (std::size_t i = 0; i < differences.size(); ++i) {
     const auto key = kubernetes::ParseKey(differences[i].key);
-    if (is_readable[i] || !key || !key->is_data()) continue;
+    if (is_readable[i] || !differences[i].is_object || !key || !key->is_data()) continue;
     const NamespaceFacts& facts = namespaces[key->name_space];
     if (facts.is_missing) continue;
     const bool can_be_owned = facts.oldest_custom < differences[i].create_revision;
@@ -91,8 +92,11 @@ std::vector<int> RankDifferences(const std::vector<Difference>& differences,
   for (const RestoredObject& each : objects) is_readable[each.index] = true;
   std::vector<int> ranks(differences.size());
   for (std::size_t i = 0; i < differences.size(); ++i) {
-    if (!differences[i].key.starts_with(kubernetes::kObjectPrefix)) continue;
+    if (!differences[i].is_object) continue;
     ranks[i] = std::max(RankOfResource(differences[i].key), is_readable[i] ? 0 : kRankByAge);
+  }
+  for (std::size_t i = 0; i < differences.size(); ++i) {
+    if (differences[i].rescues_container()) ranks[i] = kRankOfRescue;
   }
   RankByOwners(objects, hidden_owners, ranks);
   RankUnreadableData(differences, is_readable, ranks);

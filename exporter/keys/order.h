@@ -3,6 +3,8 @@
 // - The garbage collector deletes an object whose owner is missing, so owners come first.
 // - No controller can create anything in a missing namespace, so Namespaces come last.
 // - In a living namespace, a controller creates what its workload lacks, so data comes first.
+// - A namespace or a definition that is still being deleted takes its objects along, so it is
+// first.
 // - A volume without its claim is released and perhaps deleted, so volumes follow all claims.
 #pragma once
 

@@ -13,14 +13,22 @@ Result<Past> Past::At(const mvcc::KeySpace& key_space, std::int64_t revision,
 
 Status Past::ForEach(const Visitor& visitor, const std::stop_token& stop) const {
   Status visited;
+  std::uint64_t number = 0;
   const Status read = key_space_->ForEach(
       [&](const mvcc::Entry& entry) {
         if (entry.record.revision.main > revision_) return false;
-        if (visible_.Contains(entry.number)) visited = visitor(entry);
+        number = entry.number;
+        const bool is_replaced = later_ != nullptr && later_->contains(entry.record.key);
+        if (visible_.Contains(entry.number) && !is_replaced) visited = visitor(entry);
         return visited.ok();
       },
       stop);
-  return visited.ok() ? read : visited;
+  WARDEN_RETURN_IF_ERROR(visited.ok() ? read : visited);
+  if (later_ == nullptr) return {};
+  for (const auto& each : *later_) {
+    WARDEN_RETURN_IF_ERROR(visitor({.number = ++number, .record = each.second.View(), .raw = {}}));
+  }
+  return {};
 }
 
 }  // namespace warden::keys

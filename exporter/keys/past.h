@@ -1,4 +1,4 @@
-// The keys as a snapshot has them at one revision.
+// The keys as a snapshot has them at one revision, and later values of some keys.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 
 #include "exporter/base/result.h"
 #include "exporter/mvcc/key_space.h"
+#include "exporter/mvcc/owned_record.h"
 #include "exporter/mvcc/visible.h"
 
 namespace warden::keys {
@@ -19,6 +20,8 @@ class Past {
   // Fails as mvcc::FindVisible.
   static Result<Past> At(const mvcc::KeySpace& key_space, std::int64_t revision,
                          const std::stop_token& stop);
+  // These records replace those of the snapshot, and come last. They outlive the object.
+  void Overlay(const mvcc::RecordsByKey& later) { later_ = &later; }
 
   // Every key once, in the order of the last changes, until the visitor fails. Fails as the visitor
   // or as KeySpace::ForEach.
@@ -32,6 +35,7 @@ class Past {
   const mvcc::KeySpace* key_space_;
   std::int64_t revision_;
   mvcc::VisibleRecords visible_;
+  const mvcc::RecordsByKey* later_ = nullptr;
 };
 
 }  // namespace warden::keys

@@ -8,6 +8,7 @@
 #include "exporter/base/text.h"
 #include "exporter/keys/living.h"
 #include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
@@ -51,16 +52,19 @@ class ReadabilityCheck {
 
   void Note(const mvcc::Record& record, bool is_restored) {
     const auto key = kubernetes::ParseKey(record.key);
-    if (!key || (!is_restored && key->folder != kubernetes::kDefinitions)) return;
+    if (is_restored && !key && kubernetes::HasMarkOfApiServer(record.value))
+      foreign_.Add(record.key);
+    if (!key || (!is_restored && !key->IsIn(kubernetes::kDefinitions))) return;
     std::string buffer;
     const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
-    if (key->folder == kubernetes::kDefinitions) {
-      definitions_[std::string(key->name)] = {.versions = ListVersions(value, false),
-                                              .stored = ListVersions(value, true),
-                                              .is_restored = is_restored};
+    if (is_restored && value.starts_with(kubernetes::kCborMark)) foreign_.Add(record.key);
+    if (key->IsIn(kubernetes::kDefinitions)) {
+      definitions_[std::string(record.key)] = {.versions = ListVersions(value, false),
+                                               .stored = ListVersions(value, true),
+                                               .is_restored = is_restored};
     }
     if (!is_restored) return;
-    const std::string mark(kubernetes::EncryptionMark(record.value));
+    const std::string mark(tools_.encryption.MarkOf(record.value));
     Alike& alike = by_mark_[{std::string(key->folder), mark}];
     alike.Add(record.key);
     alike.is_configured = alike.is_configured && tools_.encryption.is_given() &&
@@ -68,7 +72,9 @@ class ReadabilityCheck {
     if (!key->is_custom()) return;
     const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
     const std::string version = decoded.ok() ? kubernetes::TextAt(decoded->json, "apiVersion") : "";
-    by_version_[{key->Resource(), version.substr(version.rfind('/') + 1)}].Add(record.key);
+    by_version_[{key->KeyOf(kubernetes::kDefinitions, key->Resource()),
+                 version.substr(version.rfind('/') + 1)}]
+        .Add(record.key);
   }
 
   std::vector<Obstacle> Finish() {
@@ -76,6 +82,11 @@ class ReadabilityCheck {
     for (const auto& [kind, alike] : by_version_) CheckVersion(kind.first, kind.second, alike);
     for (const auto& [name, definition] : definitions_) {
       if (definition.is_restored) CheckOldDefinition(name, definition);
+    }
+    if (foreign_.count > 0) {
+      obstacles_.push_back({kFormatCheck, "no guard can judge " + foreign_.Describe() +
+                                              " of Kubernetes, because the key has an unknown "
+                                              "form, or the value is CBOR"});
     }
     return std::move(obstacles_);
   }
@@ -98,7 +109,7 @@ class ReadabilityCheck {
     LivingMarks found;
     LivingObjects living(tools_);
     living.ForEach(folder, [&](const etcd::KeyEntry& entry) {
-      const std::string_view own = kubernetes::EncryptionMark(entry.value);
+      const std::string_view own = tools_.encryption.MarkOf(entry.value);
       found.has_same = own == mark;
       if (!found.has_same) found.other = own;
       found.is_same_configured =
@@ -111,18 +122,19 @@ class ReadabilityCheck {
   }
 
   // For a resource without living values: those that were encrypted alike, or else the Secrets.
-  LivingMarks FindMarkElsewhere(const std::string& mark) const {
+  LivingMarks FindMarkElsewhere(const std::string& mark, const Alike& own) const {
     for (const auto& [kind, alike] : by_mark_) {
       if (kind.second != mark) continue;
       if (LivingMarks living = FindMark(kind.first, mark); living.has_same) return living;
     }
-    return FindMark("/registry/secrets/", mark);
+    const auto key = kubernetes::ParseKey(own.example);
+    return key ? FindMark(key->KeyOf("secrets/", ""), mark) : LivingMarks();
   }
 
   void CheckEncryption(const std::string& folder, const std::string& mark, const Alike& alike) {
     LivingMarks living = FindMark(folder, mark);
     if (!living.has_same && !living.other && living.doubt.empty() && !mark.empty()) {
-      living = FindMarkElsewhere(mark);
+      living = FindMarkElsewhere(mark, alike);
     }
     if (living.has_same && !mark.empty() && alike.is_configured && !living.is_same_configured) {
       return obstacles_.push_back(
@@ -154,11 +166,11 @@ class ReadabilityCheck {
   }
 
   // Without a definition, the API server does not read the resource at all.
-  void CheckVersion(const std::string& resource, const std::string& version, const Alike& alike) {
-    const Definition& old = definitions_[resource];
+  void CheckVersion(const std::string& key, const std::string& version, const Alike& alike) {
+    const Definition& old = definitions_[key];
     if (old.is_restored) return;
     LivingObjects living(tools_);
-    const auto definition = living.Read(std::string(kubernetes::kDefinitions) + resource);
+    const auto definition = living.Read(key);
     if (!definition && living.doubt().empty()) return;
     const std::optional<Versions> known = ListVersions(definition.value_or(""), false);
     const std::optional<Versions> needed = version.empty() ? old.stored : Versions{version};
@@ -171,30 +183,34 @@ class ReadabilityCheck {
     if (std::ranges::includes(*known, *needed)) return;
     obstacles_.push_back({kVersionCheck, "the API server cannot read " + alike.Describe() +
                                              " of version " + DescribeVersions(*needed) +
-                                             ": the definition " + ToSingleLine(resource) +
+                                             ": the definition " + NameOfDefinition(key) +
                                              " has only " + DescribeVersions(*known) +
                                              "; add the old version to the definition first"});
   }
 
   // An old definition must not make the living objects unreadable.
-  void CheckOldDefinition(const std::string& name, const Definition& old) {
-    const auto living = LivingObjects(tools_).Read(std::string(kubernetes::kDefinitions) + name);
+  void CheckOldDefinition(const std::string& key, const Definition& old) {
+    const auto living = LivingObjects(tools_).Read(key);
     const std::optional<Versions> stored = ListVersions(living.value_or(""), true);
     if (!stored || !old.versions || std::ranges::includes(*old.versions, *stored)) return;
     obstacles_.push_back(
         {kVersionCheck, "living objects are stored in version " + DescribeVersions(*stored) +
-                            ", but the old definition " + ToSingleLine(name) + " has only " +
+                            ", but the old definition " + NameOfDefinition(key) + " has only " +
                             DescribeVersions(*old.versions) + "; leave the definition out"});
   }
 
+  static std::string NameOfDefinition(const std::string& key) {
+    return ToSingleLine(key.substr(key.rfind('/') + 1));
+  }
   static std::string DescribeVersions(const Versions& versions) {
     return ToSingleLine(Join({versions.begin(), versions.end()}, ", "));
   }
 
   const CompareTools& tools_;
   std::map<std::pair<std::string, std::string>, Alike> by_mark_;     // with the folder
-  std::map<std::pair<std::string, std::string>, Alike> by_version_;  // with the resource
+  std::map<std::pair<std::string, std::string>, Alike> by_version_;  // with the definition
   std::map<std::string, Definition> definitions_;                    // of the snapshot
+  Alike foreign_;
   std::vector<Obstacle> obstacles_;
 };
 

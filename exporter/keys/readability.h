@@ -12,6 +12,7 @@ namespace warden::keys {
 
 inline constexpr std::string_view kEncryptionCheck = "encryption";
 inline constexpr std::string_view kVersionCheck = "version";
+inline constexpr std::string_view kFormatCheck = "format";
 
 struct Obstacle {
   std::string_view check;  // its name for --ignore
@@ -20,7 +21,7 @@ struct Obstacle {
 
 // A value passes if a living value of its resource is encrypted in the same way, or if the given
 // EncryptionConfiguration reads both. A custom resource passes if its definition has its version.
-// Fails as Past::ForEach.
+// A value of Kubernetes that no guard can judge does not pass. Fails as Past::ForEach.
 Result<std::vector<Obstacle>> FindUnreadable(const Past& past,
                                              const std::vector<Difference>& differences,
                                              const CompareTools& tools);

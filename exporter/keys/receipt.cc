@@ -9,6 +9,8 @@
 #include "exporter/base/number.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
+#include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
 
 namespace warden::keys {
 namespace {
@@ -117,6 +119,20 @@ void ReceiptKey::ListFields(RecordFields& fields) {
   fields("crc32c", value_crc32c);
   fields("after", after);
   fields("old", old, Presence::kOptional);
+  fields("object", object, Presence::kOptional);
+}
+
+void ObjectIdentity::ListFields(RecordFields& fields) {
+  fields("uid", uid);
+  fields("content_crc32c", content_crc32c);
+}
+
+std::optional<ObjectIdentity> IdentifyObject(std::string_view key, std::string_view value) {
+  if (!kubernetes::ParseObjectKey(key, value)) return std::nullopt;
+  const auto object = kubernetes::ParseObject(value);
+  const auto content = object ? kubernetes::ReadContent(value) : std::nullopt;
+  if (!content) return std::nullopt;
+  return ObjectIdentity{ToValidUtf8(object->uid), Crc32c().Add(DumpJson(*content)).value()};
 }
 
 bool ReceiptKey::Matches(const etcd::KeyEntry& entry) const {
@@ -156,6 +172,7 @@ Status ReceiptWriter::Append(const Json& line) {
 
 Status ReceiptWriter::Add(const std::vector<ReceiptKey>& keys) {
   for (const ReceiptKey& key : keys) WARDEN_RETURN_IF_ERROR(Append(WriteRecord(key)));
+  size_ += keys.size();
   return file_->Sync();
 }
 

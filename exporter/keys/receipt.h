@@ -11,6 +11,7 @@
 //   {"left": 1}                                                      the second key was left alone
 //   {"ended": "…"}
 //
+// The line of a readable object of Kubernetes also has "object": {"uid": "…", "content_crc32c": 1}.
 // Keys and values that are not UTF-8 are {"hex": "…"}. The last field of each line is "sum": the
 // CRC-32C of the lines up to here, without their sums.
 #pragma once
@@ -44,6 +45,16 @@ struct OldValue {
   friend bool operator==(const OldValue&, const OldValue&) = default;
 };
 
+// Recognizes a restored object of Kubernetes after controllers have written its status.
+struct ObjectIdentity {
+  std::string uid;
+  std::uint32_t content_crc32c = 0;  // of the object without its metadata and its status
+  void ListFields(RecordFields& fields);
+  friend bool operator==(const ObjectIdentity&, const ObjectIdentity&) = default;
+};
+// nullopt: the value is not a readable object.
+std::optional<ObjectIdentity> IdentifyObject(std::string_view key, std::string_view value);
+
 enum class Outcome {
   kUnknown,  // the restore was interrupted: the key may have been written
   kWritten,
@@ -57,6 +68,7 @@ struct ReceiptKey {
   std::uint32_t value_crc32c = 0;
   std::int64_t after = 0;       // the cluster had this revision before
   std::optional<OldValue> old;  // nullopt: the key was missing
+  std::optional<ObjectIdentity> object = {};
   Outcome outcome = Outcome::kUnknown;
   std::int64_t revision = 0;  // kWritten: the new mod_revision of the key
 
@@ -76,6 +88,7 @@ class ReceiptWriter {
 
   // Durable when it returns. The keys are numbered in their order, from 0 on.
   Status Add(const std::vector<ReceiptKey>& keys);
+  std::size_t size() const { return size_; }
   // These survive the end of the process, but perhaps not that of the machine, until End or Add.
   Status Written(std::size_t number, std::int64_t revision);
   Status Left(std::size_t number);
@@ -88,6 +101,7 @@ class ReceiptWriter {
 
   std::unique_ptr<WritableFile> file_;
   std::uint32_t sum_ = 0;
+  std::size_t size_ = 0;  // the keys so far
   Status broken_;  // the first failure: nothing may follow a line that is not complete
 };
 

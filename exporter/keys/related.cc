@@ -48,8 +48,8 @@ class Surroundings {
     std::string buffer;
     const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
     const std::string name(record.key);
-    if (key->folder == kubernetes::kDefinitions || key->folder == kubernetes::kVolumes) {
-      const bool is_volume = key->folder == kubernetes::kVolumes;
+    if (key->IsIn(kubernetes::kDefinitions) || key->IsIn(kubernetes::kVolumes)) {
+      const bool is_volume = key->IsIn(kubernetes::kVolumes);
       saved_[name] = {.is_restored = is_restored,
                       .is_deleted_with_claim =
                           is_volume && TextAt(DecodeOrNull(value),
@@ -67,7 +67,7 @@ class Surroundings {
   void Finish() {
     for (const std::string& definition : definitions_) CheckDefinition(definition);
     for (const Claim& claim : claims_) CheckVolume(claim);
-    if (!addresses_.empty()) CheckAddresses();
+    for (const auto& [folder, addresses] : addresses_) CheckAddresses(folder, addresses);
     CheckOwned();
     if (unreadable_ > 0) {
       Remark("the volumes or addresses of " + Count(unreadable_, "object") +
@@ -79,6 +79,7 @@ class Surroundings {
   }
 
  private:
+  using Addresses = std::map<std::string, std::string>;  // with the key of their Service
   struct Saved {
     bool is_restored = false;
     bool is_deleted_with_claim = false;
@@ -99,18 +100,18 @@ class Surroundings {
                     std::string_view value) {
     const std::optional<kubernetes::Object> object = kubernetes::ParseObject(value);
     if (object) uids_.push_back(object->uid);
-    if (key.folder == kubernetes::kDefinitions) uids_.emplace_back(key.name);
-    if (key.is_custom())
-      definitions_.insert(std::string(kubernetes::kDefinitions) + key.Resource());
-    if (!key.is_claim() && key.folder != kubernetes::kServices) return;
+    if (key.IsIn(kubernetes::kDefinitions)) uids_.emplace_back(key.name);
+    if (key.is_custom()) definitions_.insert(key.KeyOf(kubernetes::kDefinitions, key.Resource()));
+    if (!key.is_claim() && !key.IsIn(kubernetes::kServices)) return;
     if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
     if (!object) return;
     const ParsedJson json = DecodeOrNull(value);
     if (!key.is_claim()) {
       services_.insert(name);
-      for (const std::string& address : ListAddresses(json)) addresses_[address] = name;
+      for (const std::string& address : ListAddresses(json))
+        addresses_[std::string(key.folder)][address] = name;
     } else if (const std::string volume = TextAt(json, "spec.volumeName"); !volume.empty()) {
-      claims_.push_back({name, object->uid, std::string(kubernetes::kVolumes) + volume});
+      claims_.push_back({name, object->uid, key.KeyOf(kubernetes::kVolumes, volume)});
     }
   }
 
@@ -149,15 +150,15 @@ class Surroundings {
     }
   }
 
-  void CheckAddresses() {
-    living_.ForEach(kubernetes::kServices, [&](const etcd::KeyEntry& entry) {
+  void CheckAddresses(const std::string& folder, const Addresses& addresses) {
+    living_.ForEach(folder, [&](const etcd::KeyEntry& entry) {
       if (services_.contains(entry.key)) return true;
       std::string buffer;
       const std::string_view value = tools_.encryption.Open(entry.key, entry.value, buffer);
       if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
       for (const std::string& address : ListAddresses(DecodeOrNull(value))) {
-        const auto own = addresses_.find(address);
-        if (own == addresses_.end()) continue;
+        const auto own = addresses.find(address);
+        if (own == addresses.end()) continue;
         Remark(address + " of " + mvcc::PrintableKey(own->second) + " was given to " +
                mvcc::PrintableKey(entry.key) +
                ", and both Services would have it; create one of them again with kubectl");
@@ -195,7 +196,7 @@ class Surroundings {
   std::set<std::string> definitions_;
   std::vector<Claim> claims_;
   std::set<std::string> services_;
-  std::map<std::string, std::string> addresses_;  // with the key of their Service
+  std::map<std::string, Addresses> addresses_;  // by the folder of each tenant
   std::size_t unreadable_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/keys/order.h"
+#include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
@@ -27,7 +28,7 @@ bool LacksAllNamespaces(const std::vector<Difference>& differences) {
   std::map<std::string_view, bool> is_missing;
   for (const Difference& each : differences) {
     const auto key = kubernetes::ParseKey(each.key);
-    if (!key || key->Scope().empty()) continue;
+    if (!each.is_object || !key || key->Scope().empty()) continue;
     is_missing[key->Scope()] |= key->is_namespace() && each.is_missing();
   }
   return !is_missing.empty() &&
@@ -39,6 +40,7 @@ class Restorer {
   Restorer(const RestorePlan& plan, const RestoreWishes& wishes, const RestoreTools& tools,
            Restored& restored)
       : keep_leases_(wishes.keep_leases),
+        encryption_(wishes.encryption),
         namespace_pause_(wishes.namespace_pause),
         lacks_namespaces_(LacksAllNamespaces(plan.differences)),
         call_timeout_(wishes.pace.call_timeout),
@@ -77,8 +79,8 @@ class Restorer {
     std::vector<ReceiptKey> announced;
     WARDEN_RETURN_IF_ERROR(Prepare(edits, announced));
     if (!edits.empty()) {
+      const std::size_t first = tools_.receipt.size();
       WARDEN_RETURN_IF_ERROR(tools_.receipt.Add(announced));
-      const std::size_t first = std::exchange(numbered_, numbered_ + edits.size());
       WARDEN_RETURN_IF_ERROR(
           transactions_.Make(edits, rank_ == kRankByAge ? Order::kKept : Order::kAny, tools_.stop,
                              [&](std::size_t place, Ending ending, std::int64_t revision) {
@@ -109,7 +111,9 @@ class Restorer {
         old = OldValue{.value = found->value, .lease = found->lease, .version = found->version};
         after_ = std::max(after_, found->mod_revision);
       }
-      announced.push_back(Announce(edit, after_, std::move(old)));
+      std::string buffer;
+      announced.emplace_back(Announce(edit, after_, std::move(old))).object =
+          IdentifyObject(edit.key, encryption_.Open(edit.key, *edit.value, buffer));
       kept.push_back(std::move(edit));
     }
     edits = std::move(kept);
@@ -124,12 +128,13 @@ class Restorer {
       return tools_.receipt.Left(number);
     }
     ++restored_.written;
-    if (edit.key.starts_with(kubernetes::kObjectPrefix)) restored_.objects[edit.key] = revision;
+    if (kubernetes::ParseObjectKey(edit.key, *edit.value)) restored_.objects[edit.key] = revision;
     restored_.bytes += edit.key.size() + edit.value->size();
     return tools_.receipt.Written(number, revision);
   }
 
   const bool keep_leases_;
+  const kubernetes::EncryptionKeys& encryption_;
   const Milliseconds namespace_pause_;
   const bool lacks_namespaces_;
   const Milliseconds call_timeout_;
@@ -141,7 +146,6 @@ class Restorer {
   std::vector<etcd::Edit> edits_;
   std::uint64_t bytes_ = 0;  // of `edits_`
   std::uint64_t bytes_done_ = 0;
-  std::size_t numbered_ = 0;  // keys in the receipt
   std::int64_t after_;        // the highest revision that the cluster is known to have had
 };
 
@@ -213,13 +217,6 @@ Status Restore(const Past& past, const RestorePlan& plan, const RestoreWishes& w
   if (!unordered.empty()) WARDEN_RETURN_IF_ERROR(ForEachValue(past, unordered, tools.stop, add));
   WARDEN_RETURN_IF_ERROR(RestoreInOrder(past, plan, std::move(ordered), tools.stop, restorer));
   return restorer.Flush();
-}
-
-std::size_t LeaveOutEnded(const std::set<std::int64_t>& leases,
-                          std::vector<Difference>& differences) {
-  return std::erase_if(differences, [&](const Difference& each) {
-    return each.lease != 0 && !leases.contains(each.lease);
-  });
 }
 
 }  // namespace warden::keys

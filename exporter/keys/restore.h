@@ -27,6 +27,7 @@ struct RestoreTools {
 struct LeftKey {
   std::string key;
   Ending why = Ending::kNewer;
+  std::string reason = {};  // replaces `why` if a guard has left the key
 };
 
 struct Restored {
@@ -50,6 +51,7 @@ struct RestorePlan {
 struct RestoreWishes {
   Pace pace;
   bool keep_leases = false;  // otherwise all keys are written without a lease
+  kubernetes::EncryptionKeys encryption = {};  // lets the receipt recognize encrypted objects
   Milliseconds namespace_pause{};  // before the Namespaces are written
 };
 
@@ -58,9 +60,5 @@ struct RestoreWishes {
 // or the receipt.
 Status Restore(const Past& past, const RestorePlan& plan, const RestoreWishes& wishes,
                const RestoreTools& tools, Restored& restored);
-
-// Removes the differences whose lease is not in `leases`; returns how many.
-std::size_t LeaveOutEnded(const std::set<std::int64_t>& leases,
-                          std::vector<Difference>& differences);
 
 }  // namespace warden::keys

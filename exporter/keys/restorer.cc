@@ -11,9 +11,9 @@
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/metrics_reader.h"
 #include "exporter/etcd/observe_all.h"
-#include "exporter/keys/forecast.h"
 #include "exporter/keys/readability.h"
 #include "exporter/keys/room.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
 namespace {
@@ -103,6 +103,7 @@ KeyRestorer::KeyRestorer(Past past, std::string source_name, RestoreOptions opti
 Result<KeyRestorer> KeyRestorer::Prepare(const RestoreSource& source, const RestoreOptions& options,
                                          const Context& context) {
   WARDEN_ASSIGN_OR_RETURN(Past past, Past::At(source.keys, source.revision, context.stop));
+  if (source.later_values != nullptr) past.Overlay(*source.later_values);
   KeyRestorer restorer(std::move(past), source.name, options, context);
   WARDEN_RETURN_IF_ERROR(restorer.Plan(source));
   // Nothing of a damaged file may be printed or written.
@@ -110,37 +111,59 @@ Result<KeyRestorer> KeyRestorer::Prepare(const RestoreSource& source, const Rest
   return restorer;
 }
 
-Status KeyRestorer::Plan(const RestoreSource& source) {
+Status KeyRestorer::Select(const RestoreSource& source) {
   Selection& selection = options_.selection;
   selection.never.emplace_back(kLockKeys);
   if (!options_.lock_prefix.empty()) selection.never.push_back(options_.lock_prefix + "/");
-  WARDEN_ASSIGN_OR_RETURN(const std::string missing,
-                          ResolveNames(past_, options_.namespaces, context_.stop, selection));
-  const CompareTools tools = MakeCompareTools();
-  WARDEN_RETURN_IF_ERROR(PlanKeys(tools));
-  // Related keys can have further related keys.
-  while (options_.with_related && !report_.related.empty()) {
-    selection.keys.insert(report_.related.begin(), report_.related.end());
-    WARDEN_RETURN_IF_ERROR(PlanKeys(tools));
+  WARDEN_ASSIGN_OR_RETURN(
+      const Unmatched unmatched,
+      ResolveNames(past_, options_.namespaces, options_.encryption, context_.stop, selection));
+  if (!unmatched.names.empty()) {
+    const std::string newer = DescribeNewerValues(source, options_, {});
+    return {
+        Code::kNotFound,
+        source.name + " does not have " + unmatched.names + " at this revision" +
+            unmatched.suggestion + "; " +
+            (source.incident.empty()
+                 ? "`etcd-warden snapshot keys " + source.file + "` lists the keys that it has"
+                 : "if the keys were deleted at different times, restore one deletion at a time") +
+            (newer.empty() ? "" : "; " + newer)};
   }
+  if (source.incident_keys == nullptr) return {};
+  Selection deleted{.never = selection.never};
+  std::ranges::copy_if(*source.incident_keys, std::inserter(deleted.keys, deleted.keys.end()),
+                       [&](const std::string& key) { return selection.Contains(key); });
+  selection = std::move(deleted);
+  if (!selection.keys.empty()) return {};
+  return {Code::kNotFound, "incident " + source.incident + " has deleted none of these keys"};
+}
+
+Status KeyRestorer::Plan(const RestoreSource& source) {
+  WARDEN_RETURN_IF_ERROR(Select(source));
+  plan_options_ = {.with_changed = options_.with_changed,
+                   .keep_leases = options_.keep_leases,
+                   .is_incident = !source.incident.empty(),
+                   .find_finished = source.find_finished};
+  const CompareTools tools = MakeCompareTools();
+  // Related keys can have further related keys.
+  KeyPlan planned;
+  std::size_t related = 0;
+  do {
+    related += planned.related.size();
+    options_.selection.keys.insert(planned.related.begin(), planned.related.end());
+    WARDEN_ASSIGN_OR_RETURN(planned, PlanKeys(past_, options_.selection, plan_options_, tools));
+  } while (options_.with_related && !planned.related.empty());
+  report_ = {
+      std::move(planned), options_.with_changed, !options_.is_preview, source.incident, "", {}};
+  if (related > 0) report_.remarks.push_back("--with-related has added " + Count(related, "key"));
   const std::string newer = DescribeNewerValues(source, options_, report_.plan.differences);
   if (!newer.empty()) report_.remarks.insert(report_.remarks.begin(), newer);
-  const bool has_none = report_.comparison.total.all() == 0;
-  if (has_none || !missing.empty()) {
-    const bool names_missing = !missing.empty() && (!has_none || !selection.type.empty());
-    const bool has_several = options_.is_after_deletion && !has_none;
-    return {Code::kNotFound,
-            source.name +
-                (names_missing ? " does not have " + missing : " has none of these keys") +
-                " at this revision; " +
-                (has_several ? "if the keys were deleted at different times, restore one deletion "
-                               "at a time; "
-                             : "") +
-                "`etcd-warden snapshot keys " + source.file + "` lists the keys that it has" +
-                (newer.empty() ? "" : "; " + newer)};
+  if (report_.comparison.total.all() == 0) {
+    return {Code::kNotFound, source.name + " has none of these keys at this revision; " +
+                                 "`etcd-warden snapshot keys " + source.file +
+                                 "` lists the keys that it has" +
+                                 (newer.empty() ? "" : "; " + newer)};
   }
-  WARDEN_ASSIGN_OR_RETURN(report_.losses, FindReplaced(past_, report_.comparison.recreated,
-                                                       options_.is_after_deletion, tools));
   WARDEN_RETURN_IF_ERROR(CheckCluster(source));
   return CheckReadability(tools);
 }
@@ -151,26 +174,6 @@ CompareTools KeyRestorer::MakeCompareTools() const {
           .stop = context_.stop,
           .call_timeout = context_.call_timeout,
           .encryption = options_.encryption};
-}
-
-Status KeyRestorer::PlanKeys(const CompareTools& tools) {
-  report_ = {};
-  WARDEN_ASSIGN_OR_RETURN(report_.comparison,
-                          Compare(past_, options_.selection, options_.with_changed, tools));
-  report_.with_changed = options_.with_changed;
-  report_.is_applied = !options_.is_preview;
-  report_.plan.differences = std::exchange(report_.comparison.differences, {});
-  report_.plan.revision = report_.comparison.revision;
-  if (options_.keep_leases) WARDEN_RETURN_IF_ERROR(CheckLeases(tools.Within()));
-  WARDEN_ASSIGN_OR_RETURN(Forecast forecast,
-                          Foresee(past_, report_.plan.differences, !options_.keep_leases, tools));
-  report_.plan.ranks = std::move(forecast.ranks);
-  std::ranges::move(forecast.remarks, std::back_inserter(report_.remarks));
-  std::erase_if(forecast.related, [&](const std::string& key) {
-    return options_.selection.Contains(key) || options_.selection.keys.contains(key);
-  });
-  report_.related = {forecast.related.begin(), forecast.related.end()};
-  return {};
 }
 
 Status KeyRestorer::CheckReadability(const CompareTools& tools) {
@@ -186,16 +189,6 @@ Status KeyRestorer::CheckReadability(const CompareTools& tools) {
     if (!is_ignored && !options_.is_preview) return {Code::kFailedPrecondition, text};
     report_.remarks.push_back(text);
   }
-  return {};
-}
-
-Status KeyRestorer::CheckLeases(const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const auto leases, context_.edits.Leases(deadline));
-  const std::size_t ended = LeaveOutEnded(leases, report_.plan.differences);
-  if (ended == 0) return {};
-  report_.remarks.push_back(Count(ended, "key") +
-                            " will not be written, because the leases have ended; --leases drop "
-                            "writes such keys without a lease");
   return {};
 }
 
@@ -236,6 +229,8 @@ Status KeyRestorer::Execute() {
   WARDEN_RETURN_IF_ERROR(written);
   WARDEN_RETURN_IF_ERROR(LookAgain().WithContext(
       "the keys are written, but it is unknown whether Kubernetes has kept them"));
+  std::set<std::string> named;
+  std::erase_if(report_.losses, [&](const Loss& each) { return !named.insert(each.key).second; });
   return JudgeLosses(report_.losses);
 }
 
@@ -249,6 +244,55 @@ Status KeyRestorer::LookAgain() {
   return {};
 }
 
+Status KeyRestorer::WritePlan(const RestorePlan& plan, ReceiptWriter& receipt) {
+  return Restore(past_, plan,
+                 {.pace = MakePace(options_.keys_per_second, context_),
+                  .keep_leases = options_.keep_leases,
+                  .encryption = options_.encryption,
+                  .namespace_pause = options_.settle_time / 2},
+                 {.edits = context_.edits,
+                  .clock = context_.clock,
+                  .receipt = receipt,
+                  .stop = context_.stop,
+                  .progress = context_.progress.Measure("keys")},
+                 report_.restored);
+}
+
+// A controller that is deleting the objects of a namespace or a definition finishes its pass, also
+// after the deletion has ended. So the restore writes what vanishes meanwhile.
+Status KeyRestorer::FollowRescue(ReceiptWriter& receipt) {
+  constexpr int kRoundsMax = 10;
+  std::set<std::string> containers;
+  for (const Difference& each : report_.plan.differences) {
+    if (each.rescues_container()) containers.insert(each.key);
+  }
+  if (containers.empty()) return {};
+  if (plan_options_.is_incident) {
+    WARDEN_RETURN_IF_ERROR(AddContents(past_, containers, context_.stop, options_.selection));
+  }
+  PlanOptions options = plan_options_;
+  options.with_changed = false;
+  options.is_incident = true;
+  const auto is_lasting = [](const Difference& each) {
+    const auto key = kubernetes::ParseKey(each.key);
+    return !key || !key->is_derived();
+  };
+  for (int round = 0; round < kRoundsMax; ++round) {
+    Pause(options_.settle_time, context_.stop);
+    WARDEN_ASSIGN_OR_RETURN(KeyPlan next,
+                            PlanKeys(past_, options_.selection, options, MakeCompareTools()));
+    if (std::ranges::none_of(next.plan.differences, is_lasting)) {
+      // This plan also judges the objects that a controller has won.
+      std::erase_if(report_.restored.left,
+                    [](const LeftKey& each) { return each.why != Ending::kTooLarge; });
+      std::ranges::move(next.losses, std::back_inserter(report_.losses));
+      return {};
+    }
+    WARDEN_RETURN_IF_ERROR(WritePlan(next.plan, receipt));
+  }
+  return {Code::kAborted, "Kubernetes is still deleting the objects"};
+}
+
 Status KeyRestorer::WriteKeys() {
   const Clock& clock = context_.clock;
   const bool is_named = !options_.receipt.empty();
@@ -258,16 +302,8 @@ Status KeyRestorer::WriteKeys() {
       .cluster_id = report_.comparison.cluster_id, .backup = source_name_, .started = clock.Now()};
   WARDEN_ASSIGN_OR_RETURN(ReceiptWriter receipt, CreateReceipt(context_.files, path, head));
   report_.receipt = path.string();
-  const Status restored = Restore(past_, report_.plan,
-                                  {.pace = MakePace(options_.keys_per_second, context_),
-                                   .keep_leases = options_.keep_leases,
-                                   .namespace_pause = options_.settle_time / 2},
-                                  {.edits = context_.edits,
-                                   .clock = clock,
-                                   .receipt = receipt,
-                                   .stop = context_.stop,
-                                   .progress = context_.progress.Measure("keys")},
-                                  report_.restored);
+  Status restored = WritePlan(report_.plan, receipt);
+  if (restored.ok()) restored = FollowRescue(receipt);
   const Status ended = receipt.End(clock.Now());
   if (!restored.ok()) {
     return restored.WithContext(
@@ -283,13 +319,13 @@ Status KeyRestorer::WriteKeys() {
 }
 
 Result<UndoReport> UndoRestore(const Files::Path& receipt, int keys_per_second,
-                               const Context& context) {
+                               const Context& context, UndoWishes wishes) {
   WARDEN_ASSIGN_OR_RETURN(const Receipt written, ReadReceipt(context.files, receipt));
   UndoReport report;
-  report.status = Undo(written, context.edits, context.clock,
-                       {.pace = MakePace(keys_per_second, context),
-                        .deletes_first = IsFull(ObserveCluster(context))},
-                       context.stop, report.undone);
+  report.cluster_id = written.head.cluster_id;
+  wishes.pace = MakePace(keys_per_second, context);
+  wishes.deletes_first = IsFull(ObserveCluster(context));
+  report.status = Undo(written, context.edits, context.clock, wishes, context.stop, report.undone);
   // The receipt belongs to another cluster, so nothing was changed.
   if (report.status.code() == Code::kFailedPrecondition) return report;
   if (!written.ended) {
@@ -304,6 +340,12 @@ Result<UndoReport> UndoRestore(const Files::Path& receipt, int keys_per_second,
     report.status = {Code::kOutOfRange,
                      "not all values could be put back; if they are too large, raise etcd's flag "
                      "--max-request-bytes, and run the command again"};
+  } else if (!report.undone.left.empty()) {
+    report.status = {Code::kAborted,
+                     std::string("the undo ") + (wishes.is_preview ? "would be" : "is") +
+                         " partial, because it must leave " +
+                         Count(report.undone.left.size(), "key") +
+                         "; remove or change such keys with the tools that wrote them"};
   }
   return report;
 }

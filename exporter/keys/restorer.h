@@ -12,7 +12,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/base/progress.h"
 #include "exporter/etcd/cluster.h"
-#include "exporter/keys/losses.h"
+#include "exporter/keys/planner.h"
 #include "exporter/keys/undo.h"
 
 namespace warden::keys {
@@ -27,6 +27,11 @@ struct RestoreSource {
   backup::Lineage lineage = {};
   // The keys that the archive has with a newer value, each with the revision of its deletion or 0.
   const std::map<std::string, std::int64_t>* newer_values = nullptr;
+  // The id of an incident, its keys, and their values that are newer than the state.
+  std::string incident = {};
+  const std::set<std::string, std::less<>>* incident_keys = nullptr;
+  const mvcc::RecordsByKey* later_values = nullptr;
+  FindFinished find_finished = {};
   std::function<Status()> verify;  // fails if the file is damaged; may wait for its digest
 };
 
@@ -34,7 +39,7 @@ struct RestoreOptions {
   Selection selection;
   std::vector<std::string> namespaces = {};  // of Kubernetes; see ResolveNames
   bool with_changed = false;                 // also write the old values of changed keys
-  bool keep_leases = false;
+  bool keep_leases = true;
   bool is_preview = true;  // write nothing; obstacles to writes are then remarks and not failures
   bool allows_other_cluster = false;
   std::optional<std::uint64_t> configured_quota = std::nullopt;
@@ -44,7 +49,6 @@ struct RestoreOptions {
   kubernetes::EncryptionKeys encryption = {};
   std::vector<std::string> ignored = {};  // checks of readability.h
   bool with_related = false;              // also restore the keys of Forecast::related
-  bool is_after_deletion = false;         // the state is that just before a deletion
   // After so long, the written objects of Kubernetes are read again.
   Milliseconds settle_time{};
 };
@@ -60,16 +64,12 @@ struct Context {
   Milliseconds call_timeout{10'000};
 };
 
-struct RestoreReport {
-  Comparison comparison;
-  RestorePlan plan;
-  std::vector<std::string> remarks;
+struct RestoreReport : KeyPlan {
   bool with_changed = false;
   bool is_applied = false;
-  std::string receipt;  // empty if nothing was written
+  std::string incident;  // its id; empty: the keys were chosen in another way
+  std::string receipt;   // empty if nothing was written
   Restored restored;
-  std::vector<std::string> related;  // keys that --with-related would add
-  std::vector<Loss> losses;
 };
 
 // For one thread.
@@ -89,12 +89,13 @@ class KeyRestorer {
  private:
   KeyRestorer(Past past, std::string source_name, RestoreOptions options, Context context);
   Status Plan(const RestoreSource& source);
-  Status PlanKeys(const CompareTools& tools);
+  Status Select(const RestoreSource& source);
   Status CheckReadability(const CompareTools& tools);
   Status WriteKeys();
+  Status WritePlan(const RestorePlan& plan, ReceiptWriter& receipt);
+  Status FollowRescue(ReceiptWriter& receipt);
   Status LookAgain();
   CompareTools MakeCompareTools() const;
-  Status CheckLeases(const Deadline& deadline);
   Status CheckCluster(const RestoreSource& source);
   Status RefuseOrRemark(const std::string& obstacle);
 
@@ -102,18 +103,20 @@ class KeyRestorer {
   std::string source_name_;
   RestoreOptions options_;
   Context context_;
+  PlanOptions plan_options_;
   RestoreReport report_;
 };
 
 struct UndoReport {
   Status status;
+  std::uint64_t cluster_id = 0;
   Undone undone;        // also counts what was done before a failure
   std::string warning;  // set if the receipt may lack keys that the restore has written
 };
 
 // Takes back the restore that wrote this receipt. Fails if the receipt cannot be read; every later
-// failure is in the report.
+// failure is in the report, and so is an undo that leaves a key.
 Result<UndoReport> UndoRestore(const Files::Path& receipt, int keys_per_second,
-                               const Context& context);
+                               const Context& context, UndoWishes wishes = {});
 
 }  // namespace warden::keys

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "exporter/base/text.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
 #include "exporter/kubernetes/selector.h"
@@ -12,11 +13,14 @@ namespace {
 
 Status AddObjects(const Past& past, const kubernetes::Selector& objects,
                   const std::stop_token& stop, Selection& selection) {
+  std::set<std::string> tenants;
   const auto add = [&](const mvcc::Entry& entry) {
-    if (!objects.Matches(entry.record.key)) return Status();
-    const auto object = kubernetes::ParseKey(entry.record.key);
+    const mvcc::Record& record = entry.record;
+    if (!objects.Matches(record.key)) return Status();
+    const auto object = kubernetes::ParseObjectKey(record.key, record.value);
     if (!object) return Status();
-    selection.keys.emplace(entry.record.key);
+    tenants.emplace(object->Tenant());
+    selection.keys.emplace(record.key);
     // For kubectl, `deployments jobs` is one Deployment.
     if (!objects.type.empty() || !objects.names.contains(object->name) ||
         kubernetes::NamesResource(object->name, *object)) {
@@ -27,7 +31,11 @@ Status AddObjects(const Past& past, const kubernetes::Selector& objects,
                   name + " is a type, and also the name of an object; write " + object->Resource() +
                       "/" + name + " for the object, or restore one type at a time");
   };
-  return past.ForEach(add, stop);
+  WARDEN_RETURN_IF_ERROR(past.ForEach(add, stop));
+  if (tenants.size() <= 1) return {};
+  return {Code::kInvalidArgument,
+          "several API servers have such objects; choose one with --etcd-prefix: " +
+              ToSingleLine(Join({tenants.begin(), tenants.end()}, ", "))};
 }
 
 }  // namespace
@@ -38,36 +46,33 @@ bool Selection::Contains(std::string_view key) const {
   return keys.contains(key) || std::ranges::any_of(prefixes, begins);
 }
 
-// The key of an object in a namespace is /registry/RESOURCE/NAMESPACE/NAME, and for some resources
-// has a group before the resource. So the objects of a namespace have a few prefixes.
-Status AddNamespace(const Past& past, const std::string& name, const std::stop_token& stop,
-                    Selection& selection) {
-  using kubernetes::kObjectPrefix;
-  const std::string folder = "/" + name + "/";
-  std::set<std::string, std::less<>> folders;
-  WARDEN_RETURN_IF_ERROR(past.ForEach(
-      [&](const mvcc::Entry& entry) {
-        const std::string_view key = entry.record.key;
-        const std::string_view parent = key.substr(0, key.rfind('/') + 1);
-        if (!key.starts_with(kObjectPrefix) || !parent.ends_with(folder)) return Status();
-        if (parent.size() < kObjectPrefix.size() + folder.size()) return Status();
-        if (folders.contains(parent)) return Status();
-        // Encrypted objects do not tell their namespace.
-        const auto object = kubernetes::ParseObject(entry.record.value);
-        if (!object || object->name_space == name) folders.emplace(parent);
-        return Status();
-      },
-      stop));
-  selection.prefixes.insert(selection.prefixes.end(), folders.begin(), folders.end());
-  selection.keys.insert(std::string(kubernetes::kNamespaces) + name);
-  return {};
+Status AddContents(const Past& past, const std::set<std::string>& containers,
+                   const std::stop_token& stop, Selection& selection) {
+  const auto is_named = [&](const std::string& key) { return containers.contains(key); };
+  const auto add = [&](const mvcc::Entry& entry) {
+    const auto key = kubernetes::ParseObjectKey(entry.record.key, entry.record.value);
+    if (key && !key->is_transient() && std::ranges::any_of(key->Containers(), is_named)) {
+      selection.keys.emplace(entry.record.key);
+    }
+    return Status();
+  };
+  return past.ForEach(add, stop);
 }
 
-Result<std::string> ResolveNames(const Past& past, std::vector<std::string> namespaces,
-                                 const std::stop_token& stop, Selection& selection) {
-  if (selection.keys.empty() && namespaces.empty()) return std::string();
-  const kubernetes::Selector given{
-      .names = selection.keys, .namespaces = std::move(namespaces), .type = selection.type};
+Result<Unmatched> ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                               const kubernetes::EncryptionKeys& encryption,
+                               const std::stop_token& stop, Selection& selection) {
+  if (selection.keys.empty() && namespaces.empty()) return Unmatched();
+  kubernetes::Selector given{.names = selection.keys,
+                             .namespaces = std::move(namespaces),
+                             .type = selection.type,
+                             .has_all_namespaces = selection.has_all_namespaces,
+                             .tenant = selection.tenant};
+  const auto define = [&](const mvcc::Entry& entry) {
+    given.Define(entry.record.key, entry.record.value, encryption);
+    return Status();
+  };
+  if (given.needs_definitions()) WARDEN_RETURN_IF_ERROR(past.ForEach(define, stop));
   kubernetes::NameCheck check(given);
   std::set<std::string, std::less<>> literals;
   WARDEN_RETURN_IF_ERROR(past.ForEach(
@@ -80,21 +85,16 @@ Result<std::string> ResolveNames(const Past& past, std::vector<std::string> name
       stop));
   const bool is_type_a_key = literals.contains(given.type);
   if (is_type_a_key) selection.keys.insert(given.type);
-  kubernetes::Selector objects{.namespaces = given.namespaces, .type = given.type};
+  kubernetes::Selector objects = given;
+  objects.names.clear();
   for (const std::string& name : given.names) {
     const bool has_type = given.HasType(name) && !is_type_a_key;
     if (has_type) selection.keys.erase(name);
     if (has_type || (!name.starts_with('/') && !literals.contains(name)))
       objects.names.insert(name);
   }
-  if (objects.has_whole_namespaces()) {
-    for (const std::string& name : objects.namespaces) {
-      WARDEN_RETURN_IF_ERROR(AddNamespace(past, name, stop, selection));
-    }
-  } else if (!objects.names.empty()) {
-    WARDEN_RETURN_IF_ERROR(AddObjects(past, objects, stop, selection));
-  }
-  return check.Missing();
+  if (!objects.empty()) WARDEN_RETURN_IF_ERROR(AddObjects(past, objects, stop, selection));
+  return Unmatched{check.Missing(), check.Suggestion()};
 }
 
 }  // namespace warden::keys

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/keys/past.h"
+#include "exporter/kubernetes/encryption.h"
 
 namespace warden::keys {
 
@@ -19,19 +20,28 @@ struct Selection {
   std::vector<std::string> prefixes = {};  // all keys with one of these; an empty one: all keys
   std::set<std::string, std::less<>> keys = {};  // and these
   std::vector<std::string> never = {};           // but no key with one of these prefixes
-  std::string type = {};  // as in kubernetes::Selector; only ResolveNames reads it
-
+  // As in kubernetes::Selector; only ResolveNames reads them.
+  std::string type = {};
+  bool has_all_namespaces = false;
+  std::string tenant = {};
   bool Contains(std::string_view key) const;
 };
 
-// Adds a namespace of Kubernetes and all its objects, as far as the snapshot has them.
-Status AddNamespace(const Past& past, const std::string& name, const std::stop_token& stop,
-                    Selection& selection);
+// Adds the objects of these Namespaces and definitions, as far as the snapshot has them. Events are
+// left out.
+Status AddContents(const Past& past, const std::set<std::string>& containers,
+                   const std::stop_token& stop, Selection& selection);
+
+struct Unmatched {
+  std::string names;       // empty: each name has matched
+  std::string suggestion;  // see kubernetes::NameCheck
+};
 
 // Adds the objects that the keys of the selection name as kubectl would, or else the namespaces. A
-// name that is a key of the snapshot means only this key. Returns the names that match nothing,
-// for a message. kInvalidArgument: a word can be a type, and also the name of an object.
-Result<std::string> ResolveNames(const Past& past, std::vector<std::string> namespaces,
-                                 const std::stop_token& stop, Selection& selection);
+// name that is a key of the snapshot means only this key. kInvalidArgument: a word can be a type
+// and also the name of an object, or the objects are those of several tenants.
+Result<Unmatched> ResolveNames(const Past& past, std::vector<std::string> namespaces,
+                               const kubernetes::EncryptionKeys& encryption,
+                               const std::stop_token& stop, Selection& selection);
 
 }  // namespace warden::keys

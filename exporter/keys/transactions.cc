@@ -51,7 +51,8 @@ std::vector<Transactions::Transaction> Transactions::NextWave(std::span<const et
   std::size_t bytes = 0;
   bool was_object = false;
   for (std::size_t place = 0; place < edits_max; ++place) {
-    const bool is_object = left[place].key.starts_with(kubernetes::kObjectPrefix);
+    const bool is_object =
+        kubernetes::HasUsualRoot(left[place].key) || kubernetes::ParseKey(left[place].key);
     bytes += SizeOfEdit(left[place]);
     if (place > 0 && bytes > kRequestBytes) break;
     if (place == 0 || is_object || was_object) {

@@ -1,86 +1,80 @@
 #include "exporter/keys/undo.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/keys/undo_plan.h"
 
 namespace warden::keys {
 namespace {
 
 constexpr std::size_t kUndoneAtOnce = 1'000;
+constexpr int kTriesMax = 5;
+
+etcd::Edit MakeEdit(const UndoStep& step) {
+  const std::optional<OldValue>& old = step.key->old;
+  return {.key = step.key->key,
+          .value = old ? std::optional(old->value) : std::nullopt,
+          .lease = old ? old->lease : 0,
+          .mod_revision = step.mod_revision};
+}
 
 class Undoer {
  public:
-  Undoer(etcd::Edits& edits, const Clock& clock, const Pace& pace, const std::stop_token& stop,
-         Order order, Undone& undone)
-      : edits_(edits),
-        clock_(clock),
-        timeout_(pace.call_timeout),
-        stop_(stop),
-        transactions_(edits, clock, pace),
+  Undoer(const CompareTools& tools, const Pace& pace, Order order, Undone& undone)
+      : tools_(tools),
+        transactions_(tools.edits, tools.clock, pace),
         order_(order),
         undone_(undone) {}
 
-  Status CheckCluster(const Receipt& receipt) {
-    const etcd::KeyRange any{.from = receipt.keys.front().key, .end = {}, .limit = 1};
-    WARDEN_ASSIGN_OR_RETURN(const etcd::KeyPage page, edits_.Read(any, Within()));
-    if (page.cluster_id == receipt.head.cluster_id) return {};
-    return {Code::kFailedPrecondition,
-            "the receipt belongs to cluster " + FormatId(receipt.head.cluster_id) +
-                ", and the endpoints to cluster " + FormatId(page.cluster_id)};
-  }
-
-  Status Add(const ReceiptKey& key) {
-    std::int64_t revision = key.revision;
-    if (key.outcome == Outcome::kUnknown) {
-      WARDEN_ASSIGN_OR_RETURN(const auto found, ReadKey(edits_, key.key, Within()));
-      if (!found || !key.Matches(*found)) return {};  // it was not written
-      revision = found->mod_revision;
-    }
-    changes_.push_back({.key = key.key,
-                        .value = key.old ? std::optional(key.old->value) : std::nullopt,
-                        .lease = key.old ? key.old->lease : 0,
-                        .mod_revision = revision});
-    return changes_.size() < kUndoneAtOnce ? Status() : Flush();
-  }
-
-  Status Flush() {
-    const std::vector<etcd::Edit> changes = std::exchange(changes_, {});
-    return transactions_.Make(changes, order_, stop_,
-                              [&](std::size_t place, Ending ending, std::int64_t /*revision*/) {
-                                return Take(changes[place], ending);
-                              });
-  }
-
- private:
-  Status Take(const etcd::Edit& change, Ending ending) {
-    if (ending == Ending::kDone) {
-      ++(change.value ? undone_.put_back : undone_.deleted);
-      return {};
-    }
-    if (ending == Ending::kUntried) return {};
-    WARDEN_ASSIGN_OR_RETURN(const auto found, ReadKey(edits_, change.key, Within()));
-    const bool is_back = found ? change.value == found->value : !change.value.has_value();
-    if (is_back) {
-      ++undone_.unneeded;
-    } else {
-      undone_.left.push_back({change.key, ending});
+  // Controllers write the status of an object while its neighbours vanish, so it gets more tries.
+  Status Make(std::vector<UndoStep> steps) {
+    for (int tries = 1; !steps.empty(); ++tries) {
+      std::vector<etcd::Edit> edits;
+      std::ranges::transform(steps, std::back_inserter(edits), MakeEdit);
+      std::vector<UndoStep> again;
+      const auto take = [&](std::size_t place, Ending ending, std::int64_t /*revision*/) {
+        return Take(*steps[place].key, ending, tries < kTriesMax ? &again : nullptr);
+      };
+      WARDEN_RETURN_IF_ERROR(transactions_.Make(edits, order_, tools_.stop, take));
+      steps = std::move(again);
     }
     return {};
   }
 
-  Deadline Within() const { return {.at = clock_.Steady() + timeout_, .stop = stop_}; }
+ private:
+  Status Take(const ReceiptKey& key, Ending ending, std::vector<UndoStep>* again) {
+    if (ending == Ending::kDone) ++(key.old ? undone_.put_back : undone_.deleted);
+    if (ending == Ending::kDone || ending == Ending::kUntried) return {};
+    WARDEN_ASSIGN_OR_RETURN(const auto found,
+                            ReadKey(tools_.edits, key.key, {.at = tools_.Within().at, .stop = {}}));
+    if (found ? key.old && key.old->value == found->value : !key.old) {
+      ++undone_.unneeded;
+    } else if (again != nullptr && ending == Ending::kNewer && found &&
+               IsAsRestored(key, *found, tools_.encryption)) {
+      again->push_back({&key, found->mod_revision});
+    } else {
+      undone_.left.push_back({key.key, ending});
+    }
+    return {};
+  }
 
-  etcd::Edits& edits_;
-  const Clock& clock_;
-  const Milliseconds timeout_;
-  const std::stop_token& stop_;
+  const CompareTools& tools_;
   Transactions transactions_;
   const Order order_;
   Undone& undone_;
-  std::vector<etcd::Edit> changes_;
 };
+
+Status CheckCluster(const Receipt& receipt, const CompareTools& tools) {
+  const etcd::KeyRange any{.from = receipt.keys.front().key, .end = {}, .limit = 1};
+  WARDEN_ASSIGN_OR_RETURN(const etcd::KeyPage page, tools.edits.Read(any, tools.Within()));
+  if (page.cluster_id == receipt.head.cluster_id) return {};
+  return {Code::kFailedPrecondition,
+          "the receipt belongs to cluster " + FormatId(receipt.head.cluster_id) +
+              ", and the endpoints to cluster " + FormatId(page.cluster_id)};
+}
 
 }  // namespace
 
@@ -93,22 +87,30 @@ bool Undone::has_failed() const {
 Status Undo(const Receipt& receipt, etcd::Edits& edits, const Clock& clock,
             const UndoWishes& wishes, const std::stop_token& stop, Undone& undone) {
   if (receipt.keys.empty()) return {};
-  const auto is_replaced = [](const ReceiptKey& key) { return key.old.has_value(); };
-  // An object can get back an old list of owners, and must have it before the new owners vanish.
-  const Order order = std::ranges::any_of(receipt.keys, is_replaced) ? Order::kKept : Order::kAny;
-  Undoer undoer(edits, clock, wishes.pace, stop, order, undone);
-  WARDEN_RETURN_IF_ERROR(undoer.CheckCluster(receipt));
-  // The last key first: owners of Kubernetes' objects were written before the objects.
-  const auto undo_those = [&](const auto& is_wanted) -> Status {
-    for (auto key = receipt.keys.rbegin(); key != receipt.keys.rend(); ++key) {
-      if (key->outcome == Outcome::kLeft || !is_wanted(*key)) continue;
-      WARDEN_RETURN_IF_ERROR(undoer.Add(*key));
+  const CompareTools tools{edits, clock, stop, wishes.pace.call_timeout, wishes.encryption};
+  WARDEN_RETURN_IF_ERROR(CheckCluster(receipt, tools));
+  WARDEN_ASSIGN_OR_RETURN(UndoPlan plan, PlanUndo(receipt, tools));
+  undone.unneeded = plan.unneeded;
+  undone.left = std::move(plan.left);
+  const auto is_created = [](const UndoStep& step) { return !step.key->old; };
+  if (wishes.is_preview) {
+    for (const UndoStep& step : plan.steps) {
+      ++(is_created(step) ? undone.deleted : undone.put_back);
+      undone.planned.emplace_back(step.key->key, is_created(step));
     }
-    return undoer.Flush();
-  };
-  if (!wishes.deletes_first) return undo_those([](const ReceiptKey&) { return true; });
-  WARDEN_RETURN_IF_ERROR(undo_those([&](const ReceiptKey& key) { return !is_replaced(key); }));
-  return undo_those(is_replaced);
+    return {};
+  }
+  if (wishes.deletes_first) std::ranges::stable_partition(plan.steps, is_created);
+  // An object can get back an old list of owners, and must have it before the new owners vanish.
+  const Order order = std::ranges::all_of(plan.steps, is_created) ? Order::kAny : Order::kKept;
+  Undoer undoer(tools, wishes.pace, order, undone);
+  for (auto first = plan.steps.begin(); first != plan.steps.end();) {
+    auto end = first + std::min<std::ptrdiff_t>(kUndoneAtOnce, plan.steps.end() - first);
+    if (wishes.deletes_first && is_created(*first)) end = std::find_if_not(first, end, is_created);
+    WARDEN_RETURN_IF_ERROR(undoer.Make({first, end}));
+    first = end;
+  }
+  return {};
 }
 
 }  // namespace warden::keys

@@ -10,11 +10,11 @@
 #include "exporter/config/yaml.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
+#include "exporter/kubernetes/schema.h"
 
 namespace warden::kubernetes {
 namespace {
 
-constexpr std::string_view kEncryptedMark = "k8s:enc:";
 constexpr std::string_view kCbcMark = "k8s:enc:aescbc:";
 constexpr std::string_view kGcmMark = "k8s:enc:aesgcm:";
 constexpr int kColonsOfMark = 5;
@@ -23,9 +23,9 @@ bool IsAesMark(std::string_view mark) {
   return mark.starts_with(kCbcMark) || mark.starts_with(kGcmMark);
 }
 
-std::optional<std::string> DecryptWith(std::string_view secret, std::string_view key,
-                                       std::string_view value) {
-  const std::string_view sealed = value.substr(EncryptionMark(value).size());
+std::optional<std::string> DecryptWith(std::string_view mark, std::string_view secret,
+                                       std::string_view key, std::string_view value) {
+  const std::string_view sealed = value.substr(mark.size());
   if (value.starts_with(kGcmMark)) return DecryptAesGcm(secret, sealed, key);
   std::optional<std::string> clear = DecryptAesCbc(secret, sealed);
   // CBC does not prove the key: a wrong key gives a valid padding once in 256 times.
@@ -33,10 +33,32 @@ std::optional<std::string> DecryptWith(std::string_view secret, std::string_view
   return is_object ? clear : std::nullopt;
 }
 
-// `pattern` is as in the file: "secrets", "deployments.apps", "*.example.com", "*." or "*.*".
-bool CoversKey(std::string_view pattern, const ObjectKey& key) {
-  if (!pattern.starts_with("*.")) return NamesResource(pattern, key);
-  return pattern == "*.*" || pattern.substr(2) == key.group;
+// How well a rule of the file fits the key: 3 for "secrets" or "deployments.apps", 2 for "*." or
+// "*.apps", 1 for "*.*", and 0 if it does not fit. The API server uses only the best fit.
+int RateRule(std::string_view rule, const ObjectKey& key) {
+  const std::size_t dot = std::min(rule.find('.'), rule.size());
+  const std::string_view plural = rule.substr(0, dot);
+  const std::string_view group = rule.substr(std::min(dot + 1, rule.size()));
+  const std::optional<std::string_view> own =
+      key.group.empty() ? GroupOfResource(key.plural) : key.group;
+  if (plural == key.plural) return own.value_or(group) == group ? 3 : 0;
+  if (plural != "*") return 0;
+  if (group == "*") return 1;
+  return own == group ? 2 : 0;
+}
+
+// Returns where the name ends that has its first colon just before `end`. K3s puts a time with
+// colons into the name. The random bytes behind a name seldom look like more of it.
+std::size_t FindEndOfName(std::string_view value, std::size_t end) {
+  constexpr std::size_t kBlockBytes = 16;
+  constexpr std::size_t kUnlikelyBytes = 5;
+  const std::size_t first = end;
+  for (std::size_t next = first; next < value.size(); ++next) {
+    if (value.starts_with(kCbcMark) && (value.size() - end) % kBlockBytes == 0) return end;
+    if (!HasOnly(value.substr(next, 1), "_.:+-")) break;
+    if (value[next] == ':') end = next + 1;
+  }
+  return end - first < kUnlikelyBytes ? first : end;
 }
 
 }  // namespace
@@ -96,13 +118,15 @@ std::string_view EncryptionMark(std::string_view value) {
     end = value.substr(0, kMarkBytesMax).find(':', end);
     if (end++ == std::string_view::npos) return kEncryptedMark;
   }
-  return value.substr(0, end);
+  return value.substr(0, FindEndOfName(value, end));
 }
 
 std::string DescribeMark(std::string_view mark) {
   const std::vector<std::string_view> parts = Split(mark, ':');
   if (parts.size() < kColonsOfMark) return "an unknown key";
-  return "the key " + ToSingleLine(parts[4], 64) + " of " + ToSingleLine(parts[2], 64);
+  std::string_view name = mark.substr(static_cast<std::size_t>(parts[4].data() - mark.data()));
+  if (name.ends_with(':')) name.remove_suffix(1);
+  return "the key " + ToSingleLine(name, 64) + " of " + ToSingleLine(parts[2], 64);
 }
 
 Result<EncryptionKeys> EncryptionKeys::Parse(std::string_view text, const std::string& file) {
@@ -131,8 +155,18 @@ Result<EncryptionKeys> EncryptionKeys::Read(Files& files, const Files::Path& fil
   return Parse(*text, file.string());
 }
 
+std::string_view EncryptionKeys::MarkOf(std::string_view value) const {
+  std::size_t size = 0;
+  for (const Entry& entry : entries_) {
+    for (const Key& each : entry.keys) {
+      if (value.starts_with(each.mark)) size = std::max(size, each.mark.size());
+    }
+  }
+  return size == 0 ? EncryptionMark(value) : value.substr(0, size);
+}
+
 Result<std::string> EncryptionKeys::Decrypt(std::string_view key, std::string_view value) const {
-  const std::string_view mark = EncryptionMark(value);
+  const std::string_view mark = MarkOf(value);
   if (mark.empty()) return std::string(value);
   const std::string encrypted = "the value is encrypted with " + DescribeMark(mark);
   if (!IsAesMark(mark)) {
@@ -146,7 +180,7 @@ Result<std::string> EncryptionKeys::Decrypt(std::string_view key, std::string_vi
     for (const Key& each : entry.keys) {
       if (each.mark != mark) continue;
       is_named = true;
-      if (auto clear = DecryptWith(each.secret, key, value)) return *std::move(clear);
+      if (auto clear = DecryptWith(mark, each.secret, key, value)) return *std::move(clear);
     }
   }
   if (!is_given()) {
@@ -170,18 +204,24 @@ std::string_view EncryptionKeys::Open(std::string_view key, std::string_view val
 
 bool EncryptionKeys::CanRead(std::string_view key, std::string_view value) const {
   const std::optional<ObjectKey> object = ParseKey(key);
-  const std::string_view mark = EncryptionMark(value);
-  bool is_covered = false;
-  for (const Entry& entry : entries_) {
-    const auto covers = [&](const std::string& pattern) { return CoversKey(pattern, *object); };
-    if (!object || std::ranges::none_of(entry.resources, covers)) continue;
-    is_covered = true;
-    const auto opens = [&](const Key& each) {
-      return each.mark == mark && (!IsAesMark(mark) || DecryptWith(each.secret, key, value));
-    };
-    if (std::ranges::any_of(entry.keys, opens)) return true;
-  }
-  return !is_covered && mark.empty();
+  const auto rate = [&](const Entry& entry) {
+    int fit = 0;
+    for (const std::string& rule : entry.resources) {
+      if (object) fit = std::max(fit, RateRule(rule, *object));
+    }
+    return fit;
+  };
+  int best = 0;
+  for (const Entry& entry : entries_) best = std::max(best, rate(entry));
+  const bool is_clear = !value.starts_with(kEncryptedMark);
+  if (best == 0) return is_clear;
+  const auto opens = [&](const Key& each) {
+    if (each.mark.empty() || !value.starts_with(each.mark)) return each.mark.empty() && is_clear;
+    return !IsAesMark(each.mark) || DecryptWith(each.mark, each.secret, key, value);
+  };
+  return std::ranges::any_of(entries_, [&](const Entry& entry) {
+    return rate(entry) == best && std::ranges::any_of(entry.keys, opens);
+  });
 }
 
 }  // namespace warden::kubernetes

@@ -12,7 +12,7 @@
 namespace warden::kubernetes {
 
 // The clear text before an encrypted value, such as "k8s:enc:aescbc:v1:key1:". Empty: the value is
-// not encrypted.
+// not encrypted. A name can have colons, so its end is a good guess; see EncryptionKeys::MarkOf.
 std::string_view EncryptionMark(std::string_view value);
 // "the key key1 of aescbc"
 std::string DescribeMark(std::string_view mark);
@@ -32,6 +32,8 @@ class EncryptionKeys {
   // decrypted into `buffer`.
   std::string_view Open(std::string_view key, std::string_view value, std::string& buffer) const;
 
+  // The longest configured mark that the value begins with, or else its EncryptionMark.
+  std::string_view MarkOf(std::string_view value) const;
   bool is_given() const { return !file_.empty(); }
   // Whether an API server with this configuration reads the value.
   bool CanRead(std::string_view key, std::string_view value) const;

@@ -10,9 +10,14 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/base/clock.h"
+#include "exporter/kubernetes/resource.h"
+
 namespace warden::kubernetes {
 
 inline constexpr std::string_view kProtobufMark("k8s\0", 4);
+inline constexpr std::string_view kEncryptedMark = "k8s:enc:";
+inline constexpr std::string_view kCborMark = "\xD9\xD9\xF7";
 
 // The bytes of a field of a Protobuf message; empty if there is none.
 std::string_view BytesOf(std::string_view message, std::uint32_t number);
@@ -21,6 +26,11 @@ struct Owner {
   std::string kind;
   std::string name;
   std::string uid;
+  std::string api_version = {};
+
+  // The keys that the owner of this object can have: in the same namespace, or in none. They are
+  // wrong if the kind has an irregular plural.
+  std::vector<std::string> KeysFor(const ObjectKey& object) const;
 };
 
 struct Object {
@@ -28,13 +38,22 @@ struct Object {
   std::string uid;
   bool is_being_deleted = false;  // a deletion has begun, and waits for finalizers
   std::vector<Owner> owners;
+  std::optional<WallTime> created = {};
 };
 
 // nullopt: the value is not an object with metadata, or it is encrypted.
 std::optional<Object> ParseObject(std::string_view value);
 
-// Both are fast enough for every write of a cluster.
+// Whether only an API server writes such a value: Protobuf, CBOR or an encrypted value.
+bool HasMarkOfApiServer(std::string_view value);
+// ParseKey for a key that has a usual root, or whose value shows that it is an object.
+std::optional<ObjectKey> ParseObjectKey(std::string_view key, std::string_view value);
+
+// The following functions are fast enough for every write of a cluster.
+
+// The object has a deletionTimestamp, or is the record of a release that Helm uninstalls.
 bool IsBeingDeleted(std::string_view value);
-bool IsFinishedPod(std::string_view pod);
+// The object is a pod or a Job, and has succeeded or failed.
+bool IsFinished(const ObjectKey& key, std::string_view value);
 
 }  // namespace warden::kubernetes

@@ -1,6 +1,7 @@
 #include "exporter/kubernetes/present.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "exporter/kubernetes/decode.h"
@@ -24,12 +25,15 @@ void HideValue(ParsedJson& value, const ParsedJson* old) {
   value = old != nullptr && *old != value ? "(hidden, changed)" : "(hidden)";
 }
 
-// kubectl, kapp and others keep a copy of the object or of the command in an annotation.
-bool CanRepeatValues(const std::string& name, const ParsedJson& value) {
-  return name == kLastApplied || name.ends_with("/token-secret.value") ||
-         name.ends_with("/applied") || name.ends_with("/change-cause") ||
-         (value.is_string() &&
-          value.get_ref<const std::string&>().find_first_of("{\n") != std::string::npos);
+// Tools keep copies of a Secret in annotations, in many encodings. So all others are hidden.
+bool IsHarmlessAnnotation(std::string_view name) {
+  static constexpr auto kNames = std::to_array<std::string_view>(
+      {"kubernetes.io/service-account.name", "kubernetes.io/service-account.uid",
+       "meta.helm.sh/release-name", "meta.helm.sh/release-namespace", "helm.sh/hook",
+       "helm.sh/resource-policy", "argocd.argoproj.io/tracking-id", "cert-manager.io/alt-names",
+       "cert-manager.io/certificate-name", "cert-manager.io/common-name",
+       "cert-manager.io/issuer-kind", "cert-manager.io/issuer-name"});
+  return std::ranges::count(kNames, name) > 0;
 }
 
 void AddChangedFields(const ParsedJson& before, const ParsedJson& after, const std::string& path,
@@ -78,7 +82,7 @@ void HideSecret(ParsedJson& secret, const ParsedJson* other) {
   ParsedJson* annotations = FindPart(FindPart(&secret, "metadata"), "annotations");
   if (annotations == nullptr || !annotations->is_object()) return;
   for (const auto& each : annotations->items()) {
-    if (!CanRepeatValues(each.key(), each.value())) continue;
+    if (IsHarmlessAnnotation(each.key())) continue;
     HideValue(each.value(), old("metadata.annotations", each.key()));
   }
 }
@@ -111,6 +115,13 @@ std::vector<std::string> ListChangedFields(const ParsedJson& before, const Parse
   std::vector<std::string> changed;
   AddChangedFields(before, after, "", changed);
   return changed;
+}
+
+std::optional<ParsedJson> ReadContent(std::string_view value) {
+  Result<Decoded> decoded = Decode(value);
+  if (!decoded.ok()) return std::nullopt;
+  EraseFields(&decoded->json, {"metadata", "status"});
+  return std::move(decoded->json);
 }
 
 // A write renews the time in the entry of its manager. It can also take fields from other entries.

@@ -1,21 +1,26 @@
 // Prepares decoded objects for people. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/json.h"
 
 namespace warden::kubernetes {
 
-// Replaces the values of a Secret, and the annotations that can repeat them. A value that `other`
-// has differently is marked as changed.
+// Replaces the values of a Secret, and all annotations but a few harmless ones. A value that
+// `other` has differently is marked as changed.
 void HideSecret(ParsedJson& secret, const ParsedJson* other = nullptr);
 
 // kubectl leaves out this field, unless it is asked for.
 void RemoveManagedFields(ParsedJson& object);
 // Removes what the cluster has added, so that `kubectl apply` accepts the object.
 void Clean(ParsedJson& object);
+
+// The object without its metadata and its status; nullopt: the value cannot be decoded.
+std::optional<ParsedJson> ReadContent(std::string_view value);
 
 // The paths of the fields that differ, such as "spec.replicas", without those that change with
 // every write.

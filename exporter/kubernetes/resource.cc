@@ -13,6 +13,11 @@ namespace {
 
 using Spelling = std::pair<std::string_view, std::string_view>;
 
+constexpr std::string_view kOpenShiftRoot = "/openshift.io/";
+constexpr std::string_view kOpenShiftTenant = "/kubernetes.io/";
+constexpr auto kUsualRoots =
+    std::to_array<std::string_view>({"/registry/", kOpenShiftTenant, kOpenShiftRoot});
+
 // The folders that do not have the name of their resource.
 constexpr auto kOddFolders = std::to_array<Spelling>({{"services/specs/", "services"},
                                                       {"services/endpoints/", "endpoints"},
@@ -61,11 +66,40 @@ std::string_view TakeElement(std::string_view& rest) {
   return element;
 }
 
+std::string_view FindUsualRoot(std::string_view key) {
+  const auto* const found = std::ranges::find_if(
+      kUsualRoots, [&](std::string_view root) { return key.starts_with(root); });
+  return found == kUsualRoots.end() ? "" : *found;
+}
+
+// Returns 0 if the key has no root.
+std::size_t SizeOfRoot(std::string_view key) {
+  constexpr int kElementsMax = 3;
+  if (!key.starts_with('/') || key.starts_with(kOpenShiftRoot)) return FindUsualRoot(key).size();
+  std::string_view rest = key.substr(1);
+  for (int element = 0; element < kElementsMax && !TakeElement(rest).empty(); ++element) {
+    std::string_view after = rest;
+    const std::string_view next = TakeElement(after);
+    const auto is_odd = [&](const Spelling& each) { return rest.starts_with(each.first); };
+    if (IsBuiltInResource(next) || next.find('.') != std::string_view::npos ||
+        std::ranges::any_of(kOddFolders, is_odd) || next == "ranges" || next == "masterleases") {
+      return key.size() - rest.size();
+    }
+  }
+  return FindUsualRoot(key).size();
+}
+
+std::string_view PluralOfShortName(std::string_view word) {
+  const auto* const known = std::ranges::find(kShortNames, word, &Spelling::first);
+  return known == kShortNames.end() ? word : known->second;
+}
+
 // The name of the result is all that follows the folder.
 std::optional<ObjectKey> ParseFolder(std::string_view key) {
-  if (!key.starts_with(kObjectPrefix)) return std::nullopt;
-  std::string_view rest = key.substr(kObjectPrefix.size());
   ObjectKey parsed;
+  parsed.root = key.substr(0, SizeOfRoot(key));
+  if (parsed.root.empty()) return std::nullopt;
+  std::string_view rest = key.substr(parsed.root.size());
   const auto* const odd = std::ranges::find_if(
       kOddFolders, [&](const Spelling& each) { return rest.starts_with(each.first); });
   if (odd != kOddFolders.end()) {
@@ -88,6 +122,26 @@ std::string ObjectKey::Resource() const {
   return std::string(plural) + (group.empty() ? "" : "." + std::string(group));
 }
 
+std::string_view ObjectKey::Tenant() const {
+  return root == kOpenShiftRoot ? kOpenShiftTenant : root;
+}
+
+std::vector<std::string> ObjectKey::Roots() const {
+  if (Tenant() != kOpenShiftTenant) return {std::string(root)};
+  return {std::string(kOpenShiftTenant), std::string(kOpenShiftRoot)};
+}
+
+std::string ObjectKey::KeyOf(std::string_view in, std::string_view path) const {
+  return std::string(Tenant()).append(in).append(path);
+}
+
+std::vector<std::string> ObjectKey::Containers() const {
+  std::vector<std::string> keys;
+  if (!name_space.empty()) keys.push_back(KeyOf(kNamespaces, name_space));
+  if (is_custom()) keys.push_back(KeyOf(kDefinitions, Resource()));
+  return keys;
+}
+
 bool ObjectKey::is_custom() const {
   return !group.empty() && group != "apiextensions.k8s.io" && group != "apiregistration.k8s.io";
 }
@@ -99,7 +153,8 @@ bool ObjectKey::is_transient() const {
 bool ObjectKey::is_derived() const {
   return IsOneOf(*this, {"pods", "replicasets", "jobs", "controllerrevisions", "endpoints",
                          "endpointslices", "ipaddresses", "volumeattachments"}) ||
-         (Is("configmaps") && name == "kube-root-ca.crt");
+         (Is("configmaps") && name == "kube-root-ca.crt") ||
+         (Is("serviceaccounts") && name == "default");
 }
 
 bool ObjectKey::is_data() const {
@@ -119,9 +174,13 @@ std::optional<ObjectKey> ParseKey(std::string_view key) {
   return has_name ? parsed : std::nullopt;
 }
 
+bool HasUsualRoot(std::string_view key) {
+  return !FindUsualRoot(key).empty();
+}
+
 std::string ResourceOfPrefix(std::string_view prefix) {
   const std::optional<ObjectKey> parsed = ParseFolder(prefix);
-  if (!parsed) return "";
+  if (!parsed || !HasUsualRoot(prefix)) return "";
   const bool is_known =
       !parsed->group.empty() || parsed->is_transient() || IsBuiltInResource(parsed->plural);
   return is_known ? parsed->Resource() : "";
@@ -138,6 +197,11 @@ std::string PublicNameOf(std::string_view key, const std::vector<std::string>& n
   return name.empty() ? std::string(kOtherKeys) : name;
 }
 
+std::string FolderOf(std::string_view plural) {
+  const auto* const odd = std::ranges::find(kOddFolders, plural, &Spelling::second);
+  return odd == kOddFolders.end() ? std::string(plural) + "/" : std::string(odd->first);
+}
+
 std::string PluralOf(std::string_view singular) {
   const std::string word(singular);
   if (word.ends_with('s') || word.ends_with('x') || word.ends_with("ch")) return word + "es";
@@ -151,12 +215,20 @@ bool NamesResource(std::string_view type, const ObjectKey& key) {
   const std::size_t dot = std::min(type.find('.'), type.size());
   const std::string word = ToLower(type.substr(0, dot));
   const std::string_view group = type.substr(std::min(dot + 1, type.size()));
-  const auto* const known = std::ranges::find(kShortNames, word, &Spelling::first);
-  const std::string_view plural = known == kShortNames.end() ? word : known->second;
-  if (plural != key.plural && PluralOf(word) != key.plural) return false;
+  if (type == "all") {
+    return key.is_workload() || IsOneOf(key, {"services", "horizontalpodautoscalers"});
+  }
+  if (PluralOfShortName(word) != key.plural && PluralOf(word) != key.plural) return false;
   // Keys of built-in resources do not name their groups. These resources win, as with kubectl.
   if (key.group.empty()) return group.find('.') == std::string::npos || group.ends_with(".k8s.io");
   return group.empty() ? !IsBuiltInResource(key.plural) : group == key.group;
+}
+
+bool IsBuiltInType(std::string_view type) {
+  const std::string word = ToLower(type);
+  const std::string_view plural = PluralOfShortName(word);
+  return word == "all" || plural == "customresourcedefinitions" || IsBuiltInResource(plural) ||
+         IsBuiltInResource(PluralOf(word));
 }
 
 }  // namespace warden::kubernetes

@@ -8,15 +8,16 @@
 
 namespace warden::kubernetes {
 
-inline constexpr std::string_view kObjectPrefix = "/registry/";
-inline constexpr std::string_view kNamespaces = "/registry/namespaces/";
-inline constexpr std::string_view kVolumes = "/registry/persistentvolumes/";
-inline constexpr std::string_view kServices = "/registry/services/specs/";
-inline constexpr std::string_view kDefinitions =
-    "/registry/apiextensions.k8s.io/customresourcedefinitions/";
+// The folders of some resources, below the root.
+inline constexpr std::string_view kNamespaces = "namespaces/";
+inline constexpr std::string_view kClaims = "persistentvolumeclaims/";
+inline constexpr std::string_view kVolumes = "persistentvolumes/";
+inline constexpr std::string_view kServices = "services/specs/";
+inline constexpr std::string_view kDefinitions = "apiextensions.k8s.io/customresourcedefinitions/";
 
-// The parts of a key /registry/[GROUP/]PLURAL/[NAMESPACE/]NAME. They refer to the key.
+// The parts of a key ROOT/[GROUP/]PLURAL/[NAMESPACE/]NAME. They refer to the key.
 struct ObjectKey {
+  std::string_view root;        // the --etcd-prefix of the API server, between slashes
   std::string_view folder;      // the key up to the namespace or the name, with the last slash
   std::string_view group;       // empty for most built-in resources
   std::string_view plural;      // as kubectl spells it
@@ -28,7 +29,18 @@ struct ObjectKey {
   // The namespace that the object is in, or that it is.
   std::string_view Scope() const { return is_namespace() ? name : name_space; }
 
-  bool is_namespace() const { return folder == kNamespaces; }
+  // The root with the namespaces and definitions of this object. One etcd can have several tenants.
+  std::string_view Tenant() const;
+  // All roots of this tenant.
+  std::vector<std::string> Roots() const;
+  // The key of another object of this tenant: KeyOf(kNamespaces, "shop").
+  std::string KeyOf(std::string_view in, std::string_view path) const;
+  // The keys of the Namespace and of the definition whose deletion deletes this object.
+  std::vector<std::string> Containers() const;
+
+  bool IsIn(std::string_view in) const { return folder.substr(root.size()) == in; }
+  bool is_namespace() const { return IsIn(kNamespaces); }
+  bool is_container() const { return is_namespace() || IsIn(kDefinitions); }
   bool is_claim() const { return Is("persistentvolumeclaims"); }
   // A CustomResourceDefinition describes the resource.
   bool is_custom() const;
@@ -43,11 +55,14 @@ struct ObjectKey {
 
   bool Is(std::string_view built_in) const { return group.empty() && plural == built_in; }
 };
-// nullopt: the key does not have the form of the API server.
+// nullopt: the key does not have the form of the API server. The root ends before the first
+// built-in resource or API group, so keys of other programs can fit too: see ParseObjectKey.
 std::optional<ObjectKey> ParseKey(std::string_view key);
+// Whether the key is below /registry/, or below one of the two roots of OpenShift.
+bool HasUsualRoot(std::string_view key);
 
-// The resource of a key or of a prefix such as mvcc::PrefixOf returns. Empty: it is neither
-// built in nor of an API group, so its name may be private.
+// The resource of a key or of a prefix such as mvcc::PrefixOf returns. Empty: it has no usual
+// root, or is neither built in nor of an API group, so its name may be private.
 std::string ResourceOfPrefix(std::string_view prefix);
 
 // The name of a key or a prefix in metrics: the longest of the `named` prefixes that it begins
@@ -55,9 +70,14 @@ std::string ResourceOfPrefix(std::string_view prefix);
 std::string PublicNameOf(std::string_view key, const std::vector<std::string>& named);
 inline constexpr std::string_view kOtherKeys = "other";
 
+// The folder of a built-in resource: "nodes" becomes "minions/".
+std::string FolderOf(std::string_view plural);
 // "ingress" becomes "ingresses".
 std::string PluralOf(std::string_view singular);
-// Whether kubectl would take `type` for the resource: "deploy", "Deployment", "deployments.apps".
+// Whether kubectl would take `type` for the resource: "deploy", "Deployment", "deployments.apps",
+// "all".
 bool NamesResource(std::string_view type, const ObjectKey& key);
+// Whether kubectl knows the type without a definition.
+bool IsBuiltInType(std::string_view type);
 
 }  // namespace warden::kubernetes

@@ -1,6 +1,5 @@
 #include "exporter/kubernetes/schema.h"
 
-#include <set>
 #include <string>
 #include <vector>
 
@@ -66,17 +65,24 @@ const Message* FindKind(std::string_view api_version, std::string_view kind) {
   return found == LoadSchema().kinds.end() ? nullptr : FindMessage(found->second);
 }
 
-bool IsBuiltInResource(std::string_view plural) {
+std::optional<std::string_view> GroupOfResource(std::string_view plural) {
   // The daemon needs only these names, and so never keeps the messages in memory.
-  static const auto plurals = [] {
-    std::set<std::string, std::less<>> all = {"endpoints"};
+  static const auto groups = [] {
+    std::map<std::string, std::string_view, std::less<>> all = {{"endpoints", ""}, {"events", ""}};
     ForEachSchemaLine([&](const std::vector<std::string_view>& words) {
       if (words.size() != kWordsOfKind) return;
-      all.insert(PluralOf(ToLower(words[0].substr(words[0].rfind('/') + 1))));
+      const std::vector<std::string_view> parts = Split(words[0], '/');
+      const std::string_view group = parts.size() > 2 ? parts.front() : "";
+      if (group != "extensions") all.emplace(PluralOf(ToLower(parts.back())), group);
     });
     return all;
   }();
-  return plurals.contains(plural);
+  const auto found = groups.find(plural);
+  return found == groups.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool IsBuiltInResource(std::string_view plural) {
+  return GroupOfResource(plural).has_value();
 }
 
 }  // namespace warden::kubernetes

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string_view>
 
 namespace warden::kubernetes {
@@ -25,6 +26,8 @@ const Message* FindKind(std::string_view api_version, std::string_view kind);
 
 // Whether a built-in kind has this lowercase plural, such as "pods".
 bool IsBuiltInResource(std::string_view plural);
+// The API group of such a resource: "apps", or "" for the core group. nullopt: it is not built in.
+std::optional<std::string_view> GroupOfResource(std::string_view plural);
 
 // The content of schema/fields.txt.
 std::string_view SchemaText();

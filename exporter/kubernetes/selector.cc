@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "exporter/base/text.h"
+#include "exporter/config/problems.h"
+#include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/resource.h"
 #include "exporter/kubernetes/schema.h"
 
@@ -17,21 +19,61 @@ bool IsBareWord(std::string_view name) {
   return name.find('/') == std::string_view::npos;
 }
 
-bool NamesObject(const Selector& selector, std::string_view name, const ObjectKey& object) {
-  if (!CanNameObject(name)) return false;
-  const std::vector<std::string>& namespaces = selector.namespaces;
-  const bool is_in_namespace = namespaces.empty()
-                                   ? object.name_space == "default"
-                                   : std::ranges::count(namespaces, object.name_space) > 0;
-  if (IsBareWord(name) && selector.type.empty()) {
-    return is_in_namespace && !namespaces.empty() && NamesResource(name, object);
-  }
+bool IsListOfTypes(std::string_view word) {
+  return std::ranges::any_of(Split(word, ','), IsBuiltInType);
+}
+
+// A name of the selector, as kubectl reads it.
+struct Spelled {
+  std::string_view types;
+  std::string_view name;  // empty: all objects of the types
+};
+
+Spelled SplitName(const Selector& selector, std::string_view name) {
+  if (IsBareWord(name))
+    return selector.type.empty() ? Spelled{name, ""} : Spelled{selector.type, name};
   const std::size_t slash = name.find('/');
-  const std::string_view type =
-      IsBareWord(name) ? std::string_view(selector.type) : name.substr(0, slash);
-  const std::string_view own = IsBareWord(name) ? name : name.substr(slash + 1);
-  return own == object.name && (is_in_namespace || object.name_space.empty()) &&
-         NamesResource(type, object);
+  return {name.substr(0, slash), name.substr(slash + 1)};
+}
+
+bool NamesType(const Selector& selector, std::string_view types, const ObjectKey& object) {
+  return std::ranges::any_of(Split(types, ','), [&](std::string_view type) {
+    const auto [begin, end] = selector.aliases.equal_range(ToLower(type));
+    return NamesResource(type, object) || std::any_of(begin, end, [&](const auto& alias) {
+             return alias.second == object.Resource();
+           });
+  });
+}
+
+bool IsOfTenant(const Selector& selector, const ObjectKey& object) {
+  return selector.tenant.empty() || selector.tenant == object.Tenant();
+}
+
+bool IsInNamespaces(const Selector& selector, const ObjectKey& object) {
+  if (object.name_space.empty() || selector.has_all_namespaces) return true;
+  if (selector.namespaces.empty()) return object.name_space == "default";
+  return std::ranges::count(selector.namespaces, object.name_space) > 0;
+}
+
+bool NamesObject(const Selector& selector, std::string_view name, const ObjectKey& object) {
+  if (!CanNameObject(name) || !IsOfTenant(selector, object)) return false;
+  const Spelled spelled = SplitName(selector, name);
+  const bool is_named = spelled.name.empty() ? IsBareWord(name) : spelled.name == object.name;
+  return is_named && IsInNamespaces(selector, object) && NamesType(selector, spelled.types, object);
+}
+
+bool IsNear(std::string_view typed, std::string_view known) {
+  return !config::NearestWord(typed, {known}).empty();
+}
+
+// Whether the name would mean the object after a small correction, or with another namespace.
+bool NearlyNames(const Selector& selector, const Spelled& spelled, const ObjectKey& object) {
+  if (!NamesType(selector, spelled.types, object)) {
+    return (spelled.name.empty() || spelled.name == object.name) &&
+           IsNear(spelled.types, object.plural);
+  }
+  return spelled.name.empty() || spelled.name == object.name ||
+         (IsInNamespaces(selector, object) && IsNear(spelled.name, object.name));
 }
 
 }  // namespace
@@ -58,9 +100,35 @@ bool Selector::Matches(std::string_view key) const {
   if (names.contains(key)) return true;
   const std::optional<ObjectKey> object = ParseKey(key);
   if (!object) return false;
-  if (has_whole_namespaces()) return std::ranges::count(namespaces, object->Scope()) > 0;
+  if (has_whole_namespaces()) {
+    return IsOfTenant(*this, *object) && std::ranges::count(namespaces, object->Scope()) > 0;
+  }
   return std::ranges::any_of(
       names, [&](std::string_view name) { return NamesObject(*this, name, *object); });
+}
+
+bool Selector::needs_definitions() const {
+  return std::ranges::any_of(names, [&](std::string_view name) {
+    return CanNameObject(name) &&
+           !std::ranges::all_of(Split(SplitName(*this, name).types, ','), IsBuiltInType);
+  });
+}
+
+void Selector::Define(std::string_view key, std::string_view value,
+                      const EncryptionKeys& encryption) {
+  const auto object = key.find(kDefinitions) == key.npos ? std::nullopt : ParseKey(key);
+  if (!object) return;
+  std::string buffer;
+  const Result<Decoded> definition = Decode(encryption.Open(key, value, buffer));
+  if (!definition.ok()) return;
+  const ParsedJson& own = FieldAt(definition->json, "spec.names");
+  std::vector<std::string> words = FindStrings(own, "shortNames");
+  std::ranges::move(FindStrings(own, "categories"), std::back_inserter(words));
+  words.insert(words.end(), {TextAt(own, "singular"), ToLower(TextAt(own, "kind"))});
+  std::erase_if(aliases, [&](const auto& each) { return each.second == object->name; });
+  for (const std::string& word : words) {
+    if (!word.empty() && !IsBuiltInType(word)) aliases.emplace(word, object->name);
+  }
 }
 
 Selector ReadNames(const std::vector<std::string>& words) {
@@ -73,6 +141,9 @@ Selector ReadNames(const std::vector<std::string>& words) {
   for (const std::string& word : words) {
     if (has_type && selector.type.empty() && IsBareWord(word)) {
       selector.type = word;
+    } else if (!has_type && IsBareWord(word) && IsListOfTypes(word)) {
+      // Each type of the list must match an object.
+      for (const std::string_view type : Split(word, ',')) selector.names.emplace(type);
     } else {
       selector.names.insert(word);
     }
@@ -93,7 +164,8 @@ void NameCheck::See(std::string_view key) {
     unseen_.erase(name);
   }
   const std::optional<ObjectKey> object = ParseKey(key);
-  if (!object) return;
+  Suggest(key, object);
+  if (!object || !IsOfTenant(selector_, *object)) return;
   if (const auto scope = namespaces_.find(object->Scope()); scope != namespaces_.end()) {
     namespaces_.erase(scope);
   }
@@ -109,6 +181,41 @@ void NameCheck::See(std::string_view key) {
   erase_matching(unseen_.begin(), unseen_.lower_bound("/"));
   erase_matching(unseen_.lower_bound("0"), unseen_.end());
   std::erase_if(only_keys_, matches);
+}
+
+void NameCheck::Suggest(std::string_view key, const std::optional<ObjectKey>& object) {
+  constexpr std::size_t kNamesMax = 8;
+  constexpr std::size_t kComparisonsMax = 1'000'000;
+  constexpr std::size_t kNearMax = 3;
+  if (unseen_.size() > kNamesMax || ++compared_ > kComparisonsMax) return;
+  const auto add = [&](const std::string& name, const std::string& suggestion) {
+    if (near_[name].size() < kNearMax) near_[name].insert(ToSingleLine(suggestion));
+  };
+  for (const std::string& name : unseen_) {
+    const std::size_t folder = name.rfind('/') + 1;
+    if (!CanNameObject(name) || !object) {
+      const bool is_near = key.starts_with(std::string_view(name).substr(0, folder)) &&
+                           IsNear(std::string_view(name).substr(folder), key.substr(folder));
+      if (is_near) add(name, std::string(key));
+    } else if (const Spelled spelled = SplitName(selector_, name);
+               NearlyNames(selector_, spelled, *object)) {
+      add(name, object->Resource() + (spelled.name.empty() ? "" : "/" + std::string(object->name)) +
+                    (object->name_space.empty() ? "" : " -n " + std::string(object->name_space)));
+    }
+  }
+  for (const std::string& name : namespaces_) {
+    if (object && IsNear(name, object->Scope())) add(name, "-n " + std::string(object->Scope()));
+  }
+}
+
+std::string NameCheck::Suggestion() const {
+  std::vector<std::string> all;
+  for (const auto& [name, near] : near_) {
+    if (unseen_.contains(name) || namespaces_.contains(name)) {
+      all.insert(all.end(), near.begin(), near.end());
+    }
+  }
+  return all.empty() ? "" : "; the nearest names are: " + Join(all, ", ");
 }
 
 bool NameCheck::is_done() const {
@@ -130,8 +237,7 @@ std::string NameCheck::Missing() const {
   const bool is_in_doubt = !selector_.type.empty() && !are_keys && !has_typed_object_;
   return Join(missing, ", ") +
          (is_in_doubt && !missing.empty()
-              ? " (read as TYPE NAME; for several types, write the plurals of built-in types, or "
-                "name one type at a time)"
+              ? " (read as TYPE NAME; for several types, write a list with commas)"
               : "");
 }
 

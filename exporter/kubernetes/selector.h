@@ -1,15 +1,20 @@
 // The keys that a user has named: literally, by prefix, by namespace, or as objects of kubectl.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "exporter/kubernetes/encryption.h"
+#include "exporter/kubernetes/resource.h"
+
 namespace warden::kubernetes {
 
 struct Selector {
-  // Each name is a key, or else TYPE/NAME. With a namespace, it can also be a TYPE alone.
+  // Each name is a key, or else TYPE/NAME or a TYPE alone. A TYPE can be a list with commas.
   std::set<std::string, std::less<>> names = {};
   std::vector<std::string> prefixes = {};
   // Objects are looked for in these namespaces, or else in "default". If no name can be that of
@@ -19,6 +24,10 @@ struct Selector {
   // The TYPE of `TYPE NAME...`: the names without a slash are objects of this type. All these
   // words can also be keys.
   std::string type = {};
+  bool has_all_namespaces = false;
+  std::string tenant = {};  // objects are looked for only below this root; empty: below all
+  // The resources of stored definitions, by their short names, kinds and categories.
+  std::multimap<std::string, std::string, std::less<>> aliases = {};
 
   bool empty() const { return names.empty() && prefixes.empty() && namespaces.empty(); }
   bool has_whole_namespaces() const;
@@ -26,6 +35,11 @@ struct Selector {
   bool Matches(std::string_view key) const;
   // Whether the name is a NAME of `TYPE NAME...`.
   bool HasType(std::string_view name) const;
+
+  // Whether a type can be an alias, so that the stored definitions must be shown to Define.
+  bool needs_definitions() const;
+  // Learns the aliases from the value, if the key is that of a definition.
+  void Define(std::string_view key, std::string_view value, const EncryptionKeys& encryption);
 };
 
 // Reads the arguments of a command into `names` and `type`. Several words without a slash are
@@ -43,12 +57,18 @@ class NameCheck {
   bool is_done() const;
   // What has matched no key, for a message; empty: nothing.
   std::string Missing() const;
+  // "; the nearest names are: secrets/db -n shop", or empty.
+  std::string Suggestion() const;
 
  private:
+  void Suggest(std::string_view key, const std::optional<ObjectKey>& object);
+
   const Selector& selector_;
-  std::set<std::string, std::less<>> unseen_;      // names that have matched nothing
-  std::set<std::string, std::less<>> only_keys_;   // NAMEs that are keys, and not objects
-  std::set<std::string, std::less<>> namespaces_;  // that have matched nothing
+  std::set<std::string, std::less<>> unseen_;          // names that have matched nothing
+  std::set<std::string, std::less<>> only_keys_;       // NAMEs that are keys, and not objects
+  std::set<std::string, std::less<>> namespaces_;      // that have matched nothing
+  std::map<std::string, std::set<std::string>> near_;  // what each name may have meant
+  std::size_t compared_ = 0;
   bool is_type_a_key_ = false;
   bool has_typed_object_ = false;
 };

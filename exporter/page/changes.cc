@@ -101,14 +101,15 @@ Html IncidentDetails(const Cluster& cluster, const archive::Incident& incident, 
     keys += Tag("li", "and " + std::to_string(incident.keys - incident.examples.size()) + " more");
   }
   std::vector<std::string> sums;
-  for (const auto& [prefix, count] : incident.prefixes) {
-    sums.push_back(std::to_string(count) +
+  for (const auto& [prefix, resource] : incident.resources) {
+    sums.push_back(std::to_string(resource.keys) +
                    (prefix.empty() ? " others" : " in " + mvcc::PrintableKey(prefix)));
   }
-  const std::string command =
-      incident.RestoreCommand("--from latest --cluster " + ShellWord(cluster.name));
-  return Details("incident-" + cluster.name + "-" + std::to_string(incident.first_revision),
-                 RelativeTime(incident.began, now) + ": " + incident.Describe(),
+  const std::string command = incident.RestoreCommand(" --cluster " + ShellWord(cluster.name));
+  const std::string state = incident.DescribeState();
+  return Details("incident-" + cluster.name + "-" + incident.id,
+                 RelativeTime(incident.began, now) + ": " + incident.Describe() + " (" +
+                     incident.id + (state.empty() ? "" : ", " + state) + ")",
                  Tag("p", "The deletion began at " + Absolute(incident.began) +
                               " UTC. Deleted keys: " + Join(sums, ", ") + ".") +
                      Tag("ul", keys) +
@@ -126,24 +127,23 @@ Html ChangesPart(const Cluster& cluster, const Reader& reader) {
                "Users who have logged in also see the changes and deletions of keys.");
   }
   std::vector<archive::Incident> incidents = cluster.changes->incidents;
-  std::ranges::reverse(incidents);
-  // Routine deletions give way first.
-  std::ranges::stable_sort(incidents, {}, &archive::Incident::is_routine);
-  incidents.resize(std::min(incidents.size(), kIncidentsShown));
-  std::ranges::stable_sort(incidents, std::greater(), &archive::Incident::first_revision);
+  archive::SortByWeight(incidents);
+  const auto count = static_cast<std::size_t>(
+      std::ranges::count(incidents, false, &archive::Incident::is_routine));
+  incidents.resize(std::min(count, kIncidentsShown));
   Html list;
   for (const archive::Incident& each : incidents)
     list += IncidentDetails(cluster, each, reader.now);
-  const std::size_t count = cluster.changes->incidents.size();
   return Details(id,
                  Tag("h3", "Changes") + " " +
-                     Tag("span", count == 0 ? "no deletions" : Count(count, "deletion")),
+                     Tag("span", count == 0 ? "no unusual deletion"
+                                            : Count(count, "incident") + " with deleted keys"),
                  ChangesChart(cluster, SumBars(*cluster.changes, reader.now)) +
                      Tag("div", {{"class", "incidents"}}, list) +
                      Tag("p", {{"class", "hint"}},
                          "The daemon counts since " + Absolute(cluster.changes->since) + " UTC. " +
                              Tag("code", "etcd-warden keys history --deleted") +
-                             " lists all deletions in the archive."));
+                             " lists the incidents in the whole archive."));
 }
 
 }  // namespace warden::page

@@ -142,13 +142,27 @@ class History(ArchiveTest):
         self.assertEqual(
             ("/app/, 120 keys", before), (incident["description"], incident["revision_before"])
         )
+        named = self.warden.page().value("archive_mass_deletion_info", incident=incident["id"])
+        self.assertEqual(1, named)
         receipt = f"--receipt={self.directory / 'receipt'}"
-        self.keys("restore", "--before-deletion", "--prefix=/app/", "--apply", receipt)
+        self.keys("restore", f"--incident={incident['id']}", "--apply", receipt)
         self.assertEqual(expected, self.etcd.etcdctl("get", "--prefix", "/app/"))
         self.warden.stop()
         self.write("del", "--prefix", "/app/")
         with self.assertRaisesRegex(LabError, "the last deletion is unknown"):
             self.keys("restore", "--before-deletion", "--prefix=/app/")
+
+    def test_an_overwritten_object_goes_back_one_change(self) -> None:
+        self.write("put", WEB, deployment(1, "helm"))
+        self.follow()
+        self.write("put", WEB, deployment(2, "helm"))
+        self.write("put", WEB, deployment(0, "kubectl"))
+        self.write("put", WEB, deployment(0, "kubectl")[:-1] + ', "status": {"ready": 0}}')
+        receipt = f"--receipt={self.directory / 'receipt'}"
+        restore = ("restore", "--before-change", "deploy", "web", "-A", "--settle=0s")
+        self.assertIn("sets back spec.replicas", self.keys(*restore, "--apply", receipt))
+        value = self.etcd.etcdctl("get", "--print-value-only", WEB)
+        self.assertEqual(deployment(2, "helm"), value.strip())
 
     def test_every_command_reads_a_type_with_names_and_refuses_unknown_names(self) -> None:
         self.write("put", WEB, deployment(1, "helm"))

@@ -188,7 +188,7 @@ class States(PageTest):
         page = self.open(warden.url.replace("//", f"//{USER}:{PASSWORD}@"))
         page.click("#part-changes-lab > summary")
         page.click(".incidents summary")
-        self.assertRegex(page.text(".incidents"), r"(?s)shop/<b>.*keys restore .* --namespace shop")
+        self.assertRegex(page.text(".incidents"), r"(?s)shop/<b>.*keys restore --incident \d+-")
         self.assertEqual(1, page.evaluate("document.querySelectorAll('rect.deletions').length"))
         self.check_looks(page, "deletions")
 

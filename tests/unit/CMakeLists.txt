@@ -97,10 +97,14 @@ warden_test(mvcc_test
   DEPENDS warden_mvcc)
 
 warden_test(keys_test
-  SOURCES keys/comparison_test.cc keys/forecast_test.cc keys/objects_test.cc keys/receipt_test.cc
-          keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc kubernetes/decode_test.cc
-          kubernetes/selector_test.cc
+  SOURCES keys/comparison_test.cc keys/forecast_test.cc keys/guards_test.cc keys/objects_test.cc
+          keys/receipt_test.cc keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc
+          kubernetes/decode_test.cc kubernetes/encryption_test.cc kubernetes/selector_test.cc
   DEPENDS warden_keys warden_test_databases)
+
+warden_test(history_test
+  SOURCES history/deletions_test.cc history/events_test.cc
+  DEPENDS warden_history)
 
 warden_test(http_test
   SOURCES http/audit_test.cc http/auth_test.cc http/connections_test.cc http/form_guard_test.cc

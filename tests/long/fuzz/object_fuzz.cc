@@ -20,7 +20,10 @@ namespace {
 void Read(const std::string& value) {
   ParseObject(value);
   IsBeingDeleted(value);
-  IsFinishedPod(value);
+  for (const char* key : {"/registry/pods/a/b", "/registry/jobs/a/b"}) {
+    if (const auto parsed = ParseKey(key)) IsFinished(*parsed, value);
+  }
+  ParseObjectKey(value, value);
   const Result<Decoded> decoded = Decode(value);
   if (!decoded.ok()) return;
   ParsedJson shown = decoded->json;

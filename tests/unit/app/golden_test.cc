@@ -77,6 +77,7 @@ constexpr std::string_view kCatalogue[] = {
     "archive_following",
     "archive_gaps",
     "archive_holes",
+    "archive_mass_deletion_info",
     "archive_mass_deletion_timestamp_seconds",
     "archive_proven_revision",
     "archive_quarantined",

@@ -1,41 +1,75 @@
 // Which deletions belong together, when they began, and which are unusual.
-#include "exporter/archive/incidents.h"
-
 #include <gtest/gtest.h>
 
+#include "exporter/archive/incident_tracker.h"
 #include "exporter/archive/mass_deletion.h"
 
 namespace warden::archive {
 namespace {
 
-constexpr std::string_view kBeingDeleted = R"({"metadata":{"uid":"u","deletionTimestamp":"t"}})";
+using Texts = std::vector<std::string>;
+
+constexpr const char* kDeleting = R"(,"deletionTimestamp":"t")";
+constexpr const char* kSealed = "k8s:enc:aescbc:v1:k:x";
+
+std::string ObjectOf(const std::string& uid, const std::string& metadata = "",
+                     const std::string& more = "") {
+  return R"({"apiVersion":"v1","metadata":{"uid":")" + uid + "\"" + metadata + "}" + more + "}";
+}
+
+std::string OwnedBy(const std::string& uid, const std::string& kind = "K",
+                    const std::string& name = "n") {
+  return R"(,"ownerReferences":[{"apiVersion":"v1","uid":")" + uid + R"(","kind":")" + kind +
+         R"(","name":")" + name + "\"}]";
+}
 
 class IncidentsTest : public ::testing::Test {
  protected:
+  IncidentsTest() { tracker_.inventory().MarkComplete(); }
+
+  std::string Key(const std::string& path) const {
+    return path.starts_with('/') ? path : root_ + path;
+  }
   // Each returns the revision of the change.
-  std::int64_t Put(const std::string& key, std::string_view value = "{}", std::int64_t lease = 0) {
+  std::int64_t Put(const std::string& path, const std::string& value = "", std::int64_t lease = 0) {
+    const std::string key = Key(path);
+    const std::string stored = value.empty() ? ObjectOf(key) : value;
     tracker_.Add({.revision = {++revision_},
                   .key = key,
-                  .value = value,
+                  .value = stored,
                   .version = ++versions_[key],
                   .lease = lease},
                  now_);
     return revision_;
   }
-  std::int64_t Delete(const std::string& key, int count = 1) {
+  void PutMany(const std::string& path, int count, const std::string& metadata = "") {
+    for (int i = 0; i < count; ++i) {
+      const std::string own = path + std::to_string(i);
+      Put(own, ObjectOf(Key(own), metadata));
+    }
+  }
+  std::int64_t Delete(const std::string& path, int count = 1) {
     ++revision_;
     for (int i = 0; i < count; ++i) {
-      const std::string own = count == 1 ? key : key + std::to_string(i);
+      const std::string own = Key(count == 1 ? path : path + std::to_string(i));
       versions_.erase(own);
       tracker_.Add({.revision = {revision_, i}, .is_tombstone = true, .key = own}, now_);
     }
     return revision_;
   }
-  // "first revision: description" of each incident.
-  std::vector<std::string> Found() {
-    std::vector<std::string> found;
+  void Age() { now_ += std::chrono::hours(48); }
+  // "first revision: description" of each incident that is not routine.
+  Texts Found() {
+    Texts found;
     for (const Incident& each : tracker_.List()) {
-      found.push_back(std::to_string(each.first_revision) + ": " + each.Describe());
+      if (!each.is_routine) found.push_back(At(each.first_revision, each.Describe()));
+    }
+    return found;
+  }
+  Texts Alerts() {
+    Texts found;
+    for (const Incident& each : FindMassDeletions(tracker_.List(), 100)) {
+      found.push_back(each.Describe());
     }
     return found;
   }
@@ -45,92 +79,168 @@ class IncidentsTest : public ::testing::Test {
 
   const kubernetes::EncryptionKeys keys_{};
   IncidentTracker tracker_{keys_, 10};
+  std::string root_ = "/registry/";
   std::map<std::string, std::int64_t> versions_;
   std::int64_t revision_ = 1;
   WallTime now_{};
 };
 
-TEST_F(IncidentsTest, ANamespaceBeginsWithItsTimestampAndCanBeDeletedTwice) {
-  std::vector<std::string> expected;
-  for (int round = 0; round < 2; ++round) {
-    Put("/registry/namespaces/shop");
+TEST_F(IncidentsTest, ANamespaceBeginsWithItsTimestampBelowEveryRoot) {
+  Texts expected;
+  for (const std::string root : {"/registry/", "/kubernetes.io/", "/tenants/a/"}) {
+    root_ = root;
+    Put("namespaces/shop");
     expected.push_back(
-        At(Put("/registry/namespaces/shop", kBeingDeleted), "namespace shop, 5 objects"));
+        At(Put("namespaces/shop", ObjectOf("n", kDeleting)),
+           std::string("namespace shop, 5 objects") + (root[1] == 't' ? " below " + root : "")));
     now_ += Seconds(300);
-    Delete("/registry/secrets/shop/", 3);
-    Put("/registry/persistentvolumeclaims/shop/a", kBeingDeleted);
-    Delete("/registry/persistentvolumeclaims/shop/a");
-    Delete("/registry/events/shop/", 50);
-    Delete("/registry/namespaces/shop");
+    Delete("secrets/shop/", 3);
+    Put("persistentvolumeclaims/shop/a", ObjectOf("c", kDeleting));
+    Delete("persistentvolumeclaims/shop/a");
+    Delete("events/shop/", 50);
+    EXPECT_TRUE(tracker_.List().back().is_unfinished);
+    Delete("namespaces/shop");
+    EXPECT_FALSE(tracker_.List().back().is_unfinished);
   }
   EXPECT_EQ(Found(), expected);
 }
 
-TEST_F(IncidentsTest, AnEncryptedNamespaceBeginsWithItsLastWriteBefore) {
-  const auto write = [&] { return Put("/registry/namespaces/shop", "k8s:enc:aescbc:v1:k:x"); };
-  write();
-  write();
-  const std::int64_t began = write();
-  now_ += Seconds(6);
-  Delete("/registry/secrets/shop/", 3);
-  now_ += Seconds(20);
-  write();
-  Delete("/registry/namespaces/shop");
-  EXPECT_EQ(Found(), std::vector{At(began, "namespace shop, 4 objects")});
-}
-
 TEST_F(IncidentsTest, AnEncryptedNamespaceThatWaitsForItsPodsIsOneIncident) {
-  const auto write = [&] { return Put("/registry/namespaces/shop", "k8s:enc:aescbc:v1:k:x"); };
-  write();
-  const std::int64_t began = write();
+  Put("namespaces/shop", kSealed);
+  Put("namespaces/shop", kSealed);
+  const std::int64_t began = Put("namespaces/shop", kSealed);
   now_ += Seconds(5);
-  Delete("/registry/pods/shop/", 2);
-  write();
+  Delete("pods/shop/", 2);
+  Put("namespaces/shop", kSealed);
+  EXPECT_EQ(Found(), Texts()) << "the write may have been harmless";
   now_ += Seconds(90);
-  Delete("/registry/secrets/shop/", 3);
-  write();
-  Delete("/registry/namespaces/shop");
-  EXPECT_EQ(Found(), std::vector{At(began, "namespace shop, 6 objects")});
+  Delete("secrets/shop/", 3);
+  Put("namespaces/shop", kSealed);
+  Delete("namespaces/shop");
+  EXPECT_EQ(Found(), Texts{At(began, "namespace shop, 6 objects")});
 }
 
-TEST_F(IncidentsTest, FinishedPodsAndLeasesDoNotCount) {
-  Put("/registry/pods/shop/done", R"({"status":{"phase":"Succeeded"}})");
-  Put("/locks/a", "", 7);
-  Delete("/registry/pods/shop/done");
-  Delete("/locks/a");
-  Delete("/registry/leases/shop/", 200);
-  EXPECT_TRUE(Found().empty());
+TEST_F(IncidentsTest, ARescueEndsTheIncidentOfANamespace) {
+  Put("namespaces/shop");
+  const std::int64_t first = Put("namespaces/shop", ObjectOf("n", kDeleting));
+  Put("namespaces/shop");
+  now_ += Seconds(600);
+  const std::int64_t second = Delete("secrets/shop/db");
+  EXPECT_EQ(Found(), (Texts{At(first, "namespace shop, 1 object"),
+                            At(second, "/registry/secrets/shop/db")}));
 }
 
-TEST_F(IncidentsTest, WorkBetweenTwoDeletionsSeparatesThem) {
-  Put("/app/0");
-  const std::int64_t first = Delete("/app/old");
-  Put("/app/0");
-  const std::int64_t second = Delete("/app/", 5);
-  now_ += Seconds(50);
-  Delete("/app/late");
-  EXPECT_EQ(Found(), (std::vector{At(first, "/app/old"), At(second, "/app/, 6 keys")}));
+TEST_F(IncidentsTest, OwnersAndDefinitionsHoldSlowDeletionsTogether) {
+  const std::string definition = "apiextensions.k8s.io/customresourcedefinitions/ws.example.com";
+  Put(definition);
+  Put("example.com/ws/a/w", ObjectOf("w"));
+  Put("persistentvolumeclaims/a/data", ObjectOf("c", OwnedBy("w")));
+  Put("persistentvolumes/v", ObjectOf("v", "", R"(,"spec":{"claimRef":{"uid":"c"}})"));
+  Age();
+  const std::int64_t began = Put(definition, ObjectOf("d", kDeleting));
+  for (const char* key : {"example.com/ws/a/w", "persistentvolumeclaims/a/data",
+                          "persistentvolumes/v", definition.c_str()}) {
+    now_ += Seconds(100);
+    Delete(key);
+  }
+  EXPECT_EQ(Found(), Texts{At(began, "definition ws.example.com, 4 objects")});
 }
 
-TEST_F(IncidentsTest, OneCommandInManyNamespacesIsOneIncident) {
+TEST_F(IncidentsTest, AnEncryptedOwnerIsKnownByItsName) {
+  Put("secrets/a/owner", kSealed);
+  Put("pods/a/p", ObjectOf("p", OwnedBy("unknown", "Secret", "owner")));
+  const std::int64_t began = Delete("secrets/a/owner");
+  now_ += Seconds(100);
+  Delete("pods/a/p");
+  EXPECT_EQ(Found(), Texts{At(began, "pods and secrets in a, 2 objects")});
+}
+
+TEST_F(IncidentsTest, FinishedWorkAndLeasesDoNotCount) {
+  Put("pods/shop/done", ObjectOf("p", "", R"(,"status":{"phase":"Succeeded"})"));
+  Put("jobs/shop/done", ObjectOf("j", "", R"(,"status":{"conditions":[{"type":"Complete"}]})"));
+  tracker_.inventory().Apply({.key = "/locks/old", .version = 9, .lease = 7}, std::nullopt);
+  for (const char* key : {"pods/shop/done", "jobs/shop/done", "/locks/old"}) Delete(key);
+  Delete("leases/shop/", 200);
+  EXPECT_TRUE(tracker_.List().empty());
+}
+
+TEST_F(IncidentsTest, ChurnNeitherHidesNorJoinsTheAccident) {
+  PutMany("configmaps/shop/c", 130);
+  PutMany("pods/shop/p", 120, OwnedBy("set"));
+  Age();
+  const auto churn = [&](int rounds) {
+    for (int i = 0; i < rounds; ++i) {
+      now_ += Seconds(2);
+      const std::string name = "example.com/reports/shop/" + std::to_string(revision_);
+      Put(name);
+      Delete(name);
+    }
+  };
+  churn(5);
+  now_ += Seconds(30);
+  const std::size_t learning = Found().size();
+  const std::int64_t began = Delete("configmaps/shop/c", 130);
+  Delete("pods/shop/p", 115);
+  churn(5'000);
+  ASSERT_EQ(Found().size(), learning + 1);
+  EXPECT_EQ(Found().back(), At(began, "configmaps in shop, 130 objects"));
+  EXPECT_EQ(Alerts(), Texts{"configmaps in shop, 130 objects"});
+  std::vector<Incident> all = tracker_.List();
+  SortByWeight(all);
+  EXPECT_EQ(all.front().id, MakeIncidentId(began, "/registry/configmaps/shop/c0"));
+  EXPECT_EQ(RevisionOfIncident(all.front().id), began);
+}
+
+TEST_F(IncidentsTest, OneCommandIsOneIncidentAlthoughAnOperatorCreatesObjectsAgain) {
+  for (const char* space : {"a", "b", "c"}) Put(std::string("secrets/") + space + "/s", kSealed);
+  Put("configmaps/other/c");
+  Age();
   const std::int64_t first = revision_ + 1;
-  for (const char* name : {"a/", "b/", "c/"}) Delete(std::string("/registry/secrets/") + name, 2);
-  EXPECT_EQ(Found(), std::vector{At(first, "secrets in a, b and 1 more, 6 objects")});
+  for (const char* space : {"a", "b", "c"}) {
+    Delete(std::string("secrets/") + space + "/s");
+    Put(std::string("secrets/") + space + "/s", kSealed);
+  }
+  const std::int64_t other = Delete("configmaps/other/c");
+  EXPECT_EQ(Found(), (Texts{At(first, "secrets in a, b and 1 more, 3 objects"),
+                            At(other, "/registry/configmaps/other/c")}));
 }
 
-TEST_F(IncidentsTest, ReplacedPodsAndDailyCleanupsAreNotMassDeletions) {
-  Delete("/registry/pods/shop/old", 100);
-  for (int i = 0; i < 100; ++i) Put("/registry/pods/shop/new" + std::to_string(i));
-  for (int hour = 0; hour < 5; ++hour) {
-    now_ += Seconds(3600);
-    Delete("/cache/", hour < 4 ? 100 : 1'000);
+TEST_F(IncidentsTest, AllObjectsOfAResourceAreAMassDeletion) {
+  PutMany("clusterrolebindings/b", 49);
+  PutMany("clusterroles/r", 70);
+  Age();
+  Delete("clusterroles/r", 10);
+  now_ += Seconds(60);
+  Delete("clusterrolebindings/b", 49);
+  EXPECT_EQ(Alerts(), Texts{"clusterrolebindings, 49 objects"});
+}
+
+TEST_F(IncidentsTest, NamespacesOfBuildsBecomeUsualButExcuseNoOldNamespace) {
+  PutMany("configmaps/prod/c", 111);
+  Age();
+  for (const std::string space : {"a", "b", "c", "d"}) {
+    PutMany("configmaps/" + space + "/c", 100);
+    now_ += Seconds(600);
+    Delete("configmaps/" + space + "/c", 100);
   }
-  std::vector<std::uint64_t> sizes;
-  for (const Incident& each : FindMassDeletions(tracker_.List(), 100, now_)) {
-    sizes.push_back(each.keys);
+  now_ += Seconds(600);
+  Delete("configmaps/prod/c", 111);
+  ASSERT_EQ(Alerts().size(), 4U);
+  EXPECT_EQ(Alerts().back(), "configmaps in prod, 111 objects");
+  EXPECT_TRUE(FindMassDeletions(tracker_.List(), 0).empty());
+}
+
+TEST_F(IncidentsTest, AQueueIsNoMassDeletionButItsLossIs) {
+  PutMany("/queue/", 2'000);
+  Age();
+  for (int i = 1'999; i >= 1'000; --i) {
+    now_ += Milliseconds(100);
+    Delete("/queue/" + std::to_string(i));
+    Put("/queue/new" + std::to_string(i));
   }
-  EXPECT_EQ(sizes, (std::vector<std::uint64_t>{100, 100, 100, 1'000}));
-  EXPECT_TRUE(FindMassDeletions(tracker_.List(), 0, now_).empty());
+  EXPECT_EQ(Alerts(), Texts());
+  Delete("/queue/", 1'000);
+  EXPECT_EQ(Alerts(), Texts{"/queue/, 1000 keys"});
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ TEST(ArchivePage, TwoDestinationsAndOneOfThemDown) {
       .copies = {{"s3-eu", {.covered = backup::kNow, .holes = std::vector<std::string>()}},
                  {"tape", {.pending = 3, .error = "no route"}}},
       .changes = {{"pods", {.puts = 7, .deletions = 2, .bytes = 9'000}}},
-      .mass_deletion = MassDeletion{.time = backup::kNow}};
+      .mass_deletion = MassDeletion{.time = backup::kNow, .incident = "48211-9f3e"}};
   metrics::Page page;
   Render(page, "prod", subject);
   testing::ExpectGoldenPage("archive", page.Text());

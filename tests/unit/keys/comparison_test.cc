@@ -55,11 +55,10 @@ TEST_F(ComparisonTest, SelectsTheObjectsOfANamespace) {
                {"/registry/example.com/things/shop/b"},
                {"/registry/pods/shopping/c"},
                {"/registry/shop/d"},
-               {"/registry/things/shop/e", R"({"metadata": {"uid": "u", "namespace": ""}})"},
                {"/other/pods/shop/f"},
                {"/registry/namespaces/shop"}});
   Selection selection;
-  ASSERT_TRUE(AddNamespace(*past_, "shop", {}, selection).ok());
+  ASSERT_TRUE(ResolveNames(*past_, {"shop"}, {}, {}, selection).ok());
   EXPECT_EQ(KeysOf(CompareWith(selection).differences),
             (Names{"/registry/pods/shop/a", "/registry/example.com/things/shop/b",
                    "/registry/namespaces/shop"}));

@@ -273,9 +273,6 @@ TEST_F(RestoreKeys, KeepsLeasesThatExist) {
   ASSERT_EQ(restored_.left.size(), 1U);
   EXPECT_EQ(restored_.left[0].why, Ending::kNoLease);
   EXPECT_EQ(edits_.ValueOf("/c"), "old");
-  std::vector<Difference> differences = {{.key = "a", .lease = 4}, {.key = "b", .lease = 5}, {}};
-  EXPECT_EQ(LeaveOutEnded({4}, differences), 1U);
-  EXPECT_EQ(differences.size(), 2U);
 }
 
 TEST_F(RestoreKeys, SaysWhichValuesAreTooLarge) {

@@ -67,9 +67,6 @@ TEST_F(RestorerTest, WritesNothingIfANameMatchesNothingOrIsAmbiguous) {
   EXPECT_TRUE(PrepareAndExecute().message().starts_with("a.db does not have secret/typo at"));
   options_.selection = {.keys = {"svc"}, .type = "deploy"};
   EXPECT_TRUE(PrepareAndExecute().message().starts_with("a.db does not have deploy svc (read as"));
-  options_.is_after_deletion = true;
-  options_.selection = {.keys = {"/a", "/deleted-earlier"}};
-  EXPECT_NE(PrepareAndExecute().message().find("one deletion at a time"), std::string::npos);
   options_.selection = {.keys = {"secrets", "jobs"}};
   EXPECT_TRUE(PrepareAndExecute().message().starts_with("jobs is a type, and also the name"));
   EXPECT_TRUE(edits_.entries.empty());

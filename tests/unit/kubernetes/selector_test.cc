@@ -43,6 +43,37 @@ TEST(Selector, ReadsATypeWithNames) {
   EXPECT_TRUE(matches({"one", "two"}, "two"));
 }
 
+TEST(Selector, TakesTypesAloneListsAndAllNamespaces) {
+  const auto matches = [](const std::vector<std::string>& words, const std::string& key) {
+    Selector selector = ReadNames(words);
+    const bool in_default = selector.Matches("/kubernetes.io/" + key);
+    selector.has_all_namespaces = true;
+    return std::pair(in_default, selector.Matches("/kubernetes.io/" + key));
+  };
+  EXPECT_EQ(matches({"nodes"}, "minions/a"), std::pair(true, true));
+  EXPECT_EQ(matches({"secrets"}, "secrets/default/a"), std::pair(true, true));
+  EXPECT_EQ(matches({"secrets,cm"}, "configmaps/shop/a"), std::pair(false, true));
+  EXPECT_EQ(matches({"secret,cm", "a"}, "configmaps/shop/a"), std::pair(false, true));
+  EXPECT_EQ(matches({"all"}, "services/specs/shop/a"), std::pair(false, true));
+  EXPECT_EQ(matches({"all"}, "secrets/shop/a"), std::pair(false, false));
+}
+
+TEST(NameCheck, SuggestsTheNearestNames) {
+  const auto suggest = [](const std::vector<std::string>& words) {
+    const Selector selector = ReadNames(words);
+    NameCheck check(selector);
+    for (const char* key :
+         {"/registry/secrets/default/password", "/registry/secrets/shop/db", "/app/config"}) {
+      check.See(key);
+    }
+    return check.Suggestion();
+  };
+  EXPECT_TRUE(suggest({"secret", "pasword"}).ends_with(": secrets/password -n default"));
+  EXPECT_TRUE(suggest({"secret/db"}).ends_with(": secrets/db -n shop"));
+  EXPECT_TRUE(suggest({"/app/confg"}).ends_with(": /app/config"));
+  EXPECT_EQ(suggest({"secret/password"}), "");
+}
+
 TEST(NameCheck, NamesWhatHasMatchedNothing) {
   const auto missing = [](const std::vector<std::string>& words, const char* name_space = "shop") {
     Selector selector = ReadNames(words);

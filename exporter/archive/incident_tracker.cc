@@ -1,0 +1,389 @@
+#include "exporter/archive/incident_tracker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/mvcc/census.h"
+#include "exporter/mvcc/key_table.h"
+
+namespace warden::archive {
+namespace {
+
+// The longest pauses between two requests of one command or script.
+constexpr Seconds kPauseInOneResource{15};  // of one namespace, or below one prefix
+constexpr Seconds kPauseInOneScope{5};      // one namespace, or one resource in all namespaces
+constexpr Seconds kPauseWithoutNamespace{2};
+constexpr Seconds kPauseOfOneList{1};
+// Steady churn is cut into incidents of this length.
+constexpr Seconds kChurnSpan{60};
+// A controller can finish its pass over a namespace after a restore has ended the deletion.
+constexpr Seconds kPassAfterRescue{10};
+constexpr std::size_t kCyclesOfHabit = 5;
+
+constexpr std::size_t kExamplesMax = 20;
+constexpr std::size_t kNamesMax = 200;
+constexpr std::size_t kScopesMax = 4'000;
+constexpr std::size_t kLostKeysMax = 200'000;
+
+void AddName(std::string_view name, std::set<std::string>& names) {
+  if (names.size() < kNamesMax) names.emplace(name);
+}
+
+std::optional<Nanoseconds> AgeAt(WallTime now, const KeyFacts& facts) {
+  // The clock of the API server can be a little ahead.
+  if (!facts.created || *facts.created > now + kShortLife) return std::nullopt;
+  return now - *facts.created;
+}
+
+bool IsYoung(WallTime now, const KeyFacts& facts) {
+  return AgeAt(now, facts).value_or(kShortLife) < kShortLife;
+}
+
+bool HoldsData(const kubernetes::ObjectKey& key) {
+  return key.is_data() || key.is_container() || key.IsIn(kubernetes::kVolumes);
+}
+
+}  // namespace
+
+std::string IncidentTracker::PrefixOf(std::string_view key) const {
+  const auto object = inventory_.Parse(key);
+  return std::string(object ? object->folder : mvcc::PrefixOf(key));
+}
+
+std::string IncidentTracker::ScopeOf(std::string_view key) const {
+  const auto object = inventory_.Parse(key);
+  return std::string(object ? object->Scope() : "");
+}
+
+void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
+  if (change.revision.main != revision_) FinishRevision();
+  revision_ = change.revision.main;
+  now_ = time;
+  const auto key = inventory_.Parse(change.key);
+  if (key && key->is_transient()) return;
+  const KeyFacts before = inventory_.Find(change.key);
+  const auto objects = key ? inventory_.CountObjects(*key) : std::nullopt;
+  const KeyFacts facts = inventory_.Apply(change, time);
+  const bool is_deleted = change.is_tombstone || facts.is_being_deleted;
+  if (!is_deleted) return NoteWrite(change, facts);
+  if (before.is_being_deleted || before.has_lease) {
+    if (change.is_tombstone) containers_.erase(std::string(change.key));
+    return;
+  }
+  // A deleted pod ends as failed, so only the facts from before the deletion count.
+  KeyFacts known = change.is_tombstone ? before : facts;
+  known.is_finished = before.revision == 0 ? facts.is_finished : before.is_finished;
+  pending_.push_back({.deletion = {std::string(change.key), revision_, known.is_encrypted},
+                      .facts = known,
+                      .objects = objects,
+                      .is_gone = change.is_tombstone});
+}
+
+void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& facts) {
+  const auto key = inventory_.Parse(change.key);
+  if (key && key->is_container()) NoteContainer(change, facts);
+  const bool is_new = change.version <= 1;
+  const auto lost = lost_keys_.find(mvcc::HashOf(change.key));
+  if (lost != lost_keys_.end()) {
+    const auto incident = incidents_.find(lost->second.incident);
+    const bool is_same = lost->second.uid == facts.uid || facts.uid == 0 || lost->second.uid == 0;
+    if (!is_same) return;
+    if (incident != incidents_.end()) ++incident->second.restored;
+    lost_uids_.erase(lost->second.uid);
+    lost_keys_.erase(lost);
+    return;
+  }
+  if (!is_new || facts.has_lease) return;
+  const std::string prefix = PrefixOf(change.key);
+  if (const auto habit = habits_.find(prefix); habit != habits_.end()) {
+    habit->second.has_created = true;
+  }
+  for (const auto& [number, requests] : requests_) {
+    const bool is_recent = now_ - requests.last <= kPauseInOneResource;
+    if (is_recent && requests.prefixes.contains(prefix) &&
+        requests.scopes.contains(ScopeOf(change.key))) {
+      ++incidents_.at(number).created;
+    }
+  }
+  // Nothing can be created in a namespace that is being deleted.
+  if (!key || key->name_space.empty()) return;
+  const auto container = containers_.find(key->KeyOf(kubernetes::kNamespaces, key->name_space));
+  if (container != containers_.end() && container->second.is_suspected)
+    containers_.erase(container);
+}
+
+void IncidentTracker::NoteContainer(const mvcc::Record& change, const KeyFacts& facts) {
+  const auto found = containers_.find(change.key);
+  const bool is_known = found != containers_.end() && found->second.incident != 0;
+  if (change.version <= 1) {
+    containers_.erase(std::string(change.key));
+  } else if (facts.is_encrypted && !is_known) {
+    containers_[std::string(change.key)] = {
+        .revision = revision_, .active = now_, .is_suspected = true};
+  } else if (!facts.is_encrypted && is_known && !found->second.is_rescued) {
+    found->second.is_rescued = true;
+    found->second.active = now_;
+  }
+}
+
+void IncidentTracker::FinishRevision() {
+  if (pending_.empty()) return;
+  std::vector<Pending*> uncaused;
+  Pending* first_unusual = nullptr;
+  for (Pending& each : pending_) {
+    const bool is_routine = IsRoutine(each);
+    if (const std::uint64_t cause = FindCause(each, is_routine); cause != 0) {
+      Join(cause, each);
+    } else if (!each.facts.is_finished) {
+      uncaused.push_back(&each);
+      if (!is_routine && first_unusual == nullptr) first_unusual = &each;
+    }
+  }
+  if (first_unusual != nullptr) {
+    const std::uint64_t number = FindByTime(*first_unusual);
+    incidents_.at(number).is_routine = false;
+    Requests& requests = requests_[number];
+    requests.last = now_;
+    for (const Pending* each : uncaused) {
+      AddName(ScopeOf(each->deletion.key), requests.scopes);
+      AddName(PrefixOf(each->deletion.key), requests.prefixes);
+      Join(number, *each);
+    }
+  } else if (!uncaused.empty()) {
+    const std::uint64_t number = FindRoutine(*uncaused.front());
+    for (const Pending* each : uncaused) Join(number, *each);
+  }
+  pending_ = {};
+  Forget();
+}
+
+// Returns the number of the incident that has caused the deletion, or 0.
+std::uint64_t IncidentTracker::FindCause(Pending& each, bool is_routine) {
+  const auto key = inventory_.Parse(each.deletion.key);
+  if (!key) return 0;
+  if (const auto own = containers_.find(each.deletion.key);
+      own != containers_.end() && own->second.is_suspected) {
+    const std::int64_t began = own->second.revision;
+    if (const std::uint64_t number = FindContainer(own->first, false); number != 0) {
+      each.deletion.revision = began;
+      return number;
+    }
+  }
+  const bool is_old_data = HoldsData(*key) && !IsYoung(now_, each.facts);
+  for (const std::string& container : key->Containers()) {
+    const std::uint64_t number = FindContainer(container, is_routine);
+    if (number == 0) continue;
+    if (is_old_data) incidents_.at(number).is_routine = false;
+    // `kubectl delete -f` names the objects of a namespace too, and then goes on with others.
+    const auto requests = requests_.find(number);
+    if (requests != requests_.end() && now_ - requests->second.last <= kPauseOfOneList) {
+      requests->second.last = now_;
+    }
+    return number;
+  }
+  const auto is_recent = [&](const auto& found, const auto& all) {
+    return found != all.end() && now_ - found->second.time <= kIncidentMemory &&
+           incidents_.contains(found->second.incident);
+  };
+  const auto by_uid = lost_uids_.find(each.facts.owner_uid);
+  if (is_recent(by_uid, lost_uids_)) return by_uid->second.incident;
+  // An encrypted owner has no known uid.
+  const auto by_key = lost_keys_.find(each.facts.owner_key);
+  const bool fits =
+      is_recent(by_key, lost_keys_) && (each.facts.owner_uid == 0 || by_key->second.uid == 0);
+  return fits ? by_key->second.incident : 0;
+}
+
+std::uint64_t IncidentTracker::FindContainer(const std::string& key, bool is_routine) {
+  const auto found = containers_.find(key);
+  if (found == containers_.end()) return 0;
+  Container& container = found->second;
+  const Nanoseconds pause = now_ - container.active;
+  if (container.is_rescued && (is_routine || pause > kPassAfterRescue)) return 0;
+  if (container.is_suspected) {
+    if (pause > (container.incident == 0 ? kChurnSpan : kIncidentMemory)) return 0;
+    if (container.incident == 0) container.incident = Begin(container.revision, container.active);
+    container.active = now_;
+  }
+  const auto incident = incidents_.find(container.incident);
+  if (incident == incidents_.end()) return 0;
+  if (container.is_suspected && !is_routine) incident->second.is_routine = false;
+  return container.incident;
+}
+
+// A deletion is routine if the object holds no data and has a living owner, which replaces it or no
+// longer wants it. So is that of a young key, where keys come and go all the time.
+bool IncidentTracker::IsRoutine(const Pending& each) {
+  if (IsYoung(now_, each.facts) && IsHabit(PrefixOf(each.deletion.key))) return true;
+  const auto key = inventory_.Parse(each.deletion.key);
+  if (!key || HoldsData(*key)) return false;
+  // Without the value, only the kind can tell that the object had an owner.
+  const bool is_unread = each.facts.uid == 0;
+  return each.facts.has_owner() || each.facts.is_finished || key->Is("volumeattachments") ||
+         (is_unread && key->is_derived());
+}
+
+// Also notes that a young key with this prefix is deleted now.
+bool IncidentTracker::IsHabit(const std::string& prefix) {
+  if (habits_.size() >= kScopesMax && !habits_.contains(prefix)) return false;
+  Habit& habit = habits_[prefix];
+  std::deque<WallTime>& cycles = habit.cycles;
+  while (!cycles.empty() && now_ - cycles.front() > kIncidentMemory) cycles.pop_front();
+  const bool is_habit = cycles.size() >= kCyclesOfHabit;
+  if (cycles.empty() || (habit.has_created && now_ - cycles.back() >= kPauseOfOneList)) {
+    habit.has_created = false;
+    cycles.push_back(now_);
+    if (cycles.size() > kCyclesOfHabit) cycles.pop_front();
+  }
+  return is_habit;
+}
+
+// The less a deletion has in common with the requests of an incident, the sooner it must follow.
+std::uint64_t IncidentTracker::FindByTime(const Pending& each) {
+  const auto key = inventory_.Parse(each.deletion.key);
+  const std::string scope = ScopeOf(each.deletion.key);
+  const std::string prefix = PrefixOf(each.deletion.key);
+  const auto continues = [&](const Incident& incident, const Requests& requests) {
+    const Nanoseconds pause = now_ - requests.last;
+    if (incident.tenant != (key ? key->Tenant() : "")) return false;
+    if (incident.is_turnover() &&
+        (pause > kPauseOfOneList || pending_.size() > 1 || now_ - incident.began > kChurnSpan)) {
+      return false;
+    }
+    if (2 * incident.restored > incident.keys && pause > kPauseOfOneList) return false;
+    const bool has_prefix = requests.prefixes.contains(prefix);
+    const bool has_scope = requests.scopes.contains(scope) && (has_prefix || !scope.empty());
+    const bool is_unbound = scope.empty() || requests.scopes.contains("");
+    if (key && key->is_container() && (has_prefix || !has_scope)) {
+      return (has_prefix || is_unbound) && pause <= kPauseOfOneList;
+    }
+    if (has_scope && has_prefix) return pause <= kPauseInOneResource;
+    if (has_scope || has_prefix) return pause <= kPauseInOneScope;
+    return is_unbound && pause <= kPauseWithoutNamespace;
+  };
+  for (auto other = requests_.rbegin(); other != requests_.rend(); ++other) {
+    if (continues(incidents_.at(other->first), other->second)) return other->first;
+  }
+  return Begin(revision_, now_);
+}
+
+std::uint64_t IncidentTracker::FindRoutine(const Pending& each) {
+  const auto key = inventory_.Parse(each.deletion.key);
+  if (routines_.size() >= kScopesMax) routines_.clear();
+  std::uint64_t& number =
+      routines_[key ? key->KeyOf("", key->Scope()) : PrefixOf(each.deletion.key)];
+  const auto last = incidents_.find(number);
+  const bool continues = last != incidents_.end() && last->second.is_routine &&
+                         now_ - last->second.ended <= kPauseInOneScope &&
+                         now_ - last->second.began <= kChurnSpan;
+  if (!continues) number = Begin(revision_, now_);
+  return number;
+}
+
+std::uint64_t IncidentTracker::Begin(std::int64_t revision, WallTime time) {
+  incidents_[++numbered_] = {.id = "", .first_revision = revision, .began = time};
+  return numbered_;
+}
+
+void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
+  Incident& incident = incidents_.at(number);
+  const std::string& name = each.deletion.key;
+  const auto key = inventory_.Parse(name);
+  if (incident.keys++ == 0) {
+    incident.id = MakeIncidentId(revision_, name);
+    incident.tenant = key ? key->Tenant() : "";
+  }
+  incident.last_revision = revision_;
+  incident.ended = now_;
+  if (incident.examples.size() < kExamplesMax) incident.examples.push_back(name);
+  std::string prefix = PrefixOf(name);
+  if (incident.resources.size() >= kNamesMax && !incident.resources.contains(prefix)) prefix = "";
+  DeletedResource& resource = incident.resources[prefix];
+  if (resource.keys++ == 0 && !prefix.empty()) {
+    resource.name = key ? key->Resource() : prefix;
+    resource.is_derived = key && key->is_derived() && !key->is_data();
+    resource.has_namespaces = key && !key->name_space.empty();
+    resource.before = each.objects;
+  }
+  resource.age_weight += WeighAge(AgeAt(now_, each.facts));
+  if (key && !key->Scope().empty()) AddName(key->Scope(), incident.namespaces);
+  if (key && key->is_container()) {
+    AddName(key->name,
+            key->is_namespace() ? incident.deleted_namespaces : incident.deleted_definitions);
+    containers_.erase(name);
+    if (!each.is_gone) containers_[name] = {.incident = number, .active = now_};
+  }
+  if (!incident.is_routine && lost_keys_.size() < kLostKeysMax) {
+    const Lost lost{.incident = number, .uid = each.facts.uid, .time = now_};
+    lost_keys_[mvcc::HashOf(name)] = lost;
+    if (lost.uid != 0) lost_uids_[lost.uid] = lost;
+  }
+  if (visitor_) visitor_(each.deletion, incident);
+}
+
+void IncidentTracker::Forget() {
+  std::erase_if(requests_,
+                [&](const auto& each) { return now_ - each.second.last > kPauseInOneResource; });
+  if (now_ - forgotten_ > kChurnSpan) {
+    forgotten_ = now_;
+    const auto is_old = [&](WallTime time) { return now_ - time > kIncidentMemory; };
+    std::erase_if(lost_uids_, [&](const auto& each) { return is_old(each.second.time); });
+    std::erase_if(lost_keys_, [&](const auto& each) {
+      return !incidents_.contains(each.second.incident) ||
+             (lost_keys_.size() > kLostKeysMax / 2 && is_old(each.second.time));
+    });
+    std::erase_if(habits_, [&](const auto& each) { return is_old(each.second.cycles.back()); });
+    std::erase_if(containers_, [&](const auto& each) {
+      return (each.second.is_suspected || each.second.is_rescued) && is_old(each.second.active);
+    });
+  }
+  if (incidents_.size() <= 2 * kept_max_) return;
+  // Routine incidents give way first, then light ones, and last those that can still grow.
+  std::set<std::uint64_t> growing;
+  for (const auto& each : containers_) growing.insert(each.second.incident);
+  std::vector<std::tuple<bool, bool, double, std::uint64_t>> ranked;
+  for (const auto& [number, each] : incidents_) {
+    const bool can_grow = growing.contains(number) || requests_.contains(number);
+    ranked.emplace_back(!each.is_routine, can_grow, each.is_routine ? 0 : each.Weight(), number);
+  }
+  std::ranges::sort(ranked);
+  ranked.resize(incidents_.size() - kept_max_);
+  for (const auto& each : ranked) {
+    incidents_.erase(std::get<3>(each));
+    requests_.erase(std::get<3>(each));
+  }
+}
+
+void IncidentTracker::ForgetBefore(WallTime time) {
+  std::erase_if(incidents_, [&](const auto& each) {
+    return each.second.ended < time && !requests_.contains(each.first);
+  });
+}
+
+bool IncidentTracker::CanGrow(std::int64_t first, std::int64_t last) {
+  FinishRevision();
+  return std::ranges::any_of(incidents_, [&](const auto& each) {
+    const Incident& incident = each.second;
+    if (incident.first_revision > last || incident.last_revision < first) return false;
+    const Seconds pause = incident.is_routine ? kPauseInOneScope : kIncidentMemory;
+    return now_ - incident.ended <= pause || IsUnfinished(each.first);
+  });
+}
+
+bool IncidentTracker::IsUnfinished(std::uint64_t number) const {
+  return std::ranges::any_of(containers_, [&](const auto& each) {
+    return each.second.incident == number && !each.second.is_suspected && !each.second.is_rescued;
+  });
+}
+
+std::vector<Incident> IncidentTracker::List() {
+  FinishRevision();
+  std::vector<Incident> all;
+  for (const auto& [number, each] : incidents_) {
+    all.emplace_back(each).is_unfinished = IsUnfinished(number);
+  }
+  std::ranges::stable_sort(all, {}, &Incident::first_revision);
+  return all;
+}
+
+}  // namespace warden::archive

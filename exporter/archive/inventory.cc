@@ -1,0 +1,132 @@
+#include "exporter/archive/inventory.h"
+
+#include <utility>
+
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/object.h"
+#include "exporter/mvcc/key_table.h"
+
+namespace warden::archive {
+namespace {
+
+constexpr std::size_t kFactsMax = 400'000;
+constexpr std::size_t kRootsMax = 2'000;
+
+std::uint32_t NumberOfFolder(const kubernetes::ObjectKey& key) {
+  return static_cast<std::uint32_t>(mvcc::HashOf(key.folder)) | 1U;
+}
+
+// Kubernetes deletes these objects after another object, although they name no owner.
+void FindUnnamedOwner(const kubernetes::ObjectKey& key, std::string_view value, KeyFacts& facts) {
+  const auto name = [&](std::string_view folder, std::string_view space, std::string_view own) {
+    const std::string path = std::string(space).append("/").append(own);
+    if (!own.empty()) facts.owner_key = mvcc::HashOf(key.KeyOf(folder, path));
+  };
+  if (key.Is("endpoints")) name(kubernetes::kServices, key.name_space, key.name);
+  const bool is_volume = key.IsIn(kubernetes::kVolumes);
+  if (!is_volume && !key.Is("ipaddresses")) return;
+  const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
+  if (!decoded.ok()) return;
+  const ParsedJson& owner =
+      kubernetes::FieldAt(decoded->json, is_volume ? "spec.claimRef" : "spec.parentRef");
+  name(is_volume ? kubernetes::kClaims : kubernetes::kServices,
+       kubernetes::TextAt(owner, "namespace"), kubernetes::TextAt(owner, "name"));
+  const std::string uid = kubernetes::TextAt(owner, "uid");
+  if (!uid.empty()) facts.owner_uid = mvcc::HashOf(uid);
+}
+
+}  // namespace
+
+KeyFacts Inventory::Apply(const mvcc::Record& change, std::optional<WallTime> time) {
+  const std::uint64_t hash = mvcc::HashOf(change.key);
+  const KeyFacts before = Find(change.key);
+  if (change.is_tombstone) {
+    if (before.folder != 0) --counts_[before.folder];
+    facts_.erase(hash);
+    return {};
+  }
+  const auto key = kubernetes::ParseObjectKey(change.key, change.value);
+  if (key && !roots_.contains(key->root) && roots_.size() < kRootsMax) roots_.emplace(key->root);
+  if (key && key->is_transient()) return {};
+  KeyFacts facts = key ? ReadObject(change, *key) : KeyFacts();
+  if (!facts.created) facts.created = change.version <= 1 ? time : before.created;
+  facts.has_lease = change.lease != 0;
+  facts.revision = change.revision.main;
+  if (key || facts.has_lease || facts.created || before.has_lease) Store(hash, facts);
+  if (time) ForgetOldKeys(*time);
+  return facts;
+}
+
+KeyFacts Inventory::ReadObject(const mvcc::Record& change, const kubernetes::ObjectKey& key) const {
+  std::string buffer;
+  const std::string_view value = encryption_->Open(change.key, change.value, buffer);
+  // JSON is slow to read, and its uid and its owners seldom change.
+  KeyFacts facts = Find(change.key);
+  const bool is_known = value.starts_with('{') && change.version > 1 && facts.uid != 0 &&
+                        facts.has_owner() == (value.find(R"("ownerReferences")") != value.npos);
+  if (!is_known) {
+    const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
+    facts = {.created = object.created,
+             .uid = object.uid.empty() ? 0 : mvcc::HashOf(object.uid),
+             .folder = NumberOfFolder(key),
+             .is_encrypted = value.starts_with(kubernetes::kEncryptedMark)};
+    if (object.owners.empty()) {
+      FindUnnamedOwner(key, value, facts);
+    } else {
+      facts.owner_uid = mvcc::HashOf(object.owners.front().uid);
+      facts.owner_key = mvcc::HashOf(object.owners.front().KeysFor(key).front());
+    }
+  }
+  facts.is_finished = kubernetes::IsFinished(key, value);
+  facts.is_being_deleted = kubernetes::IsBeingDeleted(value);
+  return facts;
+}
+
+void Inventory::Store(std::uint64_t hash, const KeyFacts& facts) {
+  if (facts_.size() >= kFactsMax && !facts_.contains(hash)) {
+    is_complete_ = is_complete_ && facts.folder == 0;
+    return;
+  }
+  KeyFacts& stored = facts_[hash];
+  if (stored.folder != 0) --counts_[stored.folder];
+  if (facts.folder != 0) ++counts_[facts.folder];
+  stored = facts;
+}
+
+// Other keys than objects can be millions. Their age is needed only while they are young.
+void Inventory::ForgetOldKeys(WallTime now) {
+  if (now - forgotten_ < kShortLife) return;
+  forgotten_ = now;
+  std::erase_if(facts_, [&](const auto& each) {
+    const KeyFacts& facts = each.second;
+    return facts.folder == 0 && !facts.has_lease &&
+           now - facts.created.value_or(WallTime()) > kShortLife;
+  });
+}
+
+void Inventory::Adopt(Inventory other, std::int64_t revision) {
+  for (const auto& [hash, facts] : facts_) {
+    if (facts.revision > revision) other.Store(hash, facts);
+  }
+  other.roots_.merge(roots_);
+  other.encryption_ = encryption_;
+  *this = std::move(other);
+}
+
+KeyFacts Inventory::Find(std::string_view key) const {
+  const auto found = facts_.find(mvcc::HashOf(key));
+  return found == facts_.end() ? KeyFacts() : found->second;
+}
+
+std::optional<kubernetes::ObjectKey> Inventory::Parse(std::string_view key) const {
+  const auto parsed = kubernetes::ParseKey(key);
+  return parsed && (kubernetes::HasUsualRoot(key) || roots_.contains(parsed->root)) ? parsed
+                                                                                    : std::nullopt;
+}
+
+std::optional<std::uint64_t> Inventory::CountObjects(const kubernetes::ObjectKey& key) const {
+  const auto found = counts_.find(NumberOfFolder(key));
+  return is_complete_ && found != counts_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+}  // namespace warden::archive

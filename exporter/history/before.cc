@@ -1,0 +1,85 @@
+#include "exporter/history/before.h"
+
+#include <memory>
+#include <utility>
+
+#include "exporter/base/wording.h"
+#include "exporter/history/events.h"
+
+namespace warden::history {
+namespace {
+
+Result<std::unique_ptr<ChangeLog>> OpenLogUpTo(const recovery_point::Request& request,
+                                               std::int64_t revision,
+                                               const recovery_point::Tools& tools) {
+  const bool has_daemon = request.cluster != nullptr && request.cluster->backup &&
+                          request.cluster->backup->archive && request.source == "latest";
+  const SteadyTime end = tools.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
+  while (true) {
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, tools));
+    if (!has_daemon || log->LastRevision() >= revision || tools.clock.Steady() >= end ||
+        tools.stop.stop_requested()) {
+      return log;
+    }
+    Pause(Milliseconds(300), tools.stop);
+  }
+}
+
+Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
+                              const EventSearch& search, const kubernetes::Selector& selector,
+                              const kubernetes::EncryptionKeys& encryption,
+                              std::vector<std::string>& remarks) {
+  if (search.is_for_change) {
+    WARDEN_ASSIGN_OR_RETURN(const Event change, FindLastChange(log, selector, encryption));
+    remarks = {"the last change of " + mvcc::PrintableKey(change.key) + " has revision " +
+               std::to_string(change.revision) +
+               (change.time ? ", and was made at " + Absolute(*change.time) + " UTC" : "")};
+    request.target = {.revision = change.revision - 1};
+    return StateBefore{std::move(request)};
+  }
+  WARDEN_ASSIGN_OR_RETURN(DeletedKeys deleted,
+                          search.incident.empty() ? ChooseIncident(log, selector, encryption)
+                                                  : FindIncident(log, search.incident, encryption));
+  remarks = deleted.remarks;
+  if (deleted.keys.size() < deleted.incident.keys && search.incident.empty()) {
+    remarks.push_back("only " + std::to_string(deleted.keys.size()) +
+                      " of its keys are selected; --incident " + deleted.incident.id +
+                      " without names selects all");
+  }
+  request.target = {.revision = deleted.incident.first_revision - 1};
+  return StateBefore{std::move(request), std::move(deleted)};
+}
+
+}  // namespace
+
+Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
+                                    const EventSearch& search, kubernetes::Selector& selector,
+                                    const kubernetes::EncryptionKeys& encryption,
+                                    const recovery_point::Tools& tools) {
+  WARDEN_ASSIGN_OR_RETURN(const auto log, OpenLogUpTo(request, search.living_revision, tools));
+  WARDEN_RETURN_IF_ERROR(DefineTypes(*log, encryption, selector));
+  std::vector<std::string> remarks;
+  Result<StateBefore> found = FindEvent(*log, request, search, selector, encryption, remarks);
+  const Status named = found.status().code() == Code::kNotFound && search.incident.empty()
+                           ? CheckNames(*log, kubernetes::NameCheck(selector))
+                           : Status();
+  for (const std::string& remark : log->remarks()) tools.progress.Note(remark);
+  WARDEN_RETURN_IF_ERROR(log->damage());
+  if (log->is_archive() && log->LastRevision() < search.living_revision) {
+    const std::string ends = "the archive ends at revision " + std::to_string(log->LastRevision()) +
+                             " and the cluster is at revision " +
+                             std::to_string(search.living_revision);
+    if (search.incident.empty()) {
+      return Status(Code::kFailedPrecondition,
+                    std::string("the last ") + (search.is_for_change ? "change" : "deletion") +
+                        " is unknown, because " + ends +
+                        "; start the daemon, or use --incident, or --from latest with --at-time");
+    }
+    remarks.push_back(ends + ", so the incident can have more keys than are known");
+  }
+  WARDEN_RETURN_IF_ERROR(named);
+  for (const std::string& remark : remarks) tools.progress.Note(remark);
+  return found;
+}
+
+}  // namespace warden::history

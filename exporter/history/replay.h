@@ -1,0 +1,32 @@
+// Feeds a part of a change log to an incident tracker, so that the result does not depend on where
+// the part begins and ends.
+#pragma once
+
+#include <vector>
+
+#include "exporter/archive/incident_tracker.h"
+#include "exporter/history/change_log.h"
+
+namespace warden::history {
+
+struct Incidents {
+  std::vector<archive::Incident> all;  // the oldest first
+  bool has_times = true;               // otherwise their times have no meaning
+};
+
+struct ReplayVisitors {
+  archive::IncidentTracker::Visitor deletion = {};
+  ChangeVisitor change = {};  // comes after the deletions of all earlier revisions
+};
+
+// Returns the incidents that have a deletion in `wanted`. The replay begins at an earlier base, and
+// goes on until these incidents have ended. The visitors see all of it. Fails as ChangeLog::Visit.
+Result<Incidents> ReplayIncidents(ChangeLog& log, Revisions wanted,
+                                  const kubernetes::EncryptionKeys& encryption,
+                                  const ReplayVisitors& visitors = {});
+
+// Visits the changes of these keys in all parts of the log that are within `wanted`.
+Status VisitChanges(ChangeLog& log, Revisions wanted, const KeyTest& keys,
+                    const ChangeVisitor& visitor);
+
+}  // namespace warden::history

@@ -1,0 +1,65 @@
+#include "exporter/keys/effects.h"
+
+#include "exporter/base/text.h"
+#include "exporter/keys/forecast.h"
+#include "exporter/keys/living.h"
+#include "exporter/kubernetes/decode.h"
+#include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
+
+namespace warden::keys {
+namespace {
+
+std::string DescribeFields(std::string_view old, std::string_view living) {
+  const auto before = kubernetes::Decode(living);
+  const auto after = kubernetes::Decode(old);
+  if (!before.ok() || !after.ok()) return "sets back a value that cannot be read";
+  std::vector<std::string> fields = kubernetes::ListChangedFields(before->json, after->json);
+  std::erase_if(fields, [](const std::string& each) {
+    return each.starts_with("status") || each == "metadata.uid" ||
+           each == "metadata.creationTimestamp";
+  });
+  return fields.empty() ? "changes no field but the status"
+                        : "sets back " + ToSingleLine(ListNames(fields));
+}
+
+std::string DescribeEffect(const Difference& difference, std::string_view old,
+                           std::string_view living) {
+  const bool is_other = IsOtherObject(difference, old, living);
+  if (!is_other && difference.is_dying) return "ends the deletion";
+  std::string effect = DescribeFields(old, living);
+  if (is_other) {
+    effect = "replaces a newer object with this name, and " + effect +
+             "; Kubernetes then deletes what the newer object owns";
+  }
+  const auto key = kubernetes::ParseKey(difference.key);
+  if (key && key->is_workload()) effect += "; pods can restart";
+  return effect;
+}
+
+}  // namespace
+
+bool IsOtherObject(const Difference& difference, std::string_view old, std::string_view living) {
+  const auto before = kubernetes::ParseObject(old);
+  const auto now = kubernetes::ParseObject(living);
+  return before && now ? before->uid != now->uid
+                       : difference.living_since != difference.create_revision;
+}
+
+Result<std::map<std::string, std::string>> DescribeEffects(
+    const Past& past, const std::vector<Difference>& differences, const CompareTools& tools) {
+  std::map<std::string, std::string> effects;
+  LivingObjects living(tools);
+  const auto describe = [&](const mvcc::Record& record, const Difference* own) {
+    const auto now = own == nullptr || own->is_missing() ? std::nullopt : living.Read(own->key);
+    if (!now) return;
+    std::string buffer;
+    effects[own->key] =
+        DescribeEffect(*own, tools.encryption.Open(record.key, record.value, buffer), *now);
+  };
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, describe));
+  WARDEN_RETURN_IF_ERROR(living.status());
+  return effects;
+}
+
+}  // namespace warden::keys

@@ -1,0 +1,29 @@
+// Keeps a restore from starting work again that has finished since.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "exporter/keys/losses.h"
+
+namespace warden::keys {
+
+// Returns those of the pods and Jobs that have finished after the restored state.
+using FindFinished = std::function<Result<std::set<std::string>>(const std::set<std::string>&)>;
+
+struct Work {
+  std::vector<Loss> left_out;
+  std::set<std::string> unfinished_jobs;  // missing, and not known to have finished
+
+  // Warns of the unfinished Jobs that are still among the differences.
+  std::vector<std::string> RemarkOn(const std::vector<Difference>& differences) const;
+};
+
+// Leaves out the unfinished Jobs and pods that the history or the cluster has as finished, the pods
+// of such Jobs, and pods that are being stopped. `find_finished` may be empty.
+Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differences,
+                       const FindFinished& find_finished, const CompareTools& tools);
+
+}  // namespace warden::keys

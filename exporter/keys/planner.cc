@@ -1,0 +1,118 @@
+#include "exporter/keys/planner.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+#include "exporter/keys/effects.h"
+#include "exporter/keys/forecast.h"
+#include "exporter/keys/volumes.h"
+#include "exporter/kubernetes/resource.h"
+#include "exporter/mvcc/census.h"
+
+namespace warden::keys {
+namespace {
+
+// Returns whether the plan has changed.
+bool LeaveOut(const std::vector<Loss>& losses, KeyPlan& planned) {
+  std::map<std::string_view, const Loss*> by_key;
+  for (const Loss& each : losses) by_key.emplace(each.key, &each);
+  const auto is_left_out = [&](const Difference& each) {
+    const auto loss = by_key.find(each.key);
+    if (loss == by_key.end()) return false;
+    planned.losses.push_back(*loss->second);
+    Comparison& comparison = planned.comparison;
+    for (Counts* counts :
+         {&comparison.total, &comparison.prefixes[std::string(mvcc::PrefixOf(each.key))]}) {
+      counts->bytes -= each.bytes();
+    }
+    return true;
+  };
+  return std::erase_if(planned.plan.differences, is_left_out) > 0;
+}
+
+Result<std::vector<Loss>> FindEndedLeases(const std::vector<Difference>& differences,
+                                          const CompareTools& tools) {
+  std::vector<Loss> losses;
+  if (std::ranges::none_of(differences, &Difference::lease)) return losses;
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto leases,
+      tools.edits.Leases(tools.Within())
+          .WithContext("list the leases; --leases drop writes keys without their leases"));
+  for (const Difference& each : differences) {
+    if (each.lease == 0 || leases.contains(each.lease)) continue;
+    losses.push_back({.key = each.key,
+                      .reason = "the lease has ended; --leases drop writes such a key, and it then "
+                                "never expires",
+                      .is_failure = false});
+  }
+  return losses;
+}
+
+// The objects that Kubernetes would delete again. Such a write must not replace a living object.
+std::vector<Loss> FindFutile(const Forecast& forecast, const std::vector<Difference>& differences,
+                             bool is_incident) {
+  std::vector<Loss> losses;
+  for (const Difference& each : differences) {
+    const auto key = each.is_object ? kubernetes::ParseKey(each.key) : std::nullopt;
+    if (!key) continue;
+    if (forecast.in_dying_namespaces.contains(each.key)) {
+      losses.push_back({.key = each.key,
+                        .reason = "the namespace is still being deleted",
+                        .remedy = "do not wait: `keys history --deleted` names the incident, and "
+                                  "`keys restore --incident ID` without other names ends the "
+                                  "deletion before it reaches the volumes"});
+    } else if (forecast.ownerless.contains(each.key) && (is_incident || !each.is_missing())) {
+      losses.push_back({.key = each.key,
+                        .reason = "the owner is gone or was replaced, so Kubernetes would delete "
+                                  "the object",
+                        .is_failure = key->is_data() || !key->is_derived(),
+                        .remedy = "if the owner is missing, add --with-related; otherwise take the "
+                                  "content from `keys show --clean`, and write it with kubectl"});
+    }
+  }
+  return losses;
+}
+
+}  // namespace
+
+Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const PlanOptions& options,
+                         const CompareTools& tools) {
+  KeyPlan planned;
+  WARDEN_ASSIGN_OR_RETURN(planned.comparison, Compare(past, selection, options.with_changed, tools,
+                                                      options.is_incident));
+  std::vector<Difference>& differences = planned.plan.differences;
+  differences = std::exchange(planned.comparison.differences, {});
+  planned.plan.revision = planned.comparison.revision;
+  WARDEN_ASSIGN_OR_RETURN(
+      planned.losses, FindReplaced(past, planned.comparison.recreated, options.is_incident, tools));
+  if (options.keep_leases) {
+    WARDEN_ASSIGN_OR_RETURN(const auto ended, FindEndedLeases(differences, tools));
+    LeaveOut(ended, planned);
+  }
+  WARDEN_ASSIGN_OR_RETURN(const Work work,
+                          CheckWork(past, differences, options.find_finished, tools));
+  LeaveOut(work.left_out, planned);
+  // An object that is left out can be the owner or the claim of another object.
+  Forecast forecast;
+  std::set<std::string> related;
+  for (bool has_changed = true; has_changed;) {
+    WARDEN_ASSIGN_OR_RETURN(const auto dangers,
+                            GuardVolumes(past, differences, options.is_incident, tools));
+    has_changed = LeaveOut(dangers, planned);
+    WARDEN_ASSIGN_OR_RETURN(forecast, Foresee(past, differences, !options.keep_leases, tools));
+    related.merge(forecast.related);
+    has_changed |= LeaveOut(FindFutile(forecast, differences, options.is_incident), planned);
+  }
+  planned.plan.ranks = std::move(forecast.ranks);
+  planned.remarks = std::move(forecast.remarks);
+  std::ranges::copy(work.RemarkOn(differences), std::back_inserter(planned.remarks));
+  std::ranges::copy_if(related, std::back_inserter(planned.related), [&](const std::string& key) {
+    return !selection.Contains(key) && !selection.keys.contains(key);
+  });
+  WARDEN_ASSIGN_OR_RETURN(planned.effects, DescribeEffects(past, differences, tools));
+  return planned;
+}
+
+}  // namespace warden::keys

@@ -1,0 +1,28 @@
+// Living data outranks old data: no write of a restore may release or delete a living volume.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/keys/living.h"
+#include "exporter/keys/losses.h"
+#include "exporter/kubernetes/resource.h"
+
+namespace warden::keys {
+
+// The name of the living volume that is bound to a living claim, or reserved for it; empty: there
+// is none. The claim is readable.
+std::string FindLivingVolume(const kubernetes::ObjectKey& key, std::string_view claim,
+                             LivingObjects& living);
+
+// Says how to get an old claim back whose name a new claim has, without the loss of a volume.
+std::string AdviseOnNewClaim(const kubernetes::ObjectKey& key, std::string_view old,
+                             std::string_view claim, LivingObjects& living);
+
+// Returns the differences that must not be written. In an incident, these are also the volumes that
+// were deleted with their storage. Fails if the cluster does not answer.
+Result<std::vector<Loss>> GuardVolumes(const Past& past, const std::vector<Difference>& differences,
+                                       bool is_incident, const CompareTools& tools);
+
+}  // namespace warden::keys

@@ -1,0 +1,93 @@
+// Which incident a command finds, and which values its keys get.
+#include "exporter/history/deletions.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/history/memory_log.h"
+
+namespace warden::history {
+namespace {
+
+using Keys = std::set<std::string, std::less<>>;
+
+const std::string kShop = "/registry/namespaces/shop";
+const std::string kSecret = "/registry/secrets/shop/db";
+const std::string kJob = "/registry/jobs/shop/bill";
+const std::string kPod = "/registry/pods/shop/web";
+const std::string kOwned = R"(,"ownerReferences":[{"uid":"set"}])";
+
+class DeletionsTest : public ::testing::Test {
+ protected:
+  DeletionsTest() {
+    for (const std::string& key : {kShop, kSecret, kJob}) log_.Put(key, ObjectOf(key));
+    log_.Put(kPod, ObjectOf("p", "", kOwned));
+    log_.TakeBackup();
+    log_.Wait(Seconds(3'600));
+  }
+  std::string DeleteNamespace() {
+    const std::int64_t began = log_.Put(kShop, ObjectOf(kShop, "", kDeleting));
+    log_.Wait(Seconds(100));
+    log_.Put(kJob, ObjectOf(kJob, R"(,"status":"done")"));
+    log_.Put(kSecret, ObjectOf(kSecret, "", kDeleting));
+    log_.TakeBackup();
+    log_.Wait(Seconds(100));
+    for (const std::string& key : {kPod, kJob, kSecret, kShop}) log_.Delete(key);
+    return archive::MakeIncidentId(began, kShop);
+  }
+
+  MemoryLog log_;
+  const kubernetes::EncryptionKeys keys_{};
+  const kubernetes::Selector shop_{.namespaces = {"shop"}};
+};
+
+TEST_F(DeletionsTest, EachKeyHasItsLastValueBeforeItsOwnDeletion) {
+  const Result<DeletedKeys> found = FindIncident(log_, DeleteNamespace(), keys_);
+  ASSERT_TRUE(found.ok()) << found.status().message();
+  EXPECT_EQ(found->keys, (Keys{kShop, kSecret, kJob, kPod}));
+  ASSERT_EQ(found->later_values.size(), 1U);
+  EXPECT_TRUE(found->later_values.at(kJob).View().value.ends_with(R"("status":"done"})"));
+}
+
+TEST_F(DeletionsTest, TheIdDependsOnNeitherThePeriodNorTheSelection) {
+  const std::string id = DeleteNamespace();
+  log_.Want({.first = log_.LastRevision() - 2});
+  for (const kubernetes::Selector& selector : {kubernetes::Selector(), {.names = {kJob}}}) {
+    const Result<Incidents> listed = ListIncidents(log_, selector, keys_);
+    ASSERT_TRUE(listed.ok() && listed->all.size() == 1);
+    EXPECT_EQ(listed->all[0].id, id);
+    EXPECT_EQ(listed->all[0].keys, 4U);
+  }
+}
+
+TEST_F(DeletionsTest, AnIdOfAnotherHistoryIsRefused) {
+  const std::string id = DeleteNamespace();
+  const std::string other =
+      archive::MakeIncidentId(archive::RevisionOfIncident(id).value_or(0), "/a");
+  EXPECT_EQ(FindIncident(log_, other, keys_).status().code(), Code::kNotFound);
+  EXPECT_EQ(FindIncident(log_, "999999-abcd", keys_).status().code(), Code::kNotFound);
+  EXPECT_EQ(FindIncident(log_, "shop", keys_).status().code(), Code::kInvalidArgument);
+}
+
+TEST_F(DeletionsTest, AReplacedPodDoesNotHideTheAccident) {
+  log_.Delete(kSecret);
+  log_.Wait(Seconds(200'000));
+  log_.Delete(kPod);
+  const Result<DeletedKeys> found = ChooseIncident(log_, shop_, keys_);
+  ASSERT_TRUE(found.ok()) << found.status().message();
+  EXPECT_EQ(found->keys, Keys{kSecret});
+  EXPECT_EQ(ChooseIncident(log_, {.names = {kPod}}, keys_)->keys, Keys{kPod});
+}
+
+TEST_F(DeletionsTest, TwoIncidentsWithMissingKeysNeedAnId) {
+  const std::string first = archive::MakeIncidentId(log_.Delete(kSecret), kSecret);
+  log_.Wait(Seconds(600));
+  log_.Delete(kJob);
+  const Status refused = ChooseIncident(log_, shop_, keys_).status();
+  EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
+  EXPECT_NE(refused.message().find(first), std::string::npos) << refused.message();
+  log_.Put(kSecret, ObjectOf(kSecret));
+  EXPECT_EQ(ChooseIncident(log_, shop_, keys_)->keys, Keys{kJob});
+}
+
+}  // namespace
+}  // namespace warden::history

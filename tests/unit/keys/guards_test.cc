@@ -1,0 +1,200 @@
+// Living data outranks old data: what a restore and its undo leave alone.
+#include <algorithm>
+
+#include "exporter/keys/restorer.h"
+#include "tests/unit/keys/fixture.h"
+#include "tests/unit/support/fake_cluster.h"
+#include "tests/unit/support/recorded_progress.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::keys {
+namespace {
+
+// The keys are those of a tenant, so that no guard can rely on /registry/.
+class GuardsTest : public KeysTest {
+ protected:
+  GuardsTest() { edits_.Put(space_, Make("n")); }
+
+  static std::string Make(const std::string& uid, const std::string& more = "",
+                          const std::string& metadata = "") {
+    return R"({"apiVersion":"v1","metadata":{"namespace":"pay","uid":")" + uid + "\"" + metadata +
+           "}" + (more.empty() ? "" : "," + more) + "}";
+  }
+  static std::string Dying(const std::string& uid) {
+    return Make(uid, "", R"(,"deletionTimestamp":"t")");
+  }
+  static std::string OwnedBy(const std::string& uid) {
+    return R"(,"ownerReferences":[{"uid":")" + uid + "\"}]";
+  }
+  static std::string Claim(const std::string& uid, const std::string& metadata = "") {
+    return Make(uid, R"("spec":{"volumeName":")" + uid + "\"}", metadata);
+  }
+  static std::string Volume(const std::string& claim, const std::string& policy) {
+    return R"({"apiVersion":"v1","metadata":{"uid":"v)" + claim +
+           R"("},"spec":{"persistentVolumeReclaimPolicy":")" + policy +
+           R"(","claimRef":{"namespace":"pay","name":"data","uid":")" + claim + "\"}}}";
+  }
+
+  // Without keys, the restore is not that of an incident.
+  Status Restore(const std::set<std::string, std::less<>>& incident = {}) {
+    const RestoreSource source{.keys = *key_space_,
+                               .revision = 99,
+                               .name = "a.db",
+                               .file = "a.db",
+                               .cluster_id = testing::FakeEdits::kClusterId,
+                               .incident = incident.empty() ? "" : "1-abcd",
+                               .incident_keys = incident.empty() ? nullptr : &incident,
+                               .find_finished = [&](const auto&) { return finished_; },
+                               .verify = [] { return Status(); }};
+    options_.receipt = directory_ / std::to_string(++runs_);
+    WARDEN_ASSIGN_OR_RETURN(KeyRestorer restorer, KeyRestorer::Prepare(source, options_, context_));
+    Status executed = restorer.Execute();
+    report_ = restorer.report();
+    return executed;
+  }
+  std::string ReasonFor(const std::string& key) const {
+    const auto loss = std::ranges::find(report_.losses, key, &Loss::key);
+    return loss == report_.losses.end() ? "" : loss->reason + "; " + loss->remedy;
+  }
+  static bool Has(const std::string& text, const char* part) {
+    return text.find(part) != std::string::npos;
+  }
+
+  const std::string space_ = "/a/namespaces/pay";
+  const std::string claim_ = "/a/persistentvolumeclaims/pay/data";
+  const std::string volumes_ = "/a/persistentvolumes/";
+  const std::string set_ = "/a/statefulsets/pay/db";
+  const std::string secret_ = "/a/secrets/pay/db";
+  const std::string pod_ = "/a/pods/pay/db-0";
+  const testing::TempDir directory_;
+  PosixFiles files_;
+  testing::FakeCluster cluster_;
+  testing::RecordedProgress progress_;
+  const Context context_{cluster_, edits_, files_, clock_, progress_, {}};
+  RestoreOptions options_{.selection = {.prefixes = {""}}, .is_preview = false};
+  std::set<std::string> finished_;
+  RestoreReport report_;
+  int runs_ = 0;
+};
+
+TEST_F(GuardsTest, AClaimWithALivingVolumeIsNeverReplaced) {
+  SetSnapshot({{claim_, Claim("old")}});
+  edits_.Put(claim_, Claim("new"));
+  edits_.Put(volumes_ + "new", Volume("new", "Delete"));
+  edits_.Put(volumes_ + "old", Volume("old", "Retain"));
+  for (const bool with_changed : {false, true}) {
+    options_.with_changed = with_changed;
+    const Status restored = Restore({claim_});
+    EXPECT_TRUE(Has(restored.message(), "kubectl patch pv new")) << restored.message();
+    EXPECT_FALSE(Has(restored.message(), "--changed"));
+    EXPECT_EQ(edits_.ValueOf(claim_), Claim("new"));
+  }
+}
+
+TEST_F(GuardsTest, TheOwnerOfALivingClaimIsNeverReplaced) {
+  SetSnapshot({{set_, Make("old")}});
+  edits_.Put(set_, Make("new"));
+  edits_.Put(claim_, Claim("c", OwnedBy("new")));
+  edits_.Put(volumes_ + "c", Volume("c", "Delete"));
+  options_.with_changed = true;
+  EXPECT_TRUE(Has(Restore().message(), "would delete the claim data"));
+  EXPECT_EQ(edits_.ValueOf(set_), Make("new"));
+}
+
+TEST_F(GuardsTest, NoOldValueMakesKubernetesDeleteALivingObject) {
+  SetSnapshot({{space_, Dying("n")},
+               {secret_, Make("s", "", OwnedBy("gone"))},
+               {volumes_ + "v", Volume("c", "Delete")}});
+  edits_.Put(secret_, Make("s"));
+  edits_.Put(volumes_ + "v", Volume("c", "Retain"));
+  options_.with_changed = true;
+  EXPECT_FALSE(Restore().ok());
+  EXPECT_EQ(report_.losses.size(), 3U);
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
+TEST_F(GuardsTest, ARescueEndsTheDeletionFirstAndWritesWhatVanishesMeanwhile) {
+  SetSnapshot({{claim_, Claim("c")}, {secret_, Make("s")}, {set_, Make("d")}, {space_, Make("n")}});
+  edits_.Put(space_, Dying("n"));
+  edits_.Put(claim_, Dying("c"));
+  edits_.Put(secret_, Make("s"));
+  EXPECT_TRUE(Has(Restore({set_}).message(), "do not wait"));
+  EXPECT_TRUE(edits_.transactions.empty());
+  edits_.before_apply = [&](auto edits) {
+    if (edits[0].key == set_) edits_.Delete(secret_);
+  };
+  const Status restored = Restore({space_, claim_, set_});
+  EXPECT_TRUE(restored.ok()) << restored.message();
+  EXPECT_EQ(edits_.transactions, (std::vector<Names>{{space_}, {claim_}, {set_}, {secret_}}));
+  EXPECT_EQ(report_.effects.at(claim_), "ends the deletion");
+}
+
+TEST_F(GuardsTest, AnIncidentWritesOnlyItsKeysAndJudgesWhatGitOpsHasCreated) {
+  SetSnapshot({{secret_, Make("old", R"("data":{"p":"x"})")},
+               {set_, Make("old-set")},
+               {pod_, Make("p", "", OwnedBy("old-set"))},
+               {"/a/configmaps/pay/other", Make("c")}});
+  edits_.Put(secret_, Make("new"));
+  edits_.Put(set_, Make("new-set"));
+  EXPECT_TRUE(Has(Restore({secret_, set_, pod_}).message(), "with other content"));
+  EXPECT_TRUE(Has(ReasonFor(set_), "with the same content"));
+  EXPECT_TRUE(Has(ReasonFor(pod_), "the owner is gone or was replaced"));
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
+TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
+  const std::string done = "/a/jobs/pay/done";
+  SetSnapshot({{done, Make("a")}, {"/a/jobs/pay/open", Make("b")}, {"/service/leader", "x", 7}});
+  finished_ = {done};
+  ASSERT_TRUE(Restore().ok());
+  EXPECT_EQ(edits_.transactions, std::vector<Names>{{"/a/jobs/pay/open"}});
+  EXPECT_TRUE(Has(ReasonFor(done), "has finished"));
+  EXPECT_TRUE(Has(ReasonFor("/service/leader"), "the lease has ended"));
+  EXPECT_TRUE(Has(report_.remarks.back(), "may run 1 Job again"));
+}
+
+TEST_F(GuardsTest, ValuesThatNoGuardCanJudgeNeedAFlag) {
+  SetSnapshot({{"/odd", std::string("k8s\0x", 5)}, {"/a/example.com/ws/pay/w", "\xD9\xD9\xF7"}});
+  EXPECT_TRUE(Has(Restore().message(), "no guard can judge 2 values"));
+  options_.ignored = {"format"};
+  EXPECT_TRUE(Restore().ok());
+}
+
+TEST_F(GuardsTest, TheObjectsOfTwoTenantsNeedAChoice) {
+  SetSnapshot({{secret_, Make("a")}, {"/b/secrets/pay/db", Make("b")}});
+  options_.selection = {.keys = {"secrets"}, .has_all_namespaces = true};
+  EXPECT_TRUE(Has(Restore().message(), "--etcd-prefix: /a/, /b/"));
+  options_.selection.tenant = "/a/";
+  ASSERT_TRUE(Restore().ok());
+  EXPECT_EQ(edits_.transactions, std::vector<Names>{{secret_}});
+}
+
+TEST_F(GuardsTest, AnUndoKnowsItsObjectsAfterAChangeOfTheStatus) {
+  edits_.Delete(space_);
+  SetSnapshot({{space_, Make("n")}, {set_, Make("d")}, {secret_, Make("s")}});
+  ASSERT_TRUE(Restore().ok());
+  edits_.Put(set_, Make("d", R"("status":{"ready":1})"));
+  const auto preview = UndoRestore(options_.receipt, 0, context_, {.is_preview = true});
+  EXPECT_EQ(preview->undone.planned.size(), 3U);
+  EXPECT_EQ(edits_.entries.size(), 3U);
+  EXPECT_TRUE(UndoRestore(options_.receipt, 0, context_)->status.ok());
+  EXPECT_TRUE(edits_.entries.empty());
+}
+
+TEST_F(GuardsTest, AnUndoLeavesWhatARemainingObjectNeedsAndFails) {
+  edits_.Delete(space_);
+  SetSnapshot({{space_, Make("n")}, {claim_, Make("c")}, {secret_, Make("s")}, {set_, Make("d")}});
+  ASSERT_TRUE(Restore().ok());
+  edits_.Put(pod_, Make("new", R"("spec":{"volumes":[{"claimName":"data"}]})"));
+  edits_.Put(set_, Make("other"));
+  for (const bool is_preview : {true, false}) {
+    const auto undone = UndoRestore(options_.receipt, 0, context_, {.is_preview = is_preview});
+    EXPECT_EQ(undone->status.code(), Code::kAborted);
+    EXPECT_EQ(undone->undone.left.size(), 3U);
+  }
+  EXPECT_FALSE(edits_.ValueOf(secret_));
+  EXPECT_TRUE(edits_.ValueOf(space_) && edits_.ValueOf(claim_) && edits_.ValueOf(set_));
+}
+
+}  // namespace
+}  // namespace warden::keys
