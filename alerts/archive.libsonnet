@@ -71,9 +71,10 @@ function(c, w)
       ],
       summary: 'unusually many keys of %s were deleted {{ $value | humanizeDuration }} ago' % w.clusterName,
       description: |||
-        `etcd-warden keys history --deleted --since 2h` shows what was deleted, and the command that
-        brings it back. etcd-warden pins the state before the deletion for seven days.
-      |||,
+        {{ with %s }}`etcd-warden keys restore --incident {{ . | first | label "incident" }}` shows
+        what can come back. {{ end }}`etcd-warden keys history --deleted --since 2h` lists all
+        deletions. etcd-warden pins the state before the deletion for seven days.
+      ||| % w.ask('etcdwarden_archive_mass_deletion_info{%s}'),
     },
 
     EtcdArchiveCopyFailing: {

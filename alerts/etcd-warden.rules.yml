@@ -84,6 +84,11 @@ groups:
             max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[6m])
             unless on (etcd_cluster) ALERTS{alertname=~"EtcdArchiveQuarantined", alertstate="firing"}
           )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[1d])
+            and on (etcd_cluster) etcdwarden_archive_quarantined <= etcdwarden_archive_quarantined offset 5m
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdArchiveQuarantined", alertstate="firing"}
+          )
         labels:
           severity: warning
         annotations:
@@ -114,7 +119,7 @@ groups:
           severity: warning
         annotations:
           summary: unusually many keys of etcd cluster {{ $labels.etcd_cluster }} were deleted {{ $value | humanizeDuration }} ago
-          description: '`etcd-warden keys history --deleted --since 2h` shows what was deleted, and the command that brings it back. etcd-warden pins the state before the deletion for seven days.'
+          description: '{{ with printf "etcdwarden_archive_mass_deletion_info{etcd_cluster=''%s''}" $labels.etcd_cluster | query }}`etcd-warden keys restore --incident {{ . | first | label "incident" }}` shows what can come back. {{ end }}`etcd-warden keys history --deleted --since 2h` lists all deletions. etcd-warden pins the state before the deletion for seven days.'
           runbook_url: '{{ with query "etcdwarden_exporter_page_info" }}{{ . | first | label "url" }}/docs/EtcdMassDeletion{{ else }}https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md{{ end }}'
   - name: etcd-warden-backups
     rules:
@@ -221,6 +226,11 @@ groups:
           )
           unless on (etcd_cluster) (
             max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[6m])
+            unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupQuarantined", alertstate="firing"}
+          )
+          unless on (etcd_cluster) (
+            max_over_time(ALERTS{alertname=~"Etcd(HashMismatch|AlarmCorrupt|RevisionDivergence|SplitView)", alertstate="firing"}[1d])
+            and on (etcd_cluster) etcdwarden_backup_quarantined <= etcdwarden_backup_quarantined offset 5m
             unless on (etcd_cluster) ALERTS{alertname=~"EtcdBackupQuarantined", alertstate="firing"}
           )
         labels:

@@ -267,6 +267,9 @@ tests:
       - series: >-
           etcdwarden_archive_mass_deletion_timestamp_seconds{etcd_cluster="prod", instance="b"}
         values: '0x80'
+      - series: >-
+          etcdwarden_archive_mass_deletion_info{etcd_cluster="prod", instance="a", incident="48211-9f3e"}
+        values: '_x10 1x70'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdMassDeletion, exp_alerts: []}
       - eval_time: 10m
@@ -276,9 +279,9 @@ tests:
             exp_annotations:
               summary: unusually many keys of etcd cluster prod were deleted 0s ago
               description: &deleted >-
-                `etcd-warden keys history --deleted --since 2h` shows what was deleted, and the
-                command that brings it back. etcd-warden pins the state before the deletion for
-                seven days.
+                `etcd-warden keys restore --incident 48211-9f3e` shows what can come back.
+                `etcd-warden keys history --deleted --since 2h` lists all deletions. etcd-warden
+                pins the state before the deletion for seven days.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
       - eval_time: 69m
         alertname: EtcdMassDeletion
