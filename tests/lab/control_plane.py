@@ -1,8 +1,10 @@
 """A real API server and controller manager on loopback, without nodes."""
 
+import http.client
 import json
+import ssl
 import subprocess
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
@@ -19,12 +21,14 @@ class ControlPlane(ExitStack):
     def __init__(self, directory: Path, programs: Path, etcd: str, flags: list[str]) -> None:
         super().__init__()
         self._programs = programs
-        self._config = directory / "kubeconfig"
+        self.config = directory / "kubeconfig"
         pki = Certificates.create(directory / "pki")
         [port] = ports.claim(1)
+        self._port = port
+        self._tls = ssl.create_default_context(cafile=pki.ca)
         (directory / "tokens").write_text(f"{TOKEN},admin,admin,system:masters\n")
         cluster = {"server": f"https://127.0.0.1:{port}", "certificate-authority": str(pki.ca)}
-        self._config.write_text(
+        self.config.write_text(
             json.dumps(
                 {
                     "apiVersion": "v1",
@@ -61,7 +65,7 @@ class ControlPlane(ExitStack):
             "kube-controller-manager",
             [
                 programs / "kube-controller-manager",
-                f"--kubeconfig={self._config}",
+                f"--kubeconfig={self.config}",
                 "--secure-port=0",
                 "--leader-elect=false",
                 f"--service-account-private-key-file={pki.client_key}",
@@ -82,9 +86,9 @@ class ControlPlane(ExitStack):
             wait_until(lambda asked=question: self.kubectl(*asked), 180, server.name, [server])
 
     def kubectl(self, *arguments: str, text: str | None = None) -> str:
-        cache = f"--cache-dir={self._config.parent}/cache"
+        cache = f"--cache-dir={self.config.parent}/cache"
         done = subprocess.run(
-            [self._programs / "kubectl", f"--kubeconfig={self._config}", cache, *arguments],
+            [self._programs / "kubectl", f"--kubeconfig={self.config}", cache, *arguments],
             input=text,
             capture_output=True,
             text=True,
@@ -95,6 +99,18 @@ class ControlPlane(ExitStack):
         if done.returncode != 0:
             raise LabError(f"kubectl {' '.join(arguments)}: {done.stderr[-2000:]}")
         return done.stdout
+
+    def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+        """One request, which costs much less than a start of kubectl."""
+        headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
+        link = http.client.HTTPSConnection("127.0.0.1", self._port, timeout=120, context=self._tls)
+        with closing(link):
+            link.request(method, path, body and json.dumps(body), headers)
+            answer = link.getresponse()
+            text = answer.read().decode()
+        if answer.status >= 300:
+            raise LabError(f"{method} {path}: {text[:500]}")
+        return json.loads(text)
 
     def create(self, *objects: dict[str, Any]) -> None:
         listed = {"apiVersion": "v1", "kind": "List", "items": objects}
