@@ -18,6 +18,7 @@ constexpr Seconds kPauseOfOneList{1};
 constexpr Seconds kChurnSpan{60};
 // A controller can finish its pass over a namespace after a restore has ended the deletion.
 constexpr Seconds kPassAfterRescue{10};
+constexpr Seconds kSettledAge{3'600};
 constexpr std::size_t kCyclesOfHabit = 5;
 
 constexpr std::size_t kExamplesMax = 20;
@@ -37,10 +38,6 @@ std::optional<Nanoseconds> AgeAt(WallTime now, const KeyFacts& facts) {
 
 bool IsYoung(WallTime now, const KeyFacts& facts) {
   return AgeAt(now, facts).value_or(kShortLife) < kShortLife;
-}
-
-bool HoldsData(const kubernetes::ObjectKey& key) {
-  return key.is_data() || key.is_container() || key.IsIn(kubernetes::kVolumes);
 }
 
 }  // namespace
@@ -86,9 +83,11 @@ void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& fact
   const auto lost = lost_keys_.find(mvcc::HashOf(change.key));
   if (lost != lost_keys_.end()) {
     const auto incident = incidents_.find(lost->second.incident);
-    const bool is_same = lost->second.uid == facts.uid || facts.uid == 0 || lost->second.uid == 0;
+    const bool is_same = lost->second.uid == facts.uid && lost->second.sealed == facts.sealed;
+    if (incident != incidents_.end() && (is_same || is_new)) {
+      ++(is_same ? incident->second.restored : incident->second.replaced);
+    }
     if (!is_same) return;
-    if (incident != incidents_.end()) ++incident->second.restored;
     lost_uids_.erase(lost->second.uid);
     lost_keys_.erase(lost);
     return;
@@ -169,7 +168,7 @@ std::uint64_t IncidentTracker::FindCause(Pending& each, bool is_routine) {
       return number;
     }
   }
-  const bool is_old_data = HoldsData(*key) && !IsYoung(now_, each.facts);
+  const bool is_old_data = key->holds_data() && !IsYoung(now_, each.facts);
   for (const std::string& container : key->Containers()) {
     const std::uint64_t number = FindContainer(container, is_routine);
     if (number == 0) continue;
@@ -182,8 +181,10 @@ std::uint64_t IncidentTracker::FindCause(Pending& each, bool is_routine) {
     return number;
   }
   const auto is_recent = [&](const auto& found, const auto& all) {
-    return found != all.end() && now_ - found->second.time <= kIncidentMemory &&
-           incidents_.contains(found->second.incident);
+    if (found == all.end() || now_ - found->second.time > kIncidentMemory) return false;
+    // What Kubernetes deletes after a restore is no longer a part of the incident.
+    const auto incident = incidents_.find(found->second.incident);
+    return incident != incidents_.end() && incident->second.restored == 0;
   };
   const auto by_uid = lost_uids_.find(each.facts.owner_uid);
   if (is_recent(by_uid, lost_uids_)) return by_uid->second.incident;
@@ -211,19 +212,28 @@ std::uint64_t IncidentTracker::FindContainer(const std::string& key, bool is_rou
   return container.incident;
 }
 
-// A deletion is routine if the object holds no data and has a living owner, which replaces it or no
-// longer wants it. So is that of a young key, where keys come and go all the time.
-bool IncidentTracker::IsRoutine(const Pending& each) {
-  if (IsYoung(now_, each.facts) && IsHabit(PrefixOf(each.deletion.key))) return true;
+// The deletion of a young key is routine where keys come and go all the time. So is that of an
+// object without data that its owner no longer wants. An old object of another kind than pods and
+// the like must prove this: it is replaced (see List), or its resource has this habit.
+bool IncidentTracker::IsRoutine(Pending& each) {
+  const std::string prefix = PrefixOf(each.deletion.key);
+  if (IsYoung(now_, each.facts) && IsHabit(prefix)) return true;
   const auto key = inventory_.Parse(each.deletion.key);
-  if (!key || HoldsData(*key)) return false;
+  if (!key || key->holds_data()) return false;
+  // Kubernetes removes these objects itself, although they name no owner.
+  if (each.facts.is_finished || key->Is("volumeattachments") ||
+      key->Is("certificatesigningrequests")) {
+    return true;
+  }
   // Without the value, only the kind can tell that the object had an owner.
-  const bool is_unread = each.facts.uid == 0;
-  return each.facts.has_owner() || each.facts.is_finished || key->Is("volumeattachments") ||
-         (is_unread && key->is_derived());
+  if (key->is_derived()) return each.facts.has_owner() || each.facts.uid == 0;
+  if (!each.facts.has_owner()) return false;
+  each.is_replaceable = true;
+  return AgeAt(now_, each.facts).value_or(kSettledAge) < kSettledAge ||
+         routine_uids_.contains(each.facts.owner_uid) || IsHabit(prefix);
 }
 
-// Also notes that a young key with this prefix is deleted now.
+// Also notes that a key with this prefix is deleted now.
 bool IncidentTracker::IsHabit(const std::string& prefix) {
   if (habits_.size() >= kScopesMax && !habits_.contains(prefix)) return false;
   Habit& habit = habits_[prefix];
@@ -314,10 +324,14 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
     if (!each.is_gone) containers_[name] = {.incident = number, .active = now_};
   }
   if (!incident.is_routine && lost_keys_.size() < kLostKeysMax) {
-    const Lost lost{.incident = number, .uid = each.facts.uid, .time = now_};
+    const Lost lost{
+        .incident = number, .uid = each.facts.uid, .sealed = each.facts.sealed, .time = now_};
     lost_keys_[mvcc::HashOf(name)] = lost;
     if (lost.uid != 0) lost_uids_[lost.uid] = lost;
   }
+  if (incident.is_routine && routine_uids_.size() < kLostKeysMax)
+    routine_uids_[each.facts.uid] = now_;
+  if (each.is_replaceable) ++incident.owned;
   if (visitor_) visitor_(each.deletion, incident);
 }
 
@@ -328,6 +342,7 @@ void IncidentTracker::Forget() {
     forgotten_ = now_;
     const auto is_old = [&](WallTime time) { return now_ - time > kIncidentMemory; };
     std::erase_if(lost_uids_, [&](const auto& each) { return is_old(each.second.time); });
+    std::erase_if(routine_uids_, [&](const auto& each) { return is_old(each.second); });
     std::erase_if(lost_keys_, [&](const auto& each) {
       return !incidents_.contains(each.second.incident) ||
              (lost_keys_.size() > kLostKeysMax / 2 && is_old(each.second.time));
@@ -380,7 +395,9 @@ std::vector<Incident> IncidentTracker::List() {
   FinishRevision();
   std::vector<Incident> all;
   for (const auto& [number, each] : incidents_) {
-    all.emplace_back(each).is_unfinished = IsUnfinished(number);
+    Incident& listed = all.emplace_back(each);
+    listed.is_unfinished = IsUnfinished(number);
+    listed.is_routine |= each.owned == each.keys && each.replaced + each.created >= each.keys;
   }
   std::ranges::stable_sort(all, {}, &Incident::first_revision);
   return all;

@@ -61,6 +61,7 @@ class IncidentTracker {
     Deletion deletion;
     KeyFacts facts;
     std::optional<std::uint64_t> objects;  // of its resource
+    bool is_replaceable = false;           // it has a living owner, and holds no data
     bool is_gone = false;                  // otherwise its deletion has only begun
   };
   // What rule 4 knows about an incident: the deletions that no other deletion has caused.
@@ -80,6 +81,7 @@ class IncidentTracker {
   struct Lost {
     std::uint64_t incident = 0;
     std::uint64_t uid = 0;
+    std::uint32_t sealed = 0;
     WallTime time{};
   };
 
@@ -88,7 +90,7 @@ class IncidentTracker {
   void FinishRevision();
   std::uint64_t FindCause(Pending& each, bool is_routine);
   std::uint64_t FindContainer(const std::string& key, bool is_routine);
-  bool IsRoutine(const Pending& each);
+  bool IsRoutine(Pending& each);
   bool IsHabit(const std::string& prefix);
   std::uint64_t FindByTime(const Pending& each);
   std::uint64_t FindRoutine(const Pending& each);
@@ -120,6 +122,7 @@ class IncidentTracker {
   // The deletions that are not routine, by the hashes of their keys and of their uids.
   std::unordered_map<std::uint64_t, Lost> lost_keys_;
   std::unordered_map<std::uint64_t, Lost> lost_uids_;
+  std::unordered_map<std::uint64_t, WallTime> routine_uids_;
 };
 
 }  // namespace warden::archive

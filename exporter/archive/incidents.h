@@ -48,6 +48,8 @@ struct Incident {
   std::uint64_t keys = 0;
   std::uint64_t restored = 0;  // of the keys: they exist again, and objects have their old uids
   std::uint64_t created = 0;   // other keys of these resources, during the incident
+  std::uint64_t owned = 0;  // of the keys: they hold no data, and a living owner can replace them
+  std::uint64_t replaced = 0;             // of the keys: other objects have their names
   std::set<std::string> namespaces = {};  // of the deleted objects
   std::set<std::string> deleted_namespaces = {};
   std::set<std::string> deleted_definitions = {};

@@ -70,6 +70,7 @@ KeyFacts Inventory::ReadObject(const mvcc::Record& change, const kubernetes::Obj
              .uid = object.uid.empty() ? 0 : mvcc::HashOf(object.uid),
              .folder = NumberOfFolder(key),
              .is_encrypted = value.starts_with(kubernetes::kEncryptedMark)};
+    if (facts.is_encrypted) facts.sealed = static_cast<std::uint32_t>(mvcc::HashOf(value));
     if (object.owners.empty()) {
       FindUnnamedOwner(key, value, facts);
     } else {

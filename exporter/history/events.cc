@@ -124,6 +124,25 @@ Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
   return collector.is_waiting() ? log.VisitBase(base, waits, precede) : Status();
 }
 
+// Controllers write the status, and with it or alone some of the metadata.
+bool MayBeOfUser(const Event& event) {
+  if (!event.fields) return true;
+  const auto has = [&](std::string_view part) {
+    return std::ranges::any_of(*event.fields,
+                               [&](const std::string& field) { return field.starts_with(part); });
+  };
+  const auto is_content = [](const std::string& field) {
+    return !field.starts_with("status") && !field.starts_with("metadata");
+  };
+  const auto is_label = [](const std::string& field) {
+    return (field.starts_with("metadata.labels") || field.starts_with("metadata.annotations")) &&
+           !field.ends_with("deployment.kubernetes.io/revision");
+  };
+  return std::ranges::any_of(*event.fields, is_content) ||
+         (std::ranges::any_of(*event.fields, is_label) && !has("status") &&
+          event.manager != "kube-controller-manager");
+}
+
 }  // namespace
 
 std::string_view EventName(Event::Kind kind) {
@@ -148,21 +167,20 @@ Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
 Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selector,
                              const kubernetes::EncryptionKeys& encryption) {
   constexpr std::size_t kEventsMax = 10'000;
-  const auto is_of_controller = [](const std::string& field) {
-    return field.starts_with("status") || field.starts_with("metadata.finalizers");
-  };
-  const auto counts = [&](const Event& each) {
-    return !each.fields ||
-           (!each.fields->empty() && std::ranges::none_of(*each.fields, is_of_controller));
-  };
   WARDEN_ASSIGN_OR_RETURN(const Events all, ListEvents(log, selector, encryption, kEventsMax));
   const std::vector<Event>& events = all.events;
   if (std::ranges::any_of(events, [&](const Event& each) { return each.key != events[0].key; })) {
     return Status(Code::kInvalidArgument,
                   "--before-change takes one key or object; for several, use --at-time");
   }
-  const auto last = std::find_if(events.rbegin(), events.rend(), counts);
-  if (last != events.rend() && last->kind == Event::Kind::kChanged) return *last;
+  const auto last = std::find_if(events.rbegin(), events.rend(), MayBeOfUser);
+  if (last != events.rend() && last->kind == Event::Kind::kChanged) {
+    const auto key = kubernetes::ParseKey(last->key);
+    if (!last->is_encrypted || (key && (key->Is("secrets") || key->Is("configmaps")))) return *last;
+    return Status(Code::kFailedPrecondition,
+                  "the object is encrypted, so its last change may be that of its status; give the "
+                  "API server's file with --encryption-config");
+  }
   if (last == events.rend()) {
     return Status(Code::kNotFound, "the history has no change of this key; use an older backup");
   }

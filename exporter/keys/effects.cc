@@ -29,8 +29,7 @@ std::string DescribeEffect(const Difference& difference, std::string_view old,
   if (!is_other && difference.is_dying) return "ends the deletion";
   std::string effect = DescribeFields(old, living);
   if (is_other) {
-    effect = "replaces a newer object with this name, and " + effect +
-             "; Kubernetes then deletes what the newer object owns";
+    effect = "replaces a newer object with this name, and " + effect;
   }
   const auto key = kubernetes::ParseKey(difference.key);
   if (key && key->is_workload()) effect += "; pods can restart";

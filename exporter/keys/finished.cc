@@ -9,6 +9,52 @@
 #include "exporter/kubernetes/object.h"
 
 namespace warden::keys {
+namespace {
+
+// The records of one release of Helm.
+struct Release {
+  std::map<std::string, std::int64_t> created;  // in the restored state, by their keys
+  std::set<std::string> uids;
+  std::vector<std::string> written;
+};
+
+// Helm takes the record with the highest number for the release, so old records would hide new
+// ones.
+Status CheckReleases(const Past& past, const std::vector<Difference>& differences,
+                     const CompareTools& tools, Work& work) {
+  const auto uid_of = [&](std::string_view key, std::string_view value) {
+    std::string buffer;
+    const auto object = kubernetes::ParseObject(tools.encryption.Open(key, value, buffer));
+    return object ? object->uid : "";
+  };
+  std::map<std::string, Release> releases;  // by the prefix of their keys
+  const auto note = [&](const mvcc::Record& record, const Difference* own) {
+    if (record.key.find("/sh.helm.release.v1.") == std::string_view::npos) return;
+    Release& release = releases[std::string(record.key.substr(0, record.key.rfind(".v") + 2))];
+    release.created.emplace(record.key, record.create_revision);
+    release.uids.insert(uid_of(record.key, record.value));
+    if (own != nullptr) release.written.push_back(own->key);
+  };
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, note));
+  LivingObjects living(tools);
+  for (auto& each : releases) {
+    Release& release = each.second;
+    if (release.written.empty()) continue;
+    living.ForEach(each.first, [&](const etcd::KeyEntry& entry) {
+      const std::string uid = uid_of(entry.key, entry.value);
+      const bool is_old = uid.empty() ? release.created[entry.key] == entry.create_revision
+                                      : release.uids.contains(uid);
+      if (is_old || entry.key.find('.', each.first.size()) != std::string::npos) return true;
+      for (const std::string& key : release.written) {
+        work.left_out.push_back({key, "Helm has installed or upgraded this release since", false});
+      }
+      return false;
+    });
+  }
+  return living.status();
+}
+
+}  // namespace
 
 std::vector<std::string> Work::RemarkOn(const std::vector<Difference>& differences) const {
   std::vector<std::string> jobs;
@@ -49,6 +95,7 @@ Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differen
   };
   WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, note));
   WARDEN_RETURN_IF_ERROR(living.status());
+  WARDEN_RETURN_IF_ERROR(CheckReleases(past, differences, tools, work));
   if (find_finished && !running.empty()) {
     WARDEN_ASSIGN_OR_RETURN(std::set<std::string> known, find_finished(running));
     finished.merge(known);

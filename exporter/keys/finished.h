@@ -22,7 +22,8 @@ struct Work {
 };
 
 // Leaves out the unfinished Jobs and pods that the history or the cluster has as finished, the pods
-// of such Jobs, and pods that are being stopped. `find_finished` may be empty.
+// of such Jobs, pods that are being stopped, and the records of a release that Helm has installed
+// or upgraded since. `find_finished` may be empty.
 Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differences,
                        const FindFinished& find_finished, const CompareTools& tools);
 

@@ -1,7 +1,8 @@
 #include "exporter/keys/living.h"
-#include "exporter/kubernetes/resource.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 namespace warden::keys {
 
@@ -44,10 +45,33 @@ std::vector<std::string> LivingObjects::ListFolders(const std::string& root) {
     if (!page.ok() || page->entries.empty()) break;
     const std::string& name = page->entries.front().key;
     const auto key = kubernetes::ParseKey(name);
-    if (key) folders.emplace_back(key->folder);
+    if (key && !key->is_transient()) folders.emplace_back(key->folder);
     range.from = key ? etcd::RangeOfPrefix(key->folder).end : name + '\0';
   }
   return folders;
+}
+
+void LivingObjects::ForEachNear(const std::vector<kubernetes::ObjectKey>& keys,
+                                const ObjectVisitor& visitor) {
+  std::map<std::string, std::set<std::string>> spaces;  // by root; an empty name: all
+  for (const kubernetes::ObjectKey& key : keys) {
+    const std::string space(key.Scope());
+    for (const std::string& root : key.Roots())
+      spaces[root].insert(space.empty() ? "" : space + "/");
+  }
+  const auto visit = [&](const etcd::KeyEntry& entry) {
+    std::string buffer;
+    if (const auto key = kubernetes::ParseKey(entry.key)) {
+      visitor(*key, entry.key, tools_.encryption.Open(entry.key, entry.value, buffer));
+    }
+    return true;
+  };
+  for (auto& [root, names] : spaces) {
+    if (names.contains("")) names = {""};
+    for (const std::string& folder : ListFolders(root)) {
+      for (const std::string& name : names) ForEach(folder + name, visit);
+    }
+  }
 }
 
 Status LivingObjects::status() const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "exporter/keys/comparison.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::keys {
 
@@ -23,8 +24,11 @@ class LivingObjects {
   // Visits the stored values with this prefix until the visitor returns false.
   void ForEach(std::string_view prefix, const std::function<bool(const etcd::KeyEntry&)>& visitor);
 
-  // The folders of all resources that have objects below this root.
-  std::vector<std::string> ListFolders(const std::string& root);
+  // Visits the objects that these objects can own, except events: those of their namespaces, or all
+  // objects for an object without a namespace. The values are decrypted if that is possible.
+  using ObjectVisitor = std::function<void(const kubernetes::ObjectKey&, const std::string& key,
+                                           std::string_view value)>;
+  void ForEachNear(const std::vector<kubernetes::ObjectKey>& keys, const ObjectVisitor& visitor);
 
   // A failure if the cluster has not answered.
   Status status() const;
@@ -32,6 +36,8 @@ class LivingObjects {
   const std::string& doubt() const { return doubt_; }
 
  private:
+  std::vector<std::string> ListFolders(const std::string& root);
+
   const CompareTools& tools_;
   std::string doubt_;
 };

@@ -22,7 +22,8 @@ int RankOfResource(std::string_view name) {
   if (key->IsIn(kubernetes::kVolumes)) return kRankOfVolumes;
   if (key->Is("serviceaccounts") || key->IsIn(kubernetes::kDefinitions)) return kRankOfAccounts;
   if (key->is_data() || key->Is("endpoints")) return kRankOfData;
-  return key->is_workload() ? kRankOfWorkloads : kRankOfOthers;
+  // The API server deletes an address whose Service is missing.
+  return key->is_workload() || key->Is("ipaddresses") ? kRankOfWorkloads : kRankOfOthers;
 }
 
 int RankAfter(int rank) {

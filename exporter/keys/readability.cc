@@ -10,6 +10,7 @@
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/resource.h"
+#include "exporter/kubernetes/schema.h"
 
 namespace warden::keys {
 namespace {
@@ -46,6 +47,14 @@ std::optional<Versions> ListVersions(std::string_view definition, bool only_stor
   return versions;
 }
 
+// A root with a dot is taken for an API group. A real custom resource has its group in its value.
+bool FitsKey(const kubernetes::ObjectKey& key, std::string_view value) {
+  if (value.starts_with(kubernetes::kCborMark)) return false;
+  if (!key.is_custom() || kubernetes::HasUsualRoot(key.root)) return true;
+  if (!value.starts_with('{')) return !kubernetes::IsBuiltInResource(key.plural);
+  return value.find(std::string(key.group) + "/") != std::string_view::npos;
+}
+
 class ReadabilityCheck {
  public:
   explicit ReadabilityCheck(const CompareTools& tools) : tools_(tools) {}
@@ -57,7 +66,7 @@ class ReadabilityCheck {
     if (!key || (!is_restored && !key->IsIn(kubernetes::kDefinitions))) return;
     std::string buffer;
     const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
-    if (is_restored && value.starts_with(kubernetes::kCborMark)) foreign_.Add(record.key);
+    if (is_restored && !FitsKey(*key, value)) foreign_.Add(record.key);
     if (key->IsIn(kubernetes::kDefinitions)) {
       definitions_[std::string(record.key)] = {.versions = ListVersions(value, false),
                                                .stored = ListVersions(value, true),

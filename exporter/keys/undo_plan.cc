@@ -58,33 +58,14 @@ class Needs {
 
  private:
   void ReadNeighbours() {
-    std::set<std::pair<std::string, std::string>> spaces;  // with their roots
-    Names prefixes;
+    std::vector<ObjectKey> keys;
     for (const std::string& name : deleted_) {
-      const auto key = kubernetes::ParseKey(name);
-      if (!key) continue;
-      for (const std::string& root : key->Roots()) {
-        if (!key->Scope().empty()) spaces.emplace(root, key->Scope());
-      }
-      if (key->IsIn(kubernetes::kVolumes)) prefixes.insert(key->KeyOf(kubernetes::kClaims, ""));
-      const std::size_t dot = key->name.find('.');
-      if (key->IsIn(kubernetes::kDefinitions) && dot != std::string_view::npos) {
-        prefixes.insert(key->KeyOf(key->name.substr(dot + 1), "/").append(key->name, 0, dot) + "/");
-      }
-      if (key->Scope().empty()) Add(name, living_.Read(name).value_or(""));
+      const ObjectKey& key = keys.emplace_back(kubernetes::ParseKey(name).value_or(ObjectKey()));
+      spaces_.emplace(key.name_space);
+      if (key.is_namespace()) Add(name, living_.Read(name).value_or(""));
     }
-    std::map<std::string, std::vector<std::string>> folders;
-    for (const auto& [root, space] : spaces) {
-      if (!folders.contains(root)) folders[root] = living_.ListFolders(root);
-      for (const std::string& folder : folders[root]) prefixes.insert(folder + space + "/");
-    }
-    for (const std::string& prefix : prefixes) {
-      living_.ForEach(prefix, [&](const etcd::KeyEntry& entry) {
-        std::string buffer;
-        Add(entry.key, tools_.encryption.Open(entry.key, entry.value, buffer));
-        return true;
-      });
-    }
+    living_.ForEachNear(keys, [&](const ObjectKey& /*key*/, const std::string& name,
+                                  std::string_view value) { Add(name, value); });
   }
 
   void Add(const std::string& name, std::string_view value) {
@@ -93,6 +74,11 @@ class Needs {
     Neighbour& added = neighbours_[name];
     added.object = kubernetes::ParseObject(value).value_or(Object());
     if (!added.object.uid.empty()) keys_[added.object.uid] = name;
+    if (deleted_.contains(name)) {
+      for (const kubernetes::Owner& owner : added.object.owners) owned_.emplace(owner.uid, name);
+      if (key->is_data()) data_.emplace(key->name_space, name);
+    }
+    if (!spaces_.contains(key->name_space) && !key->is_claim()) return;
     const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
     if (!decoded.ok()) return;
     CollectTexts(kubernetes::FieldAt(decoded->json, "spec"), added.texts);
@@ -116,8 +102,9 @@ class Needs {
           return keys_.contains(owner.uid) && going.contains(keys_.at(owner.uid));
         };
         const std::vector<kubernetes::Owner>& owners = each.object.owners;
-        const bool goes = owners.empty() ? key.is_derived() && !key.is_workload()
-                                         : !key.is_data() && std::ranges::all_of(owners, is_going);
+        const bool goes = owners.empty()
+                              ? key.is_derived() && !key.is_workload()
+                              : !key.holds_data() && std::ranges::all_of(owners, is_going);
         if (goes) going.insert(name);
       }
     }
@@ -133,16 +120,13 @@ class Needs {
     }
     Keep(user.volume, reason);
     const bool is_unread = user.object.uid.empty() && !key.is_data();
-    const auto is_owner = [&](const kubernetes::Owner& each) {
-      return each.uid == user.object.uid;
-    };
-    for (const std::string& other : Names(deleted_)) {
-      const auto own = neighbours_.find(other);
-      const auto other_key = kubernetes::ParseKey(other);
-      if (own == neighbours_.end() || !other_key) continue;
-      const bool is_used = other_key->is_data() && other_key->name_space == key.name_space &&
-                           (is_unread || user.texts.contains(other_key->name));
-      if (is_used || std::ranges::any_of(own->second.object.owners, is_owner)) Keep(other, reason);
+    const auto [begin, end] = owned_.equal_range(user.object.uid);
+    for (auto each = begin; each != end; ++each) Keep(each->second, reason);
+    const auto [first, last] = data_.equal_range(std::string(key.name_space));
+    for (auto each = first; each != last; ++each) {
+      const std::string_view data = each->second;
+      if (is_unread || user.texts.contains(data.substr(data.rfind('/') + 1)))
+        Keep(each->second, reason);
     }
   }
 
@@ -151,40 +135,70 @@ class Needs {
   }
 
   Names deleted_;
+  Names spaces_;  // of the deleted keys
   const CompareTools& tools_;
   LivingObjects living_;
   std::map<std::string, Neighbour> neighbours_;
   std::map<std::string, std::string> keys_;  // of the neighbours, by their uids
+  // The deleted keys by the uids of their owners, and those with data by their namespaces.
+  std::multimap<std::string, std::string> owned_;
+  std::multimap<std::string, std::string> data_;
   std::map<std::string, std::string> kept_;
 };
 
-// Says why the value that the restore has replaced must not come back; empty: it may.
-std::string GuardOldValue(const ReceiptKey& key, const etcd::KeyEntry& now,
-                          const CompareTools& tools, LivingObjects& living) {
-  const auto parsed = kubernetes::ParseObjectKey(key.key, now.value);
-  if (!key.old || !parsed) return "";
-  std::string old_buffer;
-  std::string buffer;
-  const std::string_view old = tools.encryption.Open(key.key, key.old->value, old_buffer);
-  const std::string_view value = tools.encryption.Open(key.key, now.value, buffer);
-  if (kubernetes::IsBeingDeleted(old)) {
-    return "the restore has ended a deletion; to delete the object again, use kubectl";
-  }
-  if (!parsed->is_claim()) return "";
-  const auto before = kubernetes::ParseObject(old);
-  const auto current = kubernetes::ParseObject(value);
-  if (!before || !current) return "the claim is encrypted; give --encryption-config";
-  const std::string volume =
-      before->uid == current->uid ? "" : FindLivingVolume(*parsed, value, living);
-  return volume.empty() ? "" : "Kubernetes would release the living volume " + ToSingleLine(volume);
+void Leave(const std::map<std::string, std::string>& reasons, UndoPlan& plan) {
+  for (const auto& [key, reason] : reasons) plan.left.push_back({.key = key, .reason = reason});
+  std::erase_if(plan.steps, [&](const UndoStep& each) { return reasons.contains(each.key->key); });
 }
 
-Status KeepNeeded(const Names& objects, const CompareTools& tools, UndoPlan& plan) {
-  if (objects.empty()) return {};
-  WARDEN_ASSIGN_OR_RETURN(const auto kept, Needs(objects, tools).Find());
-  for (const auto& [key, reason] : kept) plan.left.push_back({.key = key, .reason = reason});
-  std::erase_if(plan.steps, [&](const UndoStep& each) { return kept.contains(each.key->key); });
-  return {};
+ObjectWrite DescribePutBack(const etcd::KeyEntry& now, const OldValue& old,
+                            const CompareTools& tools) {
+  std::string buffer;
+  ObjectWrite write{now.key, std::string(tools.encryption.Open(now.key, old.value, buffer))};
+  const std::string_view value = tools.encryption.Open(now.key, now.value, buffer);
+  write.now = value;
+  const auto before = kubernetes::ParseObject(write.old);
+  const auto current = kubernetes::ParseObject(value);
+  write.is_other = !before || !current || before->uid != current->uid;
+  return write;
+}
+
+// Whether an owner of the old value exists, or comes back too.
+bool HasOwner(const ObjectWrite& write, const Names& returning, LivingObjects& living) {
+  const auto key = kubernetes::ParseKey(write.key);
+  const Object object = kubernetes::ParseObject(write.old).value_or(Object());
+  const auto exists = [&](const kubernetes::Owner& owner) {
+    return returning.contains(owner.uid) ||
+           std::ranges::any_of(owner.KeysFor(*key), [&](const std::string& name) {
+             return kubernetes::ParseObject(living.Read(name).value_or(""))
+                        .value_or(Object())
+                        .uid == owner.uid;
+           });
+  };
+  return !key || object.owners.empty() || std::ranges::any_of(object.owners, exists);
+}
+
+// The values that an undo puts back pass the guards of a restore.
+Status GuardOldValues(std::vector<ObjectWrite> writes, const CompareTools& tools, UndoPlan& plan) {
+  LivingObjects living(tools);
+  while (true) {
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<Loss> dangers, GuardWrites(writes, false, tools));
+    std::map<std::string, std::string> reasons;
+    for (const Loss& each : dangers) reasons.emplace(each.key, each.reason);
+    Names returning;
+    for (const ObjectWrite& each : writes) {
+      returning.insert(kubernetes::ParseObject(each.old).value_or(Object()).uid);
+    }
+    for (const ObjectWrite& each : writes) {
+      if (!HasOwner(each, returning, living)) {
+        reasons.emplace(
+            each.key, "the owner of the old value is gone, so Kubernetes would delete the object");
+      }
+    }
+    if (reasons.empty()) return living.status();
+    Leave(reasons, plan);
+    std::erase_if(writes, [&](const ObjectWrite& each) { return reasons.contains(each.key); });
+  }
 }
 
 }  // namespace
@@ -205,7 +219,7 @@ bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
 
 Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools) {
   UndoPlan plan;
-  LivingObjects living(tools);
+  std::vector<ObjectWrite> writes;
   std::set<std::string_view> seen;  // a rescue can write a key twice
   Names objects;
   for (auto key = receipt.keys.rbegin(); key != receipt.keys.rend(); ++key) {
@@ -213,13 +227,13 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools) {
     if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
     WARDEN_ASSIGN_OR_RETURN(const auto now, ReadKey(tools.edits, key->key, tools.Within()));
     if (now && IsAsRestored(*key, *now, tools.encryption)) {
-      const std::string danger = GuardOldValue(*key, *now, tools, living);
-      if (!danger.empty()) {
-        plan.left.push_back({.key = key->key, .reason = danger});
-        continue;
-      }
       plan.steps.push_back({&*key, now->mod_revision});
-      if (!key->old && kubernetes::ParseObjectKey(key->key, now->value)) objects.insert(key->key);
+      if (!kubernetes::ParseObjectKey(key->key, now->value)) continue;
+      if (key->old) {
+        writes.push_back(DescribePutBack(*now, *key->old, tools));
+      } else {
+        objects.insert(key->key);
+      }
     } else if (key->outcome == Outcome::kUnknown) {
       continue;  // it was not written
     } else if (now ? key->old && key->old->value == now->value : !key->old) {
@@ -228,8 +242,9 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools) {
       plan.left.push_back({key->key, now ? Ending::kNewer : Ending::kGone});
     }
   }
-  WARDEN_RETURN_IF_ERROR(living.status());
-  WARDEN_RETURN_IF_ERROR(KeepNeeded(objects, tools, plan));
+  WARDEN_RETURN_IF_ERROR(GuardOldValues(std::move(writes), tools, plan));
+  WARDEN_ASSIGN_OR_RETURN(const auto needed, Needs(std::move(objects), tools).Find());
+  Leave(needed, plan);
   return plan;
 }
 

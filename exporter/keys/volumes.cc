@@ -9,6 +9,7 @@
 #include "exporter/keys/effects.h"
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
 
 namespace warden::keys {
 namespace {
@@ -30,50 +31,34 @@ bool IsDeletedWithClaim(std::string_view volume) {
 class VolumeGuard {
  public:
   VolumeGuard(bool is_incident, const CompareTools& tools)
-      : is_incident_(is_incident), tools_(tools), living_(tools) {}
+      : is_incident_(is_incident), living_(tools) {}
 
-  void Note(const mvcc::Record& record, const Difference& difference) {
-    const auto key = kubernetes::ParseKey(difference.key);
-    if (!key) return;
-    std::string buffer;
-    const std::string_view old = tools_.encryption.Open(record.key, record.value, buffer);
-    const auto now = difference.is_missing() ? std::nullopt : living_.Read(difference.key);
-    if (now && kubernetes::IsBeingDeleted(old) && !kubernetes::IsBeingDeleted(*now)) {
-      return Refuse(difference.key, "the old value would delete the living object",
-                    "use --before-deletion, or an earlier state");
-    }
-    const bool is_other = now && IsOtherObject(difference, old, *now);
-    if (key->is_claim() && is_other && !MayReplaceClaim(difference.key, *key, old, *now)) return;
-    if (key->is_claim()) restored_claims_.insert(difference.key);
-    if (key->IsIn(kubernetes::kVolumes)) volumes_.push_back({&difference, std::string(old), now});
-    if (!is_other) return;
-    displaced_[difference.key] = difference.key;
-    displaced_[kubernetes::ParseObject(*now).value_or(Object()).uid] = difference.key;
-    if (!key->is_data()) claim_folders_[ClaimFolderFor(*key)] = difference.key;
-  }
-
-  Result<std::vector<Loss>> Finish() {
-    displaced_.erase("");
-    for (const auto& [folder, example] : claim_folders_) CheckOwnedClaims(folder, example);
-    for (const Volume& each : volumes_) CheckVolume(each);
+  Result<std::vector<Loss>> Run(const std::vector<ObjectWrite>& writes) {
+    for (const ObjectWrite& each : writes) Note(each);
+    CheckDependents();
+    for (const ObjectWrite* each : volumes_) CheckVolume(*each);
     WARDEN_RETURN_IF_ERROR(living_.status());
     return std::move(losses_);
   }
 
  private:
-  struct Volume {
-    const Difference* difference = nullptr;
-    std::string old;
-    std::optional<std::string> now;
-  };
+  void Note(const ObjectWrite& write) {
+    const auto key = kubernetes::ParseKey(write.key);
+    if (!key) return;
+    const std::string_view now = write.now ? *write.now : std::string_view();
+    if (write.now && kubernetes::IsBeingDeleted(write.old) && !kubernetes::IsBeingDeleted(now)) {
+      return Refuse(write.key, "the old value would delete the living object",
+                    "use --before-deletion or an earlier state; to delete the object, use kubectl");
+    }
+    if (key->is_claim() && write.is_other && !MayReplaceClaim(write.key, *key, write.old, now))
+      return;
+    if (key->is_claim()) restored_claims_.insert(write.key);
+    if (key->IsIn(kubernetes::kVolumes)) volumes_.push_back(&write);
+    if (write.is_other) displaced_[write.key] = &write;
+  }
 
   void Refuse(const std::string& key, std::string reason, std::string remedy) {
     losses_.push_back({.key = key, .reason = std::move(reason), .remedy = std::move(remedy)});
-  }
-
-  static std::string ClaimFolderFor(const ObjectKey& owner) {
-    const std::string space(owner.name_space);
-    return owner.KeyOf(kubernetes::kClaims, space.empty() ? "" : space + "/");
   }
 
   bool MayReplaceClaim(const std::string& name, const ObjectKey& key, std::string_view old,
@@ -89,48 +74,59 @@ class VolumeGuard {
     return false;
   }
 
-  // Returns the key of the displaced object that owns this object, directly or through others.
-  std::string FindDisplacedOwner(const ObjectKey& key, const Object& object, int depth) {
-    constexpr int kChainMax = 8;
-    for (const kubernetes::Owner& owner : object.owners) {
-      if (displaced_.contains(owner.uid)) return displaced_[owner.uid];
-      for (const std::string& name : owner.KeysFor(key)) {
-        if (displaced_.contains(name)) return name;
-        const auto above = kubernetes::ParseObject(living_.Read(name).value_or(""));
-        const auto above_key = kubernetes::ParseKey(name);
-        if (!above || !above_key || depth == kChainMax) continue;
-        std::string found = FindDisplacedOwner(*above_key, *above, depth + 1);
-        if (!found.empty()) return found;
+  // An object that gets its old uid back leaves the objects of the newer uid without an owner. The
+  // garbage collector deletes them, but perhaps only after its next start.
+  void CheckDependents() {
+    std::map<std::string, const ObjectWrite*> owners;  // by their uids, or else by their keys
+    std::vector<ObjectKey> keys;
+    for (const auto& [name, write] : displaced_) {
+      const auto object = kubernetes::ParseObject(write->now.value_or(""));
+      owners[object ? object->uid : name] = write;
+      keys.push_back(kubernetes::ParseKey(name).value_or(ObjectKey()));
+    }
+    living_.ForEachNear(keys,
+                        [&](const ObjectKey& key, const std::string& name, std::string_view value) {
+                          if (displaced_.contains(name)) return;
+                          const auto object = kubernetes::ParseObject(value);
+                          if (!object) return RefuseUnseenOwners(key, keys);
+                          for (const kubernetes::Owner& owner : object->owners) {
+                            std::vector<std::string> names = owner.KeysFor(key);
+                            names.push_back(owner.uid);
+                            for (const std::string& each : names) {
+                              if (const auto own = owners.extract(each))
+                                RefuseOwner(*own.mapped(), name);
+                            }
+                          }
+                        });
+  }
+
+  void RefuseOwner(const ObjectWrite& owner, const std::string& dependent) {
+    const auto content = kubernetes::ReadContent(owner.old);
+    losses_.push_back(
+        {.key = owner.key,
+         .reason =
+             "a newer object has this name, and Kubernetes would delete what it owns, such as " +
+             mvcc::PrintableKey(dependent),
+         .is_failure = !content || content != kubernetes::ReadContent(owner.now.value_or("")),
+         .remedy = "keep the newer object, take the old content from `keys show --clean`, and "
+                   "write it with kubectl"});
+  }
+
+  // Secrets and ConfigMaps seldom own anything, so only a claim or a namespace protects them.
+  void RefuseUnseenOwners(const ObjectKey& encrypted, const std::vector<ObjectKey>& keys) {
+    for (const ObjectKey& key : keys) {
+      const bool is_near = key.name_space.empty() || key.name_space == encrypted.name_space;
+      const bool matters = !key.is_data() || encrypted.is_claim() || encrypted.is_namespace();
+      const std::string name(key.folder.data(), key.name.data() + key.name.size());
+      if (is_near && matters && !key.is_namespace() && unseen_.insert(name).second) {
+        Refuse(name, "a newer object has this name, and may own objects that are encrypted",
+               kGiveKeys);
       }
     }
-    return "";
   }
 
-  // The garbage collector deletes the claims of an object that gets its old uid back.
-  void CheckOwnedClaims(const std::string& folder, const std::string& example) {
-    living_.ForEach(folder, [&](const etcd::KeyEntry& entry) {
-      std::string buffer;
-      const std::string_view value = tools_.encryption.Open(entry.key, entry.value, buffer);
-      const auto key = kubernetes::ParseKey(entry.key);
-      const auto claim = kubernetes::ParseObject(value);
-      if (!key || !claim) {
-        Refuse(example, "the newer object may own a claim that is encrypted", kGiveKeys);
-        return false;
-      }
-      const std::string owner = FindDisplacedOwner(*key, *claim, 0);
-      const std::string volume = owner.empty() ? "" : FindLivingVolume(*key, value, living_);
-      if (volume.empty()) return true;
-      Refuse(owner,
-             "Kubernetes would delete the claim " + ToSingleLine(key->name) +
-                 " with the newer object, and release the living volume " + ToSingleLine(volume),
-             "keep the newer object, take the old content from `keys show --clean`, and write it "
-             "with kubectl");
-      return true;
-    });
-  }
-
-  void CheckVolume(const Volume& volume) {
-    const std::string& name = volume.difference->key;
+  void CheckVolume(const ObjectWrite& volume) {
+    const std::string& name = volume.key;
     const std::string holder = ReadField(volume.old, "spec.claimRef.uid");
     if (volume.now) {
       if (!kubernetes::ParseObject(*volume.now) || !kubernetes::ParseObject(volume.old)) {
@@ -166,14 +162,12 @@ class VolumeGuard {
   }
 
   const bool is_incident_;
-  const CompareTools& tools_;
   LivingObjects living_;
   std::vector<Loss> losses_;
-  std::vector<Volume> volumes_;
+  std::vector<const ObjectWrite*> volumes_;
   std::set<std::string> restored_claims_;
-  // The keys of the living objects that other objects would replace, by their keys and their uids.
-  std::map<std::string, std::string> displaced_;
-  std::map<std::string, std::string> claim_folders_;  // each with one of the displaced objects
+  std::map<std::string, const ObjectWrite*> displaced_;
+  std::set<std::string> unseen_;  // were refused because of an encrypted object
 };
 
 }  // namespace
@@ -212,14 +206,28 @@ std::string AdviseOnNewClaim(const ObjectKey& key, std::string_view old, std::st
          "`, and restore the incident again with --incident";
 }
 
+Result<std::vector<Loss>> GuardWrites(const std::vector<ObjectWrite>& writes, bool is_incident,
+                                      const CompareTools& tools) {
+  return VolumeGuard(is_incident, tools).Run(writes);
+}
+
 Result<std::vector<Loss>> GuardVolumes(const Past& past, const std::vector<Difference>& differences,
                                        bool is_incident, const CompareTools& tools) {
-  VolumeGuard guard(is_incident, tools);
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop,
-                                       [&](const mvcc::Record& record, const Difference* own) {
-                                         if (own != nullptr) guard.Note(record, *own);
-                                       }));
-  return guard.Finish();
+  std::vector<ObjectWrite> writes;
+  LivingObjects living(tools);
+  const auto add = [&](const mvcc::Record& record, const Difference* own) {
+    const auto key = own == nullptr ? std::nullopt : kubernetes::ParseKey(record.key);
+    if (!key || (own->is_missing() && !key->is_claim() && !key->IsIn(kubernetes::kVolumes))) return;
+    std::string buffer;
+    ObjectWrite write{own->key,
+                      std::string(tools.encryption.Open(record.key, record.value, buffer))};
+    if (!own->is_missing()) write.now = living.Read(own->key);
+    write.is_other = write.now && IsOtherObject(*own, write.old, *write.now);
+    writes.push_back(std::move(write));
+  };
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, add));
+  WARDEN_RETURN_IF_ERROR(living.status());
+  return GuardWrites(writes, is_incident, tools);
 }
 
 }  // namespace warden::keys

@@ -1,6 +1,8 @@
-// Living data outranks old data: no write of a restore may release or delete a living volume.
+// Living data outranks old data: no write of a restore or of its undo may release or delete a
+// living volume, or make Kubernetes delete a living object.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,8 +22,19 @@ std::string FindLivingVolume(const kubernetes::ObjectKey& key, std::string_view 
 std::string AdviseOnNewClaim(const kubernetes::ObjectKey& key, std::string_view old,
                              std::string_view claim, LivingObjects& living);
 
-// Returns the differences that must not be written. In an incident, these are also the volumes that
-// were deleted with their storage. Fails if the cluster does not answer.
+// An old value that is to be written. Both values are decrypted, if that is possible.
+struct ObjectWrite {
+  std::string key;
+  std::string old;
+  std::optional<std::string> now = {};  // nullopt: the key is missing
+  bool is_other = false;                // the living object has another uid
+};
+
+// Returns the writes that must not be made. In an incident, these are also the volumes that were
+// deleted with their storage. Fails if the cluster does not answer.
+Result<std::vector<Loss>> GuardWrites(const std::vector<ObjectWrite>& writes, bool is_incident,
+                                      const CompareTools& tools);
+// The same for the differences of a restore.
 Result<std::vector<Loss>> GuardVolumes(const Past& past, const std::vector<Difference>& differences,
                                        bool is_incident, const CompareTools& tools);
 

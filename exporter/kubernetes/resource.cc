@@ -214,11 +214,17 @@ std::string PluralOf(std::string_view singular) {
 bool NamesResource(std::string_view type, const ObjectKey& key) {
   const std::size_t dot = std::min(type.find('.'), type.size());
   const std::string word = ToLower(type.substr(0, dot));
-  const std::string_view group = type.substr(std::min(dot + 1, type.size()));
+  std::string_view group = type.substr(std::min(dot + 1, type.size()));
+  const bool has_version =
+      group.size() > 1 && group[0] == 'v' && group[1] >= '1' && group[1] <= '9';
+  if (has_version && group != key.group) {
+    group.remove_prefix(std::min(group.find('.'), group.size() - 1) + 1);
+  }
   if (type == "all") {
     return key.is_workload() || IsOneOf(key, {"services", "horizontalpodautoscalers"});
   }
   if (PluralOfShortName(word) != key.plural && PluralOf(word) != key.plural) return false;
+  if (key.root == kOpenShiftRoot && group.ends_with(".openshift.io")) return true;
   // Keys of built-in resources do not name their groups. These resources win, as with kubectl.
   if (key.group.empty()) return group.find('.') == std::string::npos || group.ends_with(".k8s.io");
   return group.empty() ? !IsBuiltInResource(key.plural) : group == key.group;

@@ -50,6 +50,8 @@ struct ObjectKey {
   bool is_derived() const;
   // Claims, Secrets, ConfigMaps and service accounts, which a controller would create empty.
   bool is_data() const;
+  // Such an object, a volume, a Namespace or a definition: its deletion takes data along.
+  bool holds_data() const { return is_data() || is_container() || IsIn(kVolumes); }
   // Pods, and the objects from which controllers make pods.
   bool is_workload() const;
 
@@ -75,7 +77,7 @@ std::string FolderOf(std::string_view plural);
 // "ingress" becomes "ingresses".
 std::string PluralOf(std::string_view singular);
 // Whether kubectl would take `type` for the resource: "deploy", "Deployment", "deployments.apps",
-// "all".
+// "deployments.v1.apps", "all".
 bool NamesResource(std::string_view type, const ObjectKey& key);
 // Whether kubectl knows the type without a definition.
 bool IsBuiltInType(std::string_view type);

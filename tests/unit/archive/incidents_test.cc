@@ -152,7 +152,7 @@ TEST_F(IncidentsTest, AnEncryptedOwnerIsKnownByItsName) {
   const std::int64_t began = Delete("secrets/a/owner");
   now_ += Seconds(100);
   Delete("pods/a/p");
-  EXPECT_EQ(Found(), Texts{At(began, "pods and secrets in a, 2 objects")});
+  EXPECT_EQ(Found(), Texts{At(began, "secrets and pods in a, 2 objects")});
 }
 
 TEST_F(IncidentsTest, FinishedWorkAndLeasesDoNotCount) {
@@ -198,11 +198,22 @@ TEST_F(IncidentsTest, OneCommandIsOneIncidentAlthoughAnOperatorCreatesObjectsAga
   const std::int64_t first = revision_ + 1;
   for (const char* space : {"a", "b", "c"}) {
     Delete(std::string("secrets/") + space + "/s");
-    Put(std::string("secrets/") + space + "/s", kSealed);
+    Put(std::string("secrets/") + space + "/s", std::string(kSealed) + "other");
   }
+  EXPECT_EQ(tracker_.List().back().restored, 0U);
   const std::int64_t other = Delete("configmaps/other/c");
   EXPECT_EQ(Found(), (Texts{At(first, "secrets in a, b and 1 more, 3 objects"),
                             At(other, "/registry/configmaps/other/c")}));
+}
+
+TEST_F(IncidentsTest, OldObjectsOfALivingOwnerAreRoutineOnlyWhenItHasReplacedThem) {
+  PutMany("example.com/certificates/shop/c", 120, OwnedBy("ingress"));
+  Age();
+  Delete("example.com/certificates/shop/c", 120);
+  EXPECT_EQ(Alerts(), Texts{"certificates.example.com in shop, 120 objects"});
+  for (int i = 0; i < 120; ++i)
+    Put("example.com/certificates/shop/c" + std::to_string(i), ObjectOf("new"));
+  EXPECT_EQ(Found(), Texts());
 }
 
 TEST_F(IncidentsTest, AllObjectsOfAResourceAreAMassDeletion) {

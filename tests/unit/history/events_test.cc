@@ -14,8 +14,12 @@ TEST(FindLastChange, PassesOverTheStatusAndTakesOneKey) {
   MemoryLog log;
   log.Put(key, ObjectOf("u", R"(,"spec":1)"));
   EXPECT_EQ(FindLastChange(log, web, {}).status().code(), Code::kNotFound);
-  const std::int64_t changed = log.Put(key, ObjectOf("u", R"(,"spec":2)"));
-  log.Put(key, ObjectOf("u", R"(,"spec":2,"status":1)"));
+  const std::int64_t changed = log.Put(key, ObjectOf("u", R"(,"spec":2,"status":0)"));
+  const auto annotate = [](const char* number) {
+    return R"(,"annotations":{"deployment.kubernetes.io/revision":")" + std::string(number) + "\"}";
+  };
+  log.Put(key, ObjectOf("u", R"(,"spec":2,"status":1)", annotate("1")));
+  log.Put(key, ObjectOf("u", R"(,"spec":2,"status":1)", annotate("2")));
   EXPECT_EQ(FindLastChange(log, web, {})->revision, changed);
   log.Put("/registry/deployments/shop/other", ObjectOf("o"));
   EXPECT_EQ(FindLastChange(log, {.namespaces = {"shop"}}, {}).status().code(),

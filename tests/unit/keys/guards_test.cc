@@ -91,13 +91,54 @@ TEST_F(GuardsTest, AClaimWithALivingVolumeIsNeverReplaced) {
   }
 }
 
+TEST_F(GuardsTest, TheOwnerOfALivingNamespaceIsNeverReplaced) {
+  const std::string profile = "/a/example.com/profiles/alice";
+  SetSnapshot({{profile, Make("old", R"("group":"example.com/v1")")}});
+  edits_.Put(profile, Make("new"));
+  edits_.Put(space_, Make("n", "", OwnedBy("new")));
+  options_.with_changed = true;
+  EXPECT_TRUE(Has(Restore().message(), "such as /a/namespaces/pay"));
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
+TEST_F(GuardsTest, AnUndoTakesNoOwnerFromALivingClaim) {
+  const std::string tenant = "/a/example.com/tenants/t";
+  SetSnapshot({{set_, Make("old")}, {tenant, Make("t", R"("group":"example.com/v1")")}});
+  edits_.Put(set_, Make("new"));
+  options_.with_changed = true;
+  ASSERT_TRUE(Restore().ok());
+  edits_.Put(claim_, Claim("c", OwnedBy("old")));
+  edits_.Put("/a/persistentvolumeclaims/other/data", Claim("d", OwnedBy("t")));
+  EXPECT_EQ(UndoRestore(options_.receipt, 0, context_)->undone.left.size(), 2U);
+  EXPECT_EQ(edits_.ValueOf(set_), Make("old"));
+  EXPECT_TRUE(edits_.ValueOf(tenant));
+}
+
+TEST_F(GuardsTest, AnUndoLeavesAVolumeRetained) {
+  SetSnapshot({{volumes_ + "v", Volume("c", "Retain")}});
+  edits_.Put(volumes_ + "v", Volume("c", "Delete"));
+  options_.with_changed = true;
+  ASSERT_TRUE(Restore().ok());
+  EXPECT_FALSE(UndoRestore(options_.receipt, 0, context_)->status.ok());
+  EXPECT_EQ(edits_.ValueOf(volumes_ + "v"), Volume("c", "Retain"));
+}
+
+TEST_F(GuardsTest, OldRecordsOfHelmNeverHideANewRelease) {
+  const std::string release = "/a/secrets/pay/sh.helm.release.v1.shop.v";
+  SetSnapshot({{release + "1", Make("one")}, {release + "2", Make("two")}});
+  edits_.Put(release + "1", Make("new"));
+  EXPECT_TRUE(Restore().ok());
+  EXPECT_TRUE(Has(ReasonFor(release + "2"), "Helm has installed"));
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
 TEST_F(GuardsTest, TheOwnerOfALivingClaimIsNeverReplaced) {
-  SetSnapshot({{set_, Make("old")}});
+  SetSnapshot({{set_, Make("old", R"("spec":1)")}});
   edits_.Put(set_, Make("new"));
   edits_.Put(claim_, Claim("c", OwnedBy("new")));
   edits_.Put(volumes_ + "c", Volume("c", "Delete"));
   options_.with_changed = true;
-  EXPECT_TRUE(Has(Restore().message(), "would delete the claim data"));
+  EXPECT_TRUE(Has(Restore().message(), "would delete what it owns"));
   EXPECT_EQ(edits_.ValueOf(set_), Make("new"));
 }
 
@@ -154,8 +195,10 @@ TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
 }
 
 TEST_F(GuardsTest, ValuesThatNoGuardCanJudgeNeedAFlag) {
-  SetSnapshot({{"/odd", std::string("k8s\0x", 5)}, {"/a/example.com/ws/pay/w", "\xD9\xD9\xF7"}});
-  EXPECT_TRUE(Has(Restore().message(), "no guard can judge 2 values"));
+  SetSnapshot({{"/odd", std::string("k8s\0x", 5)},
+               {"/a/example.com/ws/pay/w", "\xD9\xD9\xF7"},
+               {"/clusters/prod.example.com/pods/pay/p", std::string("k8s\0x", 5)}});
+  EXPECT_TRUE(Has(Restore().message(), "no guard can judge 3 values"));
   options_.ignored = {"format"};
   EXPECT_TRUE(Restore().ok());
 }

@@ -13,6 +13,8 @@ TEST(Selector, TakesTheNamesOfKubectl) {
   };
   EXPECT_TRUE(matches("deployment/web", "deployments/shop/web"));
   EXPECT_TRUE(matches("deployments.apps/web", "deployments/shop/web"));
+  EXPECT_TRUE(matches("deployments.v1.apps/web", "deployments/shop/web"));
+  EXPECT_TRUE(matches("widgets.v1.example.com/w", "example.com/widgets/shop/w"));
   EXPECT_TRUE(matches("svc/web", "services/specs/shop/web"));
   EXPECT_TRUE(matches("Ingress/web", "ingress/shop/web"));
   EXPECT_TRUE(matches("node/a", "minions/a"));
