@@ -55,6 +55,11 @@ std::pair<std::string, std::size_t> ChooseBusyKey(std::int64_t revision, std::mi
 etcd::KeyEvent BusyChangeOf(std::int64_t revision) {
   std::minstd_rand random(static_cast<std::uint32_t>(revision * 2'654'435'761));
   const auto [key, bytes] = ChooseBusyKey(revision, random);
+  if (revision % 800 == 799) {  // a pod is replaced, 10,800 times a day
+    return {.revision = revision,
+            .is_delete = true,
+            .record = datadir::MessageWriter().Bytes(1, "/registry/" + key).bytes()};
+  }
   // A tenth of the text is new, so that it compresses as objects do.
   std::string value = R"({"fields":")";
   for (int field = 0; value.size() < bytes; ++field) {
