@@ -206,6 +206,8 @@ class Accidents(Busy):
         output, written = self.type_printed_command(app, since, *more)
         self.busy.wanted = []
         (self.state / f"{app}.txt").write_text(output)
+        with suppress(LabError):  # a restored definition is served after some seconds
+            wait_until(lambda: self.busy.items(f"{GROUP}/{app}s") is not None, 20, "it is served")
         now = self.read_objects(app)
         lost = {key for key in deleted if not is_kept(key, now)}
         named = set(re.findall(r"^    (/\S+)$", output, re.MULTILINE))
