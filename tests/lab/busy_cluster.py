@@ -60,6 +60,7 @@ class BusyCluster:
         # GitOps creates these objects whenever they are missing, each at its path.
         self.wanted: list[tuple[str, Object]] = []
         self.churned: set[str] = set()  # the uids of all that the stand-ins have deleted
+        self.builds = 0
         self.failure: Exception | None = None
         self._numbers = count()
         self._stopped = threading.Event()
@@ -129,6 +130,7 @@ class BusyCluster:
         """A build system deletes the namespace of its last run, and makes a new one."""
         for each in self.items(f"{CORE}/namespaces?labelSelector=build"):
             self._delete(f"{CORE}/namespaces", each)
+        self.builds += 1
         name = f"build-{next(self._numbers)}"
         labels = {"labels": {"build": "yes"}}
         self.kube.call("POST", f"{CORE}/namespaces", make("Namespace", name, metadata=labels))

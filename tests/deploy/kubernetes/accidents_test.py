@@ -24,7 +24,6 @@ from harness.support import LabTest, cluster_section, etcd_release, write_config
 
 from lab.busy_cluster import (
     APPS,
-    BUILD_LIFE,
     CORE,
     DEFINITIONS,
     GROUP,
@@ -227,7 +226,8 @@ class Accidents(Busy):
         templates.mkdir(parents=True)
         (templates.parent / "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
         (templates / "all.yaml").write_text("\n---\n".join(map(json.dumps, make_release())))
-        time.sleep(4 * BUILD_LIFE)  # a real cluster has had its habits for a long time
+        # A real cluster has had its habits for a long time.
+        wait_until(lambda: self.busy.builds > 5, 600, "the build system has run some times")
         ready: dict[int, float] = {}
         for seed in SEEDS:
             for later in set(SEEDS).intersection(range(seed, seed + PREPARED)) - ready.keys():
