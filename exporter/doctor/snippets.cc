@@ -77,6 +77,7 @@ std::string AlertmanagerSnippet(const Served& served,
          "      repeat_interval: 5m\n"
          "      continue: true\n"
          "    - matchers: ['alertname!=\"Watchdog\"']   # yours: people get these alerts, too\n"
+         "      group_by: [alertname, etcd_cluster]   # so that a worse alert does not wait\n"
          "receivers:\n"
          "  - name: people   # yours; `etcd-warden help alerts` has the text for Slack\n"
          "  - name: etcd-warden\n"
