@@ -104,9 +104,13 @@ std::string StateOf(const diagnosis::MemberVerdict& member) {
 
 std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
                                 WallTime now) {
-  std::string text = Paragraph(
-      "", (cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name) + " is " +
-              std::string(health::StateName(cluster.state)) + ": " + DescribeVoters(verdict) + ".");
+  // The fault can also be in the network or the certificate of etcd-warden.
+  const std::string state = verdict.Has(Cause::kClusterUnreachable)
+                                ? "unreachable from here"
+                                : std::string(health::StateName(cluster.state));
+  std::string text =
+      Paragraph("", (cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name) + " is " +
+                        state + ": " + DescribeVoters(verdict) + ".");
   for (const Finding& finding : cluster.findings) {
     const std::string began = finding.since ? " (began " + Relative(*finding.since, now) + ")" : "";
     text += WithAdvice(std::string(diagnosis::LevelName(finding.severity)), finding.found + began,
