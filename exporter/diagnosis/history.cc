@@ -85,12 +85,19 @@ void History::AddElection(const Verdict& verdict, const etcd::ClusterView& view)
 }
 
 void History::AddBeginnings(Findings& findings) const {
-  for (Finding& finding : findings) {
-    const auto open = std::ranges::find_if(timeline.events, [&](const Event& event) {
-      return !event.ended && IsSameFinding(event.finding, finding);
-    });
-    if (!finding.since && open != timeline.events.end()) finding.since = open->began;
+  const auto add = [&](const auto& events) {
+    for (Finding& finding : findings) {
+      const auto open = std::ranges::find_if(events, [&](const Event& event) {
+        return !event.ended && IsSameFinding(event.finding, finding);
+      });
+      if (!finding.since && open != events.end()) finding.since = open->began;
+    }
+  };
+  // Only the incidents survive a restart.
+  for (const Incident& each : incidents.incidents()) {
+    if (!each.ended) add(each.events);
   }
+  add(timeline.events);
 }
 
 void History::Add(const Verdict& verdict, const etcd::ClusterView& view) {
