@@ -367,9 +367,9 @@ void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
          "this time");
     return;
   }
-  if (const Status paused = CheckRetentionMayDelete(tools_.files, catalogue_.directory());
-      !paused.ok())
-    return Note(job, paused.message());
+  Status paused = UpdateLossRecord(tools_.files, catalogue_.directory());
+  if (paused.ok()) paused = CheckRetentionMayDelete(tools_.files, catalogue_.directory());
+  if (!paused.ok()) return Note(job, paused.message());
   const SteadyTime start = tools_.clock.Steady();
   const Result<Pruned> pruned =
       Prune(tools_.files, catalogue_.directory(), *config.retention, tools_.clock.Now());

@@ -15,6 +15,8 @@ namespace {
 // A cluster that has been backed up for so long since it went back has done so on purpose. This
 // concerns only losses that no daemon has recorded.
 constexpr std::chrono::hours kSetBackRemembered{24};
+// A backup from a member that is a little behind can have a lower revision than the one before.
+constexpr Seconds kLagOfMember{10};
 
 std::optional<RevisionMark> FindRevisionMark(Files& files, const Files::Path& directory,
                                              std::uint64_t cluster_id) {
@@ -35,6 +37,27 @@ Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory) {
 
 Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record) {
   return SaveRecord(files, directory / kLossName, record);
+}
+
+Status UpdateLossRecord(Files& files, const Files::Path& directory) {
+  WARDEN_ASSIGN_OR_RETURN(LossRecord record, LoadLossRecord(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
+                          SummaryCache::Of(files, directory)->Read(Freshness::kNames));
+  if (!summary->newest_good) return {};
+  const Manifest& newest = summary->newest_good.value();
+  // Without a quorum, the backup can be that of a member that is far behind.
+  if (!newest.revision || newest.attestation.verdict != snapshot::Verdict::kAttested) return {};
+  const diagnosis::DataMark found{
+      .cluster_id = newest.cluster_id, .revision = *newest.revision, .at = newest.started};
+  if (record.loss) {
+    if (!IsRestoreOf(files, directory, record.loss->found, found)) return {};
+    return SaveLossRecord(files, directory, {.settled = found.at});
+  }
+  WARDEN_ASSIGN_OR_RETURN(const auto before, FindLastMark(files, directory, record, found.at));
+  if (!before || IsRestoreOf(files, directory, *before, found)) return {};
+  if (found.at - before->at < kLagOfMember && 2 * found.revision > before->revision) return {};
+  record.loss = diagnosis::FindLoss(*before, found);
+  return record.loss ? SaveLossRecord(files, directory, record) : Status();
 }
 
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory) {

@@ -24,6 +24,10 @@ struct LossRecord {
 Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory);
 Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record);
 
+// Records a loss that the newest backup shows against the earlier ones, and ends one that a restore
+// has ended. Without a daemon, nothing else does this.
+Status UpdateLossRecord(Files& files, const Files::Path& directory);
+
 // kFailedPrecondition with the reason, while a loss is open or its record cannot be read.
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory);
 

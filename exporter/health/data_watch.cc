@@ -162,6 +162,18 @@ bool DataWatch::HasDataOfBackup(const DataLoss& loss, const std::stop_token& sto
   });
 }
 
+// The archive is the better witness, because it has the last writes before the loss.
+bool DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token& stop) const {
+  const std::vector<etcd::KeyEntry> writes =
+      ReadLastArchivedWrites(files_, directory_, loss.before, stop);
+  if (writes.empty()) return HasDataOfBackup(loss, stop);
+  const std::unique_ptr<etcd::Reads> reads = etcd::MakeReads(options_, clock_);
+  const Deadline deadline{.at = clock_.Steady() + 3 * snapshot::kAttestTimeout, .stop = stop};
+  return std::ranges::any_of(options_.endpoints, [&](const config::Endpoint& endpoint) {
+    return HasLastWrites(writes, *reads, endpoint, deadline);
+  });
+}
+
 void DataWatch::LookForEnd(State& state, const DataMark& now, const std::stop_token& stop) {
   DataLoss& loss = state.record.loss.value();
   const std::optional<DataLoss> by_numbers = diagnosis::FindLoss(loss.before, now);
@@ -176,9 +188,13 @@ void DataWatch::LookForEnd(State& state, const DataMark& now, const std::stop_to
     has_ended = backup::IsRestoreOf(files_, directory_, loss.before, now);
   } else if (by_numbers) {
     next_comparison_ = {};
+    // An old copy of the data can have come back. A backup of that time then proves nothing.
+    if (now.revision < loss.before.revision) {
+      loss.found.revision = std::max(loss.found.revision, now.revision);
+    }
   } else if (clock_.Steady() >= next_comparison_) {
     next_comparison_ = clock_.Steady() + kComparisonInterval;
-    has_ended = HasDataOfBackup(loss, stop);
+    has_ended = HasDataBack(loss, stop);
   }
   if (has_ended) {
     log_.Log(LogLevel::kInfo, "the loss of data is no longer reported", {{"etcd_cluster", name_}});

@@ -52,6 +52,7 @@ class DataWatch {
   void ReadRecord(State& state) const;
   void Confirm(State& state, const diagnosis::DataMark& now) const;
   void LookForEnd(State& state, const diagnosis::DataMark& now, const std::stop_token& stop);
+  bool HasDataBack(const diagnosis::DataLoss& loss, const std::stop_token& stop) const;
   bool HasDataOfBackup(const diagnosis::DataLoss& loss, const std::stop_token& stop) const;
 
   const std::string name_;
