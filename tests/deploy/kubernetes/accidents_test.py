@@ -192,8 +192,12 @@ class Accidents(Busy):
         before = self.read_objects(app)
         since = json.loads(self.etcd.etcdctl("get", "x", "-w=json"))["header"]["revision"]
         self.cause(accident, app, has_gitops)
-        time.sleep(random.uniform(9, 14))
-        after, bindings = self.read_objects(app), self.find_bindings()
+        # The judge cannot tell what Kubernetes deletes between its look and the command.
+        earlier, after = None, before
+        while earlier is None or earlier.keys() != after.keys():
+            time.sleep(random.uniform(7, 10))
+            earlier, after = after, self.read_objects(app)
+        bindings = self.find_bindings()
 
         def is_kept(key: str, now: dict[str, dict]) -> bool:
             own = now.get(key, {}).get("metadata", {})
