@@ -15,12 +15,13 @@ std::string DescribeFields(std::string_view old, std::string_view living) {
   const auto after = kubernetes::Decode(old);
   if (!before.ok() || !after.ok()) return "sets back a value that cannot be read";
   std::vector<std::string> fields = kubernetes::ListChangedFields(before->json, after->json);
-  std::erase_if(fields, [](const std::string& each) {
-    return each.starts_with("status") || each == "metadata.uid" ||
-           each == "metadata.creationTimestamp";
-  });
-  return fields.empty() ? "changes no field but the status"
-                        : "sets back " + ToSingleLine(ListNames(fields));
+  std::erase(fields, "metadata.uid");
+  std::erase(fields, "metadata.creationTimestamp");
+  if (std::erase_if(fields, [](const std::string& each) { return each.starts_with("status"); }) >
+      0) {
+    fields.emplace_back("the status");
+  }
+  return fields.empty() ? "changes no other field" : "sets back " + ToSingleLine(ListNames(fields));
 }
 
 std::string DescribeEffect(const Difference& difference, std::string_view old,
@@ -33,6 +34,7 @@ std::string DescribeEffect(const Difference& difference, std::string_view old,
   }
   const auto key = kubernetes::ParseKey(difference.key);
   if (key && key->is_workload()) effect += "; pods can restart";
+  if (key && key->is_custom()) effect += "; its operator then acts on the old values";
   return effect;
 }
 

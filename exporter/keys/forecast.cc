@@ -58,6 +58,7 @@ class Forecaster {
       const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
       if (std::optional<Object> object = kubernetes::ParseObject(value)) {
         restored_uids_.insert(object->uid);
+        if (!object->owners.empty()) forecast_.owned.insert(own->key);
         objects_.push_back({.index = index, .object = *std::move(object)});
       } else if (IsEncrypted(value) && !is_namespace) {
         encrypted_.push_back(index);

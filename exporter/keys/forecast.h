@@ -18,6 +18,7 @@ struct Forecast {
   std::vector<std::string> remarks;
   // Keys outside of the selection that the cluster lacks, and that can come back with it.
   std::set<std::string> related;
+  std::set<std::string> owned;  // the differences that have an owner
   // The differences that Kubernetes would delete again.
   std::set<std::string> ownerless;
   std::set<std::string> in_dying_namespaces;

@@ -37,8 +37,7 @@ Loss JudgeReplacement(const std::string& name, const kubernetes::ObjectKey& key,
             !key.is_derived(), kReplaceAgain};
   }
   if (*old_content == *content) return {name, created + ", with the same content", false};
-  // A new Service gets new addresses.
-  const bool matters = key.is_data() || !(key.is_derived() || key.Is("services"));
+  const bool matters = key.is_data() || !key.is_derived();
   return {name, created + ", with other content", matters, kReplaceAgain};
 }
 
@@ -112,7 +111,8 @@ Result<std::vector<Loss>> FindUndone(const Past& past, const Selection& selectio
       reason = "Kubernetes is deleting the object again";
     }
     if (!reason.empty())
-      losses.push_back({each.key, reason, !key->is_derived(),
+      losses.push_back({each.key, reason,
+                        !key->is_derived() || (each.is_missing() && key->Is("replicasets")),
                         "stop the controller that deletes the object, and run the command again"});
   }
   if (living.doubt().empty()) return losses;

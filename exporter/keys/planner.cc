@@ -106,6 +106,7 @@ Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const Pla
     has_changed |= LeaveOut(FindFutile(forecast, differences, options.is_incident), planned);
   }
   planned.plan.ranks = std::move(forecast.ranks);
+  planned.owned = std::move(forecast.owned);
   planned.remarks = std::move(forecast.remarks);
   std::ranges::copy(work.RemarkOn(differences), std::back_inserter(planned.remarks));
   std::ranges::copy_if(related, std::back_inserter(planned.related), [&](const std::string& key) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct KeyPlan {
   RestorePlan plan;
   std::vector<std::string> remarks;
   std::vector<std::string> related;            // keys that --with-related would add
+  std::set<std::string> owned;                 // differences that have an owner
   std::vector<Loss> losses;                    // keys that do not come back
   std::map<std::string, std::string> effects;  // see DescribeEffects
 };

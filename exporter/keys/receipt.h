@@ -48,7 +48,7 @@ struct OldValue {
 // Recognizes a restored object of Kubernetes after controllers have written its status.
 struct ObjectIdentity {
   std::string uid;
-  std::uint32_t content_crc32c = 0;  // of the object without its metadata and its status
+  std::uint32_t content_crc32c = 0;  // of kubernetes::ReadContent
   void ListFields(RecordFields& fields);
   friend bool operator==(const ObjectIdentity&, const ObjectIdentity&) = default;
 };

@@ -236,7 +236,6 @@ Status KeyRestorer::Execute() {
 
 Status KeyRestorer::LookAgain() {
   if (report_.restored.objects.empty()) return {};
-  Pause(options_.settle_time, context_.stop);
   WARDEN_ASSIGN_OR_RETURN(
       const std::vector<Loss> undone,
       FindUndone(past_, options_.selection, report_.restored, MakeCompareTools()));
@@ -293,6 +292,27 @@ Status KeyRestorer::FollowRescue(ReceiptWriter& receipt) {
   return {Code::kAborted, "Kubernetes is still deleting the objects"};
 }
 
+// The garbage collector can see an object before its owner, and remember that this owner was gone.
+// Now it knows the owner, so a second write lasts. Controllers replace pods and the like.
+Status KeyRestorer::WriteCollected(ReceiptWriter& receipt) {
+  if (report_.restored.objects.empty()) return {};
+  Pause(options_.settle_time, context_.stop);
+  Selection written;
+  for (const std::string& name : report_.owned) {
+    const auto key = kubernetes::ParseKey(name);
+    const bool lasts = key && (!key->is_derived() || key->Is("replicasets"));
+    if (lasts && report_.restored.objects.contains(name)) written.keys.insert(name);
+  }
+  if (written.keys.empty()) return {};
+  const PlanOptions options{.keep_leases = options_.keep_leases};
+  WARDEN_ASSIGN_OR_RETURN(const KeyPlan next,
+                          PlanKeys(past_, written, options, MakeCompareTools()));
+  if (next.plan.differences.empty()) return {};
+  WARDEN_RETURN_IF_ERROR(WritePlan(next.plan, receipt));
+  Pause(options_.settle_time, context_.stop);
+  return {};
+}
+
 Status KeyRestorer::WriteKeys() {
   const Clock& clock = context_.clock;
   const bool is_named = !options_.receipt.empty();
@@ -304,6 +324,7 @@ Status KeyRestorer::WriteKeys() {
   report_.receipt = path.string();
   Status restored = WritePlan(report_.plan, receipt);
   if (restored.ok()) restored = FollowRescue(receipt);
+  if (restored.ok()) restored = WriteCollected(receipt);
   const Status ended = receipt.End(clock.Now());
   if (!restored.ok()) {
     return restored.WithContext(

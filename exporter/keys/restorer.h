@@ -94,6 +94,7 @@ class KeyRestorer {
   Status WriteKeys();
   Status WritePlan(const RestorePlan& plan, ReceiptWriter& receipt);
   Status FollowRescue(ReceiptWriter& receipt);
+  Status WriteCollected(ReceiptWriter& receipt);
   Status LookAgain();
   CompareTools MakeCompareTools() const;
   Status CheckCluster(const RestoreSource& source);

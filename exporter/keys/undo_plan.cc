@@ -27,7 +27,7 @@ void CollectTexts(const ParsedJson& json, Names& texts) {
 // A living object near the keys that the undo would delete.
 struct Neighbour {
   Object object;            // without a uid if it is encrypted
-  Names texts = {};         // of the specification: the names of all that the object can use
+  Names texts = {};         // of the content: the names of all that the object can use
   std::string volume = {};  // of a claim: the key of its living volume
   bool destroys = false;    // the deletion of this claim deletes its volume
 };
@@ -76,12 +76,13 @@ class Needs {
     if (!added.object.uid.empty()) keys_[added.object.uid] = name;
     if (deleted_.contains(name)) {
       for (const kubernetes::Owner& owner : added.object.owners) owned_.emplace(owner.uid, name);
-      if (key->is_data()) data_.emplace(key->name_space, name);
+      if (key->is_data() || key->Is("roles")) data_.emplace(key->name_space, name);
     }
     if (!spaces_.contains(key->name_space) && !key->is_claim()) return;
-    const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
-    if (!decoded.ok()) return;
-    CollectTexts(kubernetes::FieldAt(decoded->json, "spec"), added.texts);
+    std::optional<ParsedJson> content = kubernetes::ReadContent(value);
+    if (!content) return;
+    content->erase("metadata");
+    CollectTexts(*content, added.texts);
     const std::string volume = key->is_claim() ? FindLivingVolume(*key, value, living_) : "";
     if (volume.empty()) return;
     added.volume = key->KeyOf(kubernetes::kVolumes, volume);
@@ -102,8 +103,11 @@ class Needs {
           return keys_.contains(owner.uid) && going.contains(keys_.at(owner.uid));
         };
         const std::vector<kubernetes::Owner>& owners = each.object.owners;
+        const bool is_automatic =
+            key.is_derived() && !key.is_workload() &&
+            deleted_.contains(key.KeyOf(kubernetes::kNamespaces, key.name_space));
         const bool goes = owners.empty()
-                              ? key.is_derived() && !key.is_workload()
+                              ? is_automatic
                               : !key.holds_data() && std::ranges::all_of(owners, is_going);
         if (goes) going.insert(name);
       }

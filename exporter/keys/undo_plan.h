@@ -28,7 +28,7 @@ struct UndoPlan {
 Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools);
 
 // Whether the living key is still what the restore has written. Controllers may have changed the
-// status and the metadata of an object, and all of an object that they derive.
+// status of an object, and all of an object that they derive.
 bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
                   const kubernetes::EncryptionKeys& encryption);
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/number.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/keys/effects.h"
@@ -26,6 +27,21 @@ std::string ReadField(std::string_view value, std::string_view path) {
 
 bool IsDeletedWithClaim(std::string_view volume) {
   return ReadField(volume, "spec.persistentVolumeReclaimPolicy") == "Delete";
+}
+
+bool ScalesClaimsAway(std::string_view old, std::string_view now) {
+  const auto replicas = [](std::string_view set) {
+    return ParseNumber<int>(ReadField(set, "spec.replicas")).value_or(1);
+  };
+  return ReadField(old, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") == "Delete" &&
+         (replicas(old) < replicas(now) ||
+          ReadField(now, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") != "Delete");
+}
+
+// Only the status of a Job or a CronJob says what has run.
+bool HasWorkedSince(const ObjectKey& key, std::string_view old, std::string_view now) {
+  const char* field = key.Is("jobs") ? "status.succeeded" : "status.lastScheduleTime";
+  return (key.Is("jobs") || key.Is("cronjobs")) && ReadField(old, field) != ReadField(now, field);
 }
 
 class VolumeGuard {
@@ -52,6 +68,18 @@ class VolumeGuard {
     }
     if (key->is_claim() && write.is_other && !MayReplaceClaim(write.key, *key, write.old, now))
       return;
+    if (write.now && key->Is("statefulsets") && ScalesClaimsAway(write.old, now)) {
+      return Refuse(
+          write.key,
+          "the old value lets Kubernetes delete the claims of replicas that are scaled away",
+          "set persistentVolumeClaimRetentionPolicy.whenScaled to Retain, and change the object "
+          "with kubectl");
+    }
+    if (write.now && HasWorkedSince(*key, write.old, now)) {
+      return Refuse(write.key,
+                    "the old value has the old status, so finished work would start again",
+                    "take the old content from `keys show --clean`, and write it with kubectl");
+    }
     if (key->is_claim()) restored_claims_.insert(write.key);
     if (key->IsIn(kubernetes::kVolumes)) volumes_.push_back(&write);
     if (write.is_other) displaced_[write.key] = &write;

@@ -1,5 +1,5 @@
 // Living data outranks old data: no write of a restore or of its undo may release or delete a
-// living volume, or make Kubernetes delete a living object.
+// living volume, make Kubernetes delete a living object, or make it forget finished work.
 #pragma once
 
 #include <optional>

@@ -36,6 +36,14 @@ bool IsHarmlessAnnotation(std::string_view name) {
   return std::ranges::count(kNames, name) > 0;
 }
 
+bool IsWrittenByKubernetes(std::string_view name) {
+  static constexpr auto kDomains = std::to_array<std::string_view>(
+      {"deployment.kubernetes.io/", "endpoints.kubernetes.io/", "pv.kubernetes.io/",
+       "volume.kubernetes.io/", "volume.beta.kubernetes.io/", kLastApplied});
+  return std::ranges::any_of(kDomains,
+                             [&](std::string_view each) { return name.starts_with(each); });
+}
+
 void AddChangedFields(const ParsedJson& before, const ParsedJson& after, const std::string& path,
                       std::vector<std::string>& changed) {
   static const ParsedJson absent;
@@ -120,8 +128,22 @@ std::vector<std::string> ListChangedFields(const ParsedJson& before, const Parse
 std::optional<ParsedJson> ReadContent(std::string_view value) {
   Result<Decoded> decoded = Decode(value);
   if (!decoded.ok()) return std::nullopt;
-  EraseFields(&decoded->json, {"metadata", "status"});
-  return std::move(decoded->json);
+  ParsedJson& object = decoded->json;
+  ParsedJson own = ParsedJson::object();
+  for (const char* part : {"labels", "annotations"}) {
+    for (const auto& each : FieldAt(object, std::string("metadata.") + part).items()) {
+      if (!IsWrittenByKubernetes(each.key())) own[part][each.key()] = each.value();
+    }
+  }
+  EraseFields(&object, {"status"});
+  object["metadata"] = std::move(own);
+  if (TextAt(object, "kind") != "Service") return std::move(object);
+  ParsedJson* spec = FindPart(&object, "spec");
+  EraseFields(spec, {"clusterIP", "clusterIPs", "healthCheckNodePort"});
+  if (ParsedJson* ports = FindPart(spec, "ports")) {
+    for (ParsedJson& port : *ports) EraseFields(&port, {"nodePort"});
+  }
+  return std::move(object);
 }
 
 // A write renews the time in the entry of its manager. It can also take fields from other entries.

@@ -19,7 +19,8 @@ void RemoveManagedFields(ParsedJson& object);
 // Removes what the cluster has added, so that `kubectl apply` accepts the object.
 void Clean(ParsedJson& object);
 
-// The object without its metadata and its status; nullopt: the value cannot be decoded.
+// What people have written of the object: no status, of the metadata only labels and annotations,
+// and no addresses of a Service. nullopt: the value cannot be decoded.
 std::optional<ParsedJson> ReadContent(std::string_view value);
 
 // The paths of the fields that differ, such as "spec.replicas", without those that change with

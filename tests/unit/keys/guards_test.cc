@@ -183,6 +183,37 @@ TEST_F(GuardsTest, AnIncidentWritesOnlyItsKeysAndJudgesWhatGitOpsHasCreated) {
   EXPECT_TRUE(edits_.transactions.empty());
 }
 
+TEST_F(GuardsTest, AnOldValueNeitherScalesClaimsAwayNorForgetsWork) {
+  const std::string schedule = "/a/cronjobs/pay/bill";
+  const auto scaled = [](const char* replicas) {
+    return Make("d", R"("spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"},)" +
+                         std::string(R"("replicas":)") + replicas + "}");
+  };
+  SetSnapshot({{set_, scaled("1")}, {schedule, Make("c", R"("status":{"lastScheduleTime":"a"})")}});
+  edits_.Put(set_, scaled("2"));
+  edits_.Put(schedule, Make("c", R"("status":{"lastScheduleTime":"b"})"));
+  options_.with_changed = true;
+  EXPECT_FALSE(Restore().ok());
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
+TEST_F(GuardsTest, ANamespaceWithoutItsLabelsHasOtherContent) {
+  SetSnapshot({{space_, Make("old", "", R"(,"labels":{"istio-injection":"enabled"})")}});
+  EXPECT_TRUE(Has(Restore({space_}).message(), "with other content"));
+}
+
+TEST_F(GuardsTest, AnObjectThatWasCollectedBeforeItsOwnerWasSeenIsWrittenAgain) {
+  const std::string revision = "/a/replicasets/pay/db-1";
+  SetSnapshot({{set_, Make("d")},
+               {revision, Make("r", "", OwnedBy("d"))},
+               {pod_, Make("p", "", OwnedBy("r"))}});
+  edits_.before_apply = [&](auto edits) {
+    if (edits[0].key == pod_) edits_.Delete(revision);
+  };
+  EXPECT_TRUE(Restore().ok());
+  EXPECT_TRUE(edits_.ValueOf(revision));
+}
+
 TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
   const std::string done = "/a/jobs/pay/done";
   SetSnapshot({{done, Make("a")}, {"/a/jobs/pay/open", Make("b")}, {"/service/leader", "x", 7}});
