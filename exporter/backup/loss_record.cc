@@ -45,8 +45,7 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory) {
                           SummaryCache::Of(files, directory)->Read(Freshness::kNames));
   if (!summary->newest_good) return {};
   const Manifest& newest = summary->newest_good.value();
-  // Without a quorum, the backup can be that of a member that is far behind.
-  if (!newest.revision || newest.attestation.verdict != snapshot::Verdict::kAttested) return {};
+  if (!newest.revision || newest.is_assembled()) return {};
   const diagnosis::DataMark found{
       .cluster_id = newest.cluster_id, .revision = *newest.revision, .at = newest.started};
   if (record.loss) {
@@ -57,7 +56,14 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory) {
   if (!before || IsRestoreOf(files, directory, *before, found)) return {};
   if (found.at - before->at < kLagOfMember && 2 * found.revision > before->revision) return {};
   record.loss = diagnosis::FindLoss(*before, found);
-  return record.loss ? SaveLossRecord(files, directory, record) : Status();
+  if (!record.loss) return {};
+  // An empty database cannot be confirmed. Any other may be that of a member without a quorum.
+  if (found.revision <= 1 || newest.attestation.verdict == snapshot::Verdict::kAttested) {
+    return SaveLossRecord(files, directory, record);
+  }
+  return {Code::kFailedPrecondition,
+          "retention deletes nothing this time, because the backup has an older revision than the "
+          "cluster has had"};
 }
 
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory) {

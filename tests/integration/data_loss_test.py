@@ -32,7 +32,9 @@ class DataLoss(ArchiveTest):
         self.etcd.wait_healthy()
 
     def test_without_a_daemon_retention_keeps_the_backups_from_before(self) -> None:
-        config = self.configure(self.etcd, retention={"keep_last": 1})
+        config = self.configure(
+            self.etcd, retention={"rules": [{"keep_last": 1}], "keep_verified_min": 1}
+        )
         take = ("backup", "take", f"--config.file={config}")
         self.write(5)
         self.command.output(*take)
