@@ -173,7 +173,7 @@ std::uint64_t IncidentTracker::FindCause(Pending& each, bool is_routine) {
     const std::uint64_t number = FindContainer(container, is_routine);
     if (number == 0) continue;
     if (is_old_data) incidents_.at(number).is_routine = false;
-    // `kubectl delete -f` names the objects of a namespace too, and then goes on with others.
+    // `kubectl delete -f` names the objects of a namespace too, and then continues with others.
     const auto requests = requests_.find(number);
     if (requests != requests_.end() && now_ - requests->second.last <= kPauseOfOneList) {
       requests->second.last = now_;
@@ -182,7 +182,7 @@ std::uint64_t IncidentTracker::FindCause(Pending& each, bool is_routine) {
   }
   const auto is_recent = [&](const auto& found, const auto& all) {
     if (found == all.end() || now_ - found->second.time > kIncidentMemory) return false;
-    // What Kubernetes deletes after a restore is no longer a part of the incident.
+    // A deletion after a restore is no longer a part of the incident.
     const auto incident = incidents_.find(found->second.incident);
     return incident != incidents_.end() && incident->second.restored == 0;
   };

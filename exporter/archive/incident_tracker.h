@@ -64,7 +64,7 @@ class IncidentTracker {
     bool is_replaceable = false;           // it has a living owner, and holds no data
     bool is_gone = false;                  // otherwise its deletion has only begun
   };
-  // What rule 4 knows about an incident: the deletions that no other deletion has caused.
+  // For rule 4: the deletions of an incident that no other deletion has caused.
   struct Requests {
     WallTime last{};
     std::set<std::string> scopes = {};  // the namespaces; empty for all other keys

@@ -1,4 +1,4 @@
-// What is known about the living keys. The record of a deletion has only the key, so its age, its
+// The facts about the living keys. The record of a deletion has only the key, so its age, its
 // owner and its lease must be remembered. The inventory keeps no key and no value.
 #pragma once
 
@@ -25,7 +25,7 @@ struct KeyFacts {
   std::uint64_t owner_key = 0;
   std::int64_t revision = 0;  // of the last write
   std::uint32_t folder = 0;   // 0: the key is not an object of Kubernetes
-  std::uint32_t sealed = 0;   // the hash of an encrypted value, which stands in for its uid
+  std::uint32_t sealed = 0;   // the hash of an encrypted value, which replaces its uid
   bool is_encrypted = false;
   bool has_lease = false;
   bool is_finished = false;

@@ -15,7 +15,7 @@ namespace {
 // A cluster that has been backed up for so long since it went back has done so on purpose. This
 // concerns only losses that no daemon has recorded.
 constexpr std::chrono::hours kSetBackRemembered{24};
-// A backup from a member that is a little behind can have a lower revision than the one before.
+// A backup from a member that is a little behind can have a lower revision than the backup before.
 constexpr Seconds kLagOfMember{10};
 
 std::optional<RevisionMark> FindRevisionMark(Files& files, const Files::Path& directory,

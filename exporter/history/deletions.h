@@ -1,4 +1,4 @@
-// Lists the incidents of a change log, and finds the keys of one of them.
+// Lists the incidents of a change log, and finds the keys of an incident.
 #pragma once
 
 #include <set>

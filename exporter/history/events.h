@@ -39,7 +39,7 @@ struct Events {
 Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
                           const kubernetes::EncryptionKeys& encryption, std::size_t limit);
 
-// Returns the last change of the one selected key. Writes of the status by a controller do not
+// Returns the last change of a single selected key. Writes of the status by a controller do not
 // count. kInvalidArgument: several keys have changed. kNotFound: the key has not changed since its
 // creation, or was deleted.
 Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selector,

@@ -20,7 +20,8 @@ struct ReplayVisitors {
 };
 
 // Returns the incidents that have a deletion in `wanted`. The replay begins at an earlier base, and
-// goes on until these incidents have ended. The visitors see all of it. Fails as ChangeLog::Visit.
+// continues until these incidents have ended. The visitors see all of it. Fails as
+// ChangeLog::Visit.
 Result<Incidents> ReplayIncidents(ChangeLog& log, Revisions wanted,
                                   const kubernetes::EncryptionKeys& encryption,
                                   const ReplayVisitors& visitors = {});

@@ -1,4 +1,4 @@
-// What the writes of a restore displace, and what Kubernetes does then.
+// Describes what the writes of a restore displace, and what Kubernetes does then.
 #pragma once
 
 #include <map>

@@ -50,7 +50,7 @@ Result<std::vector<Loss>> FindEndedLeases(const std::vector<Difference>& differe
   return losses;
 }
 
-// The objects that Kubernetes would delete again. Such a write must not replace a living object.
+// The objects that Kubernetes would delete again. They must not replace living objects.
 std::vector<Loss> FindFutile(const Forecast& forecast, const std::vector<Difference>& differences,
                              bool is_incident) {
   std::vector<Loss> losses;

@@ -22,7 +22,7 @@ std::string FindLivingVolume(const kubernetes::ObjectKey& key, std::string_view 
 std::string AdviseOnNewClaim(const kubernetes::ObjectKey& key, std::string_view old,
                              std::string_view claim, LivingObjects& living);
 
-// An old value that is to be written. Both values are decrypted, if that is possible.
+// An old value that a command would write. Both values are decrypted, if that is possible.
 struct ObjectWrite {
   std::string key;
   std::string old;

@@ -19,8 +19,8 @@ void RemoveManagedFields(ParsedJson& object);
 // Removes what the cluster has added, so that `kubectl apply` accepts the object.
 void Clean(ParsedJson& object);
 
-// What people have written of the object: no status, of the metadata only labels and annotations,
-// and no addresses of a Service. nullopt: the value cannot be decoded.
+// The parts of the object that people write: no status, of the metadata only labels and
+// annotations, and no addresses of a Service. nullopt: the value cannot be decoded.
 std::optional<ParsedJson> ReadContent(std::string_view value);
 
 // The paths of the fields that differ, such as "spec.replicas", without those that change with

@@ -50,7 +50,7 @@ struct ObjectKey {
   bool is_derived() const;
   // Claims, Secrets, ConfigMaps and service accounts, which a controller would create empty.
   bool is_data() const;
-  // Such an object, a volume, a Namespace or a definition: its deletion takes data along.
+  // An object of is_data, a volume, a Namespace or a definition: its deletion takes data along.
   bool holds_data() const { return is_data() || is_container() || IsIn(kVolumes); }
   // Pods, and the objects from which controllers make pods.
   bool is_workload() const;
