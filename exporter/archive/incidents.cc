@@ -82,6 +82,7 @@ std::string Incident::Describe() const {
     return std::pair(!each->is_derived, each->keys);
   });
   std::vector<std::string> kinds;
+  kinds.reserve(sorted.size());
   for (const DeletedResource* each : sorted) {
     kinds.push_back(each->name.empty() ? "other keys" : mvcc::PrintableKey(each->name));
   }
