@@ -101,6 +101,7 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
   const std::string repeated =
       flags.past.Repeat() + flags.config.Repeat() + flags.encryption.Repeat();
   std::vector<Row> rows;
+  rows.reserve(all.size());
   for (const archive::Incident& each : all) {
     rows.push_back({each.id, incidents.has_times ? Absolute(each.began) : "unknown",
                     each.Describe(), each.DescribeState()});
