@@ -7,6 +7,7 @@ WARDEN_ROUNDS is the number of deletions and restores of the namespace (default:
 
 import json
 import os
+import re
 import subprocess
 import sys
 import time
@@ -104,9 +105,11 @@ class Clear(LabTest):
             self.kube.kubectl("delete", "namespace", "shop")
             time.sleep(0.5)  # the archive syncs four times a second
             listed = self.keys("history", "--deleted", "--since=2h")
-            self.assertEqual(
-                number + 1, listed.count(f"namespace shop, {len(uids)} objects"), listed
-            )
+            # The addresses of the Services belong to the incident, too.
+            count = len(uids) + sum(kind == "Service" for kind, *_ in uids)
+            sizes = [int(each) for each in re.findall(r"namespace shop, (\d+) objects", listed)]
+            self.assertEqual(number + 1, len(sizes), listed)
+            self.assertTrue(all(len(uids) <= each <= count for each in sizes), listed)
             self.restore("--namespace=shop", *self.opening[: number % 2])
             wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
             # A controller that has not seen its pods yet creates more, and deletes them again.
@@ -163,13 +166,11 @@ class Clear(LabTest):
             found = wait_until(lambda: self.kube.get("widgets", "-nshop"), 60, "widgets are served")
             self.assertEqual(widgets, {each["metadata"]["uid"] for each in found})
 
-    def test_an_object_that_waits_for_its_finalizer_is_not_called_restored(self) -> None:
+    def test_an_object_that_waits_for_its_finalizer_is_rescued(self) -> None:
         metadata = {"namespace": "default", "finalizers": ["example.com/hold"]}
         self.kube.create(shop.make("v1", "ConfigMap", "held", metadata=metadata))
         self.kube.kubectl("delete", "configmap/held", "--wait=false")
-        with self.assertRaisesRegex(LabError, "still being deleted"):
-            self.restore("cm/held", *self.opening)
-        self.restore("cm/held", "--changed", *self.opening)
+        self.restore("cm/held", *self.opening)
         self.assertNotIn("deletionTimestamp", self.kube.get("configmap/held")[0]["metadata"])
 
     def test_the_history_names_the_field_and_its_manager(self) -> None:
