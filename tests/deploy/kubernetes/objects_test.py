@@ -121,7 +121,7 @@ class Clear(LabTest):
         bindings = self.bindings()
         self.kube.kubectl("delete", "statefulsets,persistentvolumeclaims", "--all", "-nshop")
         self.wait_for_archive()
-        self.restore("statefulsets", "pvc", "-nshop")
+        self.restore("statefulsets,pvc", "-nshop")
         wait_until(lambda: self.bindings() == bindings, 120, "the old volumes are bound")
 
     def test_every_object_is_shown_as_kubectl_prints_it(self) -> None:
