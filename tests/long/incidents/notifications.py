@@ -14,6 +14,8 @@ from long.incidents.table import BY_NAME
 
 # Windows of five minutes still show a fault after its end, and Alertmanager then waits.
 AFTERMATH_SECONDS = 420
+# Some findings need five minutes of readings, which a daemon in the field has.
+WINDOW_SECONDS = 300
 # Alertmanager waits half a minute before the first message of a group.
 GROUP_SECONDS = 60
 # An alert can fire one evaluation of the lab's Prometheus later than another with the same delay.
@@ -57,6 +59,8 @@ class TimedRow(Row):
         world = start_world(incident, self.installation, report, 1, self.stock_rules)
         fired: dict[tuple[str, str], float] = {}
         Thread(target=_note_alerts, args=(world, fired), daemon=True).start()
+        if incident.is_long:
+            time.sleep(WINDOW_SECONDS)
         began = time.time()
         with contextmanager(incident.fault)(world):
             time.sleep(max(0.0, began + 60 * self.minutes - time.time()))
