@@ -99,6 +99,18 @@ double CountSeenChanges(const Subject& subject) {
   return longest ? longest->Increase(&etcd::MemberMetrics::leader_changes) : 0;
 }
 
+// A rolling restart can stop each member while it leads. Frequent restarts have their own finding.
+double CountRecentRestarts(const Context& context) {
+  double count = 0;
+  for (const Subject& subject : context.subjects) {
+    if (subject.readings == nullptr) continue;
+    for (const SteadyTime at : subject.readings->restarts()) {
+      if (context.evidence.view.began - at <= kElectionWindow) ++count;
+    }
+  }
+  return count;
+}
+
 void CheckElections(const Context& context) {
   if (context.evidence.history == nullptr) return;
   std::map<std::uint64_t, int> losses;
@@ -110,7 +122,7 @@ void CheckElections(const Context& context) {
   }
   for (const Subject& subject : context.subjects)
     count = std::max(count, CountSeenChanges(subject));
-  if (count < context.limits().elections) return;
+  if (count - CountRecentRestarts(context) < context.limits().elections) return;
   const std::deque<Election>& elections = context.evidence.history->timeline.elections;
   if (!elections.empty() && context.evidence.view.began - elections.back().at > kWindow) return;
   const auto most =

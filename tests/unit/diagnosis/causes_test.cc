@@ -252,6 +252,19 @@ TEST_F(Causes, ElectionsNameTheMemberThatLosesThem) {
   EXPECT_EQ(Summary(), "");
 }
 
+TEST_F(Causes, RollingRestartsExplainTheirElections) {
+  for (const std::size_t restarted : {0U, 1U, 2U, 0U, 1U, 2U}) {
+    for (std::size_t i = 0; i < 3; ++i) {
+      StatusOf(i).leader_id = kMemberIds.at((restarted + 1) % 3);
+      ++StatusOf(i).raft_term;
+    }
+    Pass(kOneReading);
+    pages.at(restarted).started = ToUnixSeconds(view.started);
+    Pass(kOneReading);
+  }
+  EXPECT_FALSE(verdict.Has(Cause::kElections)) << Summary();
+}
+
 TEST_F(Causes, TheQuotaComesFromThePageAndHasThreeCauses) {
   pages[0].quota_bytes = 21'300'000;
   StatusOf(0).db_bytes = 20'480'000;
