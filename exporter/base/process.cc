@@ -1,9 +1,12 @@
 #include "exporter/base/process.h"
 
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,6 +15,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
@@ -120,7 +124,25 @@ struct Start {
   int failure;                 // takes the errno of what failed; closed once it is the program
   pid_t parent;
   bool as_caller;
+  const char* directory;  // nullptr: the current directory
+  bool is_offline;
 };
+
+// Lets socket(2) fail for IPv4 and IPv6, in this process and in all that it starts.
+bool ForbidIpSockets() {
+  std::array<sock_filter, 7> steps = {{
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 3),
+      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args)),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_INET, 2, 0),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_INET6, 1, 0),
+      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAFNOSUPPORT),
+  }};
+  const sock_fprog filter{.len = static_cast<std::uint16_t>(steps.size()), .filter = steps.data()};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
 
 // While this process acts as another user, a program that it starts gets all ids of that user, or
 // all ids of the caller. With only some of the ids changed, the program could become root again.
@@ -162,7 +184,9 @@ bool BecomeOneUser(bool as_caller) {
   sigset_t none;
   sigemptyset(&none);
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
-  ::execve(start.program, start.argv, start.environment);
+  const bool is_ready = (start.directory == nullptr || ::chdir(start.directory) == 0) &&
+                        (!start.is_offline || ForbidIpSockets());
+  if (is_ready) ::execve(start.program, start.argv, start.environment);
   const int error = errno;
   (void)!::write(kFailure, &error, sizeof(error));
   ::_exit(EXIT_FAILURE);
@@ -181,7 +205,8 @@ Result<pid_t> Spawn(const std::filesystem::path& program, const Command& command
                     const std::array<int, 3>& streams) {
   std::vector<std::string> argv = command.argv;
   argv[0] = program.string();
-  std::vector<std::string> environment = EnvironmentWith(command.environment);
+  std::vector<std::string> environment =
+      command.inherits_environment ? EnvironmentWith(command.environment) : command.environment;
   const std::vector<char*> arguments = Pointers(argv);
   const std::vector<char*> variables = Pointers(environment);
   std::array<int, 2> failure{};
@@ -194,7 +219,9 @@ Result<pid_t> Spawn(const std::filesystem::path& program, const Command& command
                     .streams = streams,
                     .failure = theirs.get(),
                     .parent = ::getpid(),
-                    .as_caller = command.as_caller};
+                    .as_caller = command.as_caller,
+                    .directory = command.directory.empty() ? nullptr : command.directory.c_str(),
+                    .is_offline = command.is_offline};
   pid_t pid = -1;
   {
     // A handler of this program must not run in the child.

@@ -26,6 +26,10 @@ struct Command {
   bool as_caller = false;
   // "NAME=value", beside our own environment and before it.
   std::vector<std::string> environment;
+  bool inherits_environment = true;
+  std::filesystem::path directory;  // in which it starts; empty: the current directory
+  // The program cannot open a socket for IP. This limit needs no privilege.
+  bool is_offline = false;
 
   // Its stdin, one of: an open file, what `source` says piece by piece until a piece is empty, or
   // (neither given) nothing. A failure of `source` ends the program and is the failure of the run.

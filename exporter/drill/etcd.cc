@@ -39,15 +39,15 @@ std::vector<std::string> LowPriority() {
   return argv;
 }
 
-std::vector<std::string> Arguments(const EtcdStart& start) {
+Command CommandOf(const EtcdStart& start) {
   const std::string client = "unix://" + std::string(kClientSocket);
-  std::vector<std::string> argv = {"env", "-i", "--chdir=" + start.working_directory.string(),
-                                   "GOMAXPROCS=1"};
-  if (start.is_copy_of_member) {
-    argv.insert(argv.end(), {FindProgram("unshare").value_or("unshare").string(), "--net"});
-  } else {
-    for (std::string& word : LowPriority()) argv.push_back(std::move(word));
-  }
+  Command command;
+  command.environment = {"GOMAXPROCS=1"};
+  command.inherits_environment = false;
+  command.directory = start.working_directory;
+  command.is_offline = start.is_copy_of_member;
+  std::vector<std::string>& argv = command.argv;
+  if (!start.is_copy_of_member) argv = LowPriority();
   const std::uint64_t quota = EtcdQuotaBytes(start.database_bytes);
   argv.insert(argv.end(), {start.program.path.string(), "--name=" + start.name,
                            "--data-dir=" + start.data_directory.string(),
@@ -58,7 +58,7 @@ std::vector<std::string> Arguments(const EtcdStart& start) {
                            "--quota-backend-bytes=" + std::to_string(quota), "--logger=zap",
                            "--log-outputs=stdout", "--enable-grpc-gateway=false"});
   if (start.is_copy_of_member) argv.emplace_back("--force-new-cluster");
-  return argv;
+  return command;
 }
 
 // The end of a text that grows. Thread-safe.
@@ -82,10 +82,9 @@ class Tail {
 // The program and the thread that waits for it.
 class Process {
  public:
-  Process(std::vector<std::string> argv, const Deadline& deadline)
-      : thread_([this, argv = std::move(argv), at = deadline.at](const std::stop_token& stop) {
-          Run(argv, {.at = at, .stop = stop});
-        }),
+  Process(Command command, const Deadline& deadline)
+      : thread_([this, command = std::move(command), at = deadline.at](
+                    const std::stop_token& stop) { Run(command, {.at = at, .stop = stop}); }),
         on_stop_(deadline.stop, [this] { thread_.request_stop(); }) {}
 
   void Stop() {
@@ -100,9 +99,7 @@ class Process {
   std::string Log() const { return log_.Get(); }
 
  private:
-  void Run(const std::vector<std::string>& argv, const Deadline& deadline) WARDEN_EXCLUDES(mutex_) {
-    Command command;
-    command.argv = argv;
+  void Run(Command command, const Deadline& deadline) WARDEN_EXCLUDES(mutex_) {
     command.sink = [this](std::span<const std::byte> bytes) -> Status {
       log_.Append(AsText(bytes));
       return {};
@@ -146,7 +143,7 @@ class StartedEtcd final : public RestoredEtcd {
       : directory_(std::move(directory)),
         endpoint_(std::move(endpoint)),
         is_copy_(start.is_copy_of_member),
-        process_(Arguments(start), deadline) {}
+        process_(CommandOf(start), deadline) {}
 
   Status WaitUntilReady(const Deadline& deadline) override {
     while (true) {

@@ -41,7 +41,7 @@ struct EtcdStart {
   std::string peer_url;                     // as the data directory was made for
   std::uint64_t database_bytes = 0;         // see EtcdQuotaBytes
   // The data is a copy of a member of a real cluster. etcd then drops the other members, and runs
-  // with its usual priority in an empty network, which needs root.
+  // with its usual priority and without a network.
   bool is_copy_of_member = false;
 };
 

@@ -22,7 +22,8 @@ Result<std::string> AskForVersion(const std::filesystem::path& path, const Deadl
   std::string output;
   Command command;
   // Without our environment, since ETCD_VERSION=true and the like are flags of etcd's.
-  command.argv = {"env", "-i", path.string(), "--version"};
+  command.inherits_environment = false;
+  command.argv = {path.string(), "--version"};
   command.sink = KeepBeginning(output, kOutputBytesMax);
   const SteadyTime at = std::min(deadline.at, SystemClock().Steady() + kAnswerTime);
   WARDEN_ASSIGN_OR_RETURN(const Ended ended,

@@ -345,5 +345,27 @@ TEST(Process, RunsManyAtATime) {
   EXPECT_TRUE(HasNoChild());
 }
 
+TEST(Process, CanStartInADirectoryWithOnlyTheGivenVariables) {
+  const TempDir directory;
+  Command command = Shell("echo $PWD $HOME $GIVEN");
+  command.environment = {"GIVEN=yes"};
+  command.inherits_environment = false;
+  command.directory = directory.path();
+  EXPECT_EQ(RunToText(command).output, directory.path().string() + " yes\n");
+}
+
+TEST(Process, AnOfflineProgramGetsOnlySocketsOfTheFileSystem) {
+  const auto can_open = [](const std::string& family, bool is_offline) {
+    Command command{
+        .argv = {"python3", "-c", "import socket; socket.socket(socket." + family + ")"}};
+    command.is_offline = is_offline;
+    return RunToText(command).ended->succeeded();
+  };
+  EXPECT_TRUE(can_open("AF_INET", false));
+  EXPECT_TRUE(can_open("AF_UNIX", true));
+  EXPECT_FALSE(can_open("AF_INET", true));
+  EXPECT_FALSE(can_open("AF_INET6", true));
+}
+
 }  // namespace
 }  // namespace warden
