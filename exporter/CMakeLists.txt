@@ -136,12 +136,18 @@ warden_module(machine
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
-          services.cc settings_files.cc shell_command.cc static_pod.cc systemd.cc unit_files.cc unit_syntax.cc)
+          services.cc settings_files.cc shell_command.cc static_pod.cc supervised_node.cc systemd.cc unit_files.cc
+          unit_syntax.cc workload_etcd.cc)
 
 warden_module(remote
   LAYER observation
   USES base
   SOURCES connection.cc link.cc operator_account.cc)
+
+warden_module(workload
+  LAYER observation
+  USES base datadir machine remote
+  SOURCES client.cc container_list.cc containers.cc helper_pod.cc stateful_set.cc)
 
 warden_module(metrics
   LAYER observation
@@ -238,8 +244,10 @@ warden_module(upkeep
 warden_module(recover
   LAYER procedures
   USES archive backup base bbolt config datadir drill etcd machine mvcc offsite recovery_point remote restore upkeep
-  SOURCES agent.cc assess.cc assignment.cc copies.cc database.cc decide.cc facts.cc fleet.cc guard.cc
-          inspector.cc look.cc member_data.cc member_steps.cc planning.cc proposal.cc readiness.cc
+       workload
+  SOURCES agent.cc assess.cc assignment.cc copies.cc daemon_agent.cc daemon_request.cc daemon_store.cc
+          database.cc decide.cc facts.cc fleet.cc guard.cc inspector.cc link_ends.cc
+          look.cc member_data.cc member_steps.cc planning.cc proposal.cc readiness.cc
           recovery.cc rehearsal.cc repair.cc request.cc salvage.cc sampler.cc situation.cc stages.cc
           stored.cc survey.cc
   LIBRARIES PkgConfig::CRYPT)
@@ -312,7 +320,7 @@ warden_module(doctor
 
 warden_module(setup
   LAYER faces
-  USES backup base config datadir doctor etcd machine manual offsite
+  USES backup base config datadir doctor etcd machine manual offsite workload
   SOURCES config_text.cc copies_plan.cc default_target.cc installation.cc installation_plan.cc key_file.cc
           place.cc rclone_settings.cc)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
@@ -346,7 +354,7 @@ add_dependencies(warden_app warden_revision)
 warden_module(cli
   LAYER faces
   USES app backup base config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
-       mvcc offsite recover recovery_point restore setup snapshot upkeep
+       mvcc offsite recover recovery_point restore setup snapshot upkeep workload
   SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
           backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc
           backup_verify.cc check_config.cc complete.cc completion.cc config_flags.cc confirm.cc connection.cc
@@ -358,7 +366,7 @@ warden_module(cli
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
           serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
           snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc
-          status_screen.cc version.cc visible_output.cc
+          status_screen.cc version.cc visible_output.cc workload_flags.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

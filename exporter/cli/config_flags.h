@@ -33,6 +33,7 @@ class ConfigFlags {
       : file_(std::move(file)), cluster_(std::move(cluster)), place_(std::move(place)) {}
 
   void Declare(CLI::App& app);
+  const std::string& file() const { return file_; }
   const std::string& cluster() const { return cluster_; }
   // Whether one of the flags is given, or Load was called.
   bool is_used() const {

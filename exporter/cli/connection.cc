@@ -89,9 +89,17 @@ Result<ConnectionFlags::Choice> ConnectionFlags::Choose(const Clock& clock,
   return Choice{.by_hand = std::move(by_hand)};
 }
 
-Result<ConnectionFlags::Target> ConnectionFlags::Resolve(const Clock& clock,
-                                                         Console& console) const {
-  return place_->given() ? ResolvePlace(clock, console) : ResolveCluster(clock, console);
+Result<ConnectionFlags::Target> ConnectionFlags::Resolve(const Clock& clock, Console& console,
+                                                         bool uses_machine) const {
+  if (place_->given()) return ResolvePlace(clock, console);
+  // The variables of etcdctl belong to this machine, too.
+  const bool is_typed = !endpoints_.FindTyped().empty();
+  if (uses_machine || !config_file_.empty() || (is_typed && endpoints_.names_cluster()))
+    return ResolveCluster(clock, console);
+  Target target;
+  WARDEN_ASSIGN_OR_RETURN(target.timeout, Timeout());
+  if (is_typed) WARDEN_RETURN_IF_ERROR(endpoints_.SetUser(target.cluster));
+  return target;
 }
 
 // The etcd and the configuration of this machine may belong to another cluster, so only flags

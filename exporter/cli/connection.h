@@ -43,7 +43,8 @@ class ConnectionFlags {
     bool is_named = false;          // by flags or a file, and not found on this machine
     std::string place_flags = {};   // as PlaceFlags::Repeat, if the backups are those of a place
   };
-  Result<Target> Resolve(const Clock& clock, Console& console) const;
+  // Without `uses_machine`, the configuration and the etcd of this machine are not the default.
+  Result<Target> Resolve(const Clock& clock, Console& console, bool uses_machine = true) const;
 
   // The parts of it, for who has more to do with a configuration than to dial.
   struct Choice {

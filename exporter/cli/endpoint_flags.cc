@@ -105,6 +105,7 @@ Result<config::ClusterConfig> EndpointFlags::Describe(
          "using the etcd of this machine at " + local->endpoint.url + " (" + local->source + ")");
     WARDEN_RETURN_IF_ERROR(config::CheckTls(local->tls));
     cluster.endpoints = {local->endpoint};
+    std::ranges::copy(local->other_endpoints, std::back_inserter(cluster.endpoints));
     cluster.tls = local->tls;
   } else {
     WARDEN_RETURN_IF_ERROR(ParseInto(cluster));

@@ -26,6 +26,7 @@ constexpr int kJsonIndent = 2;
 struct ReplaceFlags {
   ConnectionFlags connection;
   FormatFlag format;
+  WorkloadFlags workload;
   SshFlags ssh;
   std::string name;
   std::string manifests = "/etc/kubernetes/manifests";
@@ -40,22 +41,26 @@ struct ReplaceFlags {
   bool remote = false;
 };
 
-Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& clock,
-                     const ConnectionFlags::Target& target, Milliseconds timeout) {
+Status ReplaceMember(Console& console, const ReplaceFlags& flags,
+                     const WorkloadFlags::Resolved& resolved, Milliseconds timeout) {
   const Interruption interruption;  // before all threads
+  const ConnectionFlags::Target& target = resolved.target;
+  const SystemClock clock;
   const bool is_json = flags.format.format() == Format::kJson;
   ConsoleProgress progress(console, is_json ? console.err : console.out, "etcd-warden: ");
   std::function<Status()> confirm;
   if (!flags.yes) confirm = [&] { return Confirm(console, interruption.token()); };
-  if (flags.remote) {
-    WARDEN_ASSIGN_OR_RETURN(recover::Options options, flags.ssh.Read(target));
+  if (flags.remote || resolved.workload) {
+    BackupTools machine(console);
+    const recover::Tools tools{machine.files(), clock, machine.log(), progress,
+                               interruption.token()};
+    WARDEN_ASSIGN_OR_RETURN(recover::Options options, flags.ssh.Read(target, resolved.workload));
     options.ignored = flags.ignored;
     options.timeout = timeout;
     options.is_preview = flags.plan;
-    BackupTools tools(console);
-    WARDEN_RETURN_IF_ERROR(recover::ReplaceRemotely(
-        flags.name, flags.force, confirm, options, ProgramIdentity(),
-        {tools.files(), clock, tools.log(), progress, interruption.token()}));
+    FindDaemon(options, tools);
+    WARDEN_RETURN_IF_ERROR(recover::ReplaceRemotely(flags.name, flags.force, confirm, options,
+                                                    ProgramIdentity(), tools));
     if (is_json) console.out << DumpJson({{"member", flags.name}, {"dry_run", flags.plan}}) << "\n";
     return {};
   }
@@ -83,12 +88,17 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags, const Clock& c
   return {};
 }
 
-int RunMemberReplace(Console& console, const ReplaceFlags& flags, const Clock& clock,
-                     const ConnectionFlags::Target& target) {
+int RunMemberReplace(Console& console, const ReplaceFlags& flags) {
+  const bool is_local =
+      !flags.remote && !flags.manual && flags.peer_urls.empty() && flags.snapshot_dir.empty();
+  const auto resolved = flags.workload.Resolve(flags.connection, is_local, console);
+  if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
   const Result<Milliseconds> timeout = ParseDuration(flags.timeout);
   if (!timeout.ok()) return Fail(console, kUsage, timeout.status().WithContext("--timeout"));
-  const Status done = ReplaceMember(console, flags, clock, target, *timeout);
-  return done.ok() ? kSuccess : FailOnFlags(console, done);
+  const Status done = ReplaceMember(console, flags, *resolved, *timeout);
+  if (done.ok()) return kSuccess;
+  return FailOnFlags(
+      console, {done.code(), NameWorkloadInCommands(done.message(), resolved->workload.get())});
 }
 
 }  // namespace
@@ -98,14 +108,14 @@ Run DeclareMemberReplace(CLI::App& app) {
   app.add_option("name", flags->name, "Name or id of the old member")
       ->required()
       ->type_name("NAME");
+  flags->workload.Declare(app, true);
   flags->connection.Declare(app, "5s", {.limits_requests = true});
   app.add_flag("--dry-run", flags->plan,
                "Print the fault, the checks and all steps; change nothing");
   app.add_flag("--yes", flags->yes, "Do not ask before the work begins");
   app.add_flag("--force", flags->force, "Replace the member although its data may be good");
-  app.add_flag(
-      "--manual", flags->manual,
-      "Only change the cluster, and print how to start the new etcd, as for a StatefulSet");
+  app.add_flag("--manual", flags->manual,
+               "Only change the cluster, and print how to start the new etcd");
   app.add_option("--peer-urls", flags->peer_urls,
                  "Peer URLs of the new member, if they differ from the old ones; implies --manual")
       ->delimiter(',')
@@ -137,6 +147,7 @@ Run DeclareMemberReplace(CLI::App& app) {
   flags->ssh.Declare(
       app, app.add_flag("--remote", flags->remote, "Work on the machine of the member, through ssh")
                ->excludes("--manual", "--peer-urls", "--snapshot-dir", "--manifests-dir"));
+  app.get_option("workload")->excludes("--remote", "--manual", "--peer-urls", "--snapshot-dir");
   flags->format.Declare(app);
   app.footer(
       "Run the command as root on the machine of the member, or on a new machine that takes its\n"
@@ -144,8 +155,9 @@ Run DeclareMemberReplace(CLI::App& app) {
       "command changes the cluster and prints the other steps. The user needs the role root.\n"
       "The old data stays in the data directory as member.replaced-TIME. After a failure or a\n"
       "crash, run the same command again: it continues.\n"
+      "  etcd-warden member replace etcd-1 statefulset/etcd -n apisix\n"
       "  etcd-warden member replace node-2 --dry-run --endpoints https://10.0.0.11:2379");
-  return OnTarget(std::move(flags), RunMemberReplace);
+  return [flags](Console& console) { return RunMemberReplace(console, *flags); };
 }
 
 }  // namespace warden::cli

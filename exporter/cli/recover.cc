@@ -13,6 +13,8 @@
 #include "exporter/cli/plan_flags.h"
 #include "exporter/cli/source_flags.h"
 #include "exporter/recover/agent.h"
+#include "exporter/recover/daemon_agent.h"
+#include "exporter/recover/daemon_store.h"
 #include "exporter/recover/recovery.h"
 #include "exporter/restore/run/preflight.h"
 
@@ -21,6 +23,7 @@ namespace {
 
 struct RecoverFlags {
   ConnectionFlags connection;
+  WorkloadFlags workload;
   SshFlags ssh;
   MomentFlags moment;
   IdentityFlag identity;
@@ -85,7 +88,8 @@ Result<Files::Path> WriteReport(const std::string& named, const std::string& tex
   return path;
 }
 
-Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std::string& plan,
+Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
+                       const workload::Workload* workload, const std::string& plan,
                        const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
   Status done = recovery.Execute();
   std::vector<std::string> outcome = {dialogue.is_undo ? "The restore is undone."
@@ -93,6 +97,7 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std:
   for (const std::string& step : recovery.proposal().next_steps)
     outcome.push_back("NEXT   " + step);
   if (!done.ok()) outcome = {"FAILED: " + done.message()};
+  for (std::string& line : outcome) line = NameWorkloadInCommands(line, workload);
   const Result<Files::Path> report = WriteReport(
       dialogue.report,
       plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + Join(outcome, "\n") + "\n",
@@ -105,9 +110,11 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std:
   return report.status();
 }
 
-int RunRecover(Console& console, const RecoverFlags& flags, const Clock& /*clock*/,
-               const ConnectionFlags::Target& target) {
-  Result<recover::Options> options = flags.ssh.Read(target);
+int RunRecover(Console& console, const RecoverFlags& flags) {
+  const auto resolved = flags.workload.Resolve(flags.connection, !flags.ssh.given(), console);
+  if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
+  const ConnectionFlags::Target& target = resolved->target;
+  Result<recover::Options> options = flags.ssh.Read(target, resolved->workload);
   if (!options.ok()) return FailOnFlags(console, options.error());
   const Result<Milliseconds> timeout = ParseDuration(flags.timeout).WithContext("--timeout");
   restore::PlanWishes wishes;
@@ -168,9 +175,16 @@ void SshFlags::Declare(CLI::App& app, CLI::Option* needed) {
   config->needs(needed);
 }
 
-Result<recover::Options> SshFlags::Read(const ConnectionFlags::Target& target) const {
-  recover::Options options{
-      .cluster = target.cluster, .is_cluster_named = target.is_named, .ssh_config = config_};
+Result<recover::Options> SshFlags::Read(const ConnectionFlags::Target& target,
+                                        std::shared_ptr<workload::Workload> workload) const {
+  if (workload && given()) {
+    return Status(Code::kInvalidArgument,
+                  "pods and containers are not reached through ssh; omit --host and --ssh-config");
+  }
+  recover::Options options{.cluster = target.cluster,
+                           .is_cluster_named = target.is_named,
+                           .ssh_config = config_,
+                           .workload = std::move(workload)};
   for (const std::string& each : hosts_) {
     const std::size_t equals = each.find('=');
     const std::string host = equals == std::string::npos ? "" : each.substr(equals + 1);
@@ -187,7 +201,14 @@ Result<recover::Options> SshFlags::Read(const ConnectionFlags::Target& target) c
   return options;
 }
 
-int RunRecovery(Console& console, recover::Options options, const ConnectionFlags::Target& target,
+void FindDaemon(recover::Options& options, const recover::Tools& tools) {
+  if (!options.workload) return;
+  options.daemon =
+      recover::DaemonStore::Find(*options.workload, ProgramIdentity(), options.timeout, tools);
+  if (options.daemon) options.take_backup = [&options] { return options.daemon->TakeBackup(); };
+}
+
+int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags::Target& target,
                 const RecoverDialogue& dialogue) {
   const Interruption interruption;  // before all threads
   const bool is_json = dialogue.format == Format::kJson;
@@ -196,7 +217,9 @@ int RunRecovery(Console& console, recover::Options options, const ConnectionFlag
   BackupTools machine(console);
   const recover::Tools tools{machine.files(), machine.clock(), machine.log(), progress,
                              interruption.token()};
+  recover::Options options = std::move(wishes);  // its daemon must end before the tools
   options.place_flags = target.place_flags;
+  FindDaemon(options, tools);
   if (options.cluster.backup && target.place_flags.empty()) {
     options.take_backup = [&] {
       return TakeBackupAfterRecovery(console, {target.config_file, target.cluster.name},
@@ -207,17 +230,21 @@ int RunRecovery(Console& console, recover::Options options, const ConnectionFlag
   if (!opened.ok()) return FailOnFlags(console, opened.error());
   recover::Recovery& recovery = **opened;
   dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
-  const std::string plan = FormatProposal(recovery.proposal());
+  const workload::Workload* workload = options.workload.get();
+  const std::string plan = NameWorkloadInCommands(FormatProposal(recovery.proposal()), workload);
   text << plan << std::flush;
   Json json = recovery.ProposalJson();
   Status done = recovery.Remaining();
   if (recovery.proposal().changes() && !options.is_preview) {
     done = dialogue.asks ? Confirm(console, interruption.token()) : Status();
     if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
-    if (done.ok()) done = ExecuteRecovery(console, recovery, plan, dialogue, progress, json);
+    if (done.ok())
+      done = ExecuteRecovery(console, recovery, workload, plan, dialogue, progress, json);
   }
+  if (!done.ok()) done = {done.code(), NameWorkloadInCommands(done.message(), workload)};
   json["dry_run"] = options.is_preview;
   json["error"] = done.ok() ? Json() : Json(done.message());
+  for (Json& step : json["next_steps"]) step = NameWorkloadInCommands(step, workload);
   if (is_json) console.out << DumpJson(json, 2) << "\n";
   return done.ok() ? kSuccess : Fail(console, kFailed, done);
 }
@@ -255,6 +282,7 @@ Run DeclareRecover(CLI::App& app) {
       ->delimiter(',')
       ->allow_extra_args(false)
       ->type_name("NAME");
+  flags->workload.Declare(app, true);
   flags->ssh.Declare(app);
   app.add_option("--ignore", flags->ignored,
                  "Continue although this check of `restore run` or `member replace` fails")
@@ -277,17 +305,28 @@ Run DeclareRecover(CLI::App& app) {
       "it starts etcd, replaces members, rebuilds the cluster from a member, or restores backups.\n"
       "It says what will be lost, and asks. Nothing is deleted. After an interruption, the same\n"
       "command continues, also on another machine. The user of ssh must be root or have sudo\n"
-      "without a password.\n"
+      "without a password. Pods are reached through kubectl, and containers through their engine.\n"
       "  etcd-warden recover\n"
       "  etcd-warden recover --at-time \"10m ago\"\n"
+      "  etcd-warden recover statefulset/etcd -n apisix\n"
       "  etcd-warden recover --destination s3://bucket/prod --key-file recovery.key");
-  return OnTarget(std::move(flags), RunRecover);
+  return [flags](Console& console) { return RunRecover(console, *flags); };
 }
 
-Run DeclareRemoteAgent(CLI::App& /*app*/) {
-  return [](Console& console) {
+Run DeclareRemoteAgent(CLI::App& app) {
+  auto config_file = std::make_shared<std::string>();
+  app.add_option("--backups", *config_file, "Serve the backups of this configuration")
+      ->type_name("FILE");
+  auto idle = std::make_shared<bool>(false);
+  app.add_flag(workload::kIdleFlag, *idle, "Only wait, as a helper pod does");
+  return [config_file, idle](Console& console) {
     const Interruption interruption;
-    return ExitCode(console, recover::ServeAgent(ProgramIdentity(), interruption.token()));
+    const std::stop_token stop = interruption.token();
+    while (*idle && !stop.stop_requested()) Pause(Seconds(3600), stop);
+    if (*idle) return int{kSuccess};
+    return ExitCode(console, config_file->empty() ? recover::ServeAgent(ProgramIdentity(), stop)
+                                                  : recover::ServeDaemonAgent(
+                                                        *config_file, ProgramIdentity(), stop));
   };
 }
 

@@ -8,6 +8,7 @@
 
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/workload_flags.h"
 #include "exporter/recover/options.h"
 
 namespace warden::cli {
@@ -17,12 +18,17 @@ class SshFlags {
   // The object outlives the parsing. With `needed`, the flags work only together with this flag.
   void Declare(CLI::App& app, CLI::Option* needed = nullptr);
   // Returns the options for the cluster of the target. kInvalidArgument is about the flags.
-  Result<recover::Options> Read(const ConnectionFlags::Target& target) const;
+  Result<recover::Options> Read(const ConnectionFlags::Target& target,
+                                std::shared_ptr<workload::Workload> workload = {}) const;
+  bool given() const { return !hosts_.empty() || !config_.empty(); }
 
  private:
   std::vector<std::string> hosts_;
   std::string config_;
 };
+
+// Connects to the etcd-warden next to the workload, if there is one. The tools outlive the options.
+void FindDaemon(recover::Options& options, const recover::Tools& tools);
 
 struct RecoverDialogue {
   Format format = Format::kTable;
@@ -32,7 +38,7 @@ struct RecoverDialogue {
 };
 
 // Looks, prints the plan, asks, acts and writes the report. Returns the exit code.
-int RunRecovery(Console& console, recover::Options options, const ConnectionFlags::Target& target,
+int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags::Target& target,
                 const RecoverDialogue& dialogue);
 
 // --all-members of `restore run` and `restore undo`. The cluster comes from the plan, or as for a

@@ -11,15 +11,19 @@
 #include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/cli/backup_target.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/doctor.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/progress.h"
 #include "exporter/cli/status_screen.h"
+#include "exporter/cli/workload_flags.h"
 #include "exporter/diagnosis/verdict.h"
 #include "exporter/doctor/checkup.h"
 #include "exporter/doctor/overview.h"
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
+#include "exporter/recover/daemon_store.h"
 
 namespace warden::cli {
 namespace {
@@ -139,6 +143,7 @@ void PrintFindings(Console& console, const diagnosis::Verdict& verdict) {
 
 struct StatusFlags {
   ConnectionFlags connection;
+  WorkloadFlags workload;
   FormatFlag format;
   bool watches = false;
 };
@@ -176,13 +181,56 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   console.out << FormatBackupScreen(lines);
 }
 
-int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
-              const ConnectionFlags::Target& target) {
+Format ChooseStatusFormat(const StatusFlags& flags) {
+  return flags.format.is_default() && OutputGoesToTerminal() ? Format::kSummary
+                                                             : flags.format.format();
+}
+
+// Only the etcd-warden next to the members can resolve their names, and knows their backups.
+int RunStatusInDaemon(Console& console, const StatusFlags& flags,
+                      const workload::Workload& workload) {
+  const Interruption interruption;
+  BackupTools machine(console);
+  ConsoleProgress progress(console, console.err, "etcd-warden: ");
+  const auto daemon = recover::DaemonStore::Find(
+      workload, ProgramIdentity(), Seconds(60),
+      {machine.files(), machine.clock(), machine.log(), progress, interruption.token()});
+  const Status failure =
+      daemon ? daemon->failure() : Status(Code::kNotFound, "no etcd-warden there watches it");
+  if (!failure.ok()) {
+    return Fail(console, kFailed,
+                {failure.code(), failure.message() + "; `etcd-warden recover " +
+                                     workload.Arguments() + " --dry-run` looks at the members"});
+  }
+  const Format format = ChooseStatusFormat(flags);
+  const char* const name = format == Format::kSummary ? "summary" : "table";
+  warden::Command command;
+  command.argv = daemon->CommandFor({"status", "-w", format == Format::kJson ? "json" : name});
+  if (flags.watches) command.argv.emplace_back("--watch");
+  command.sink = [&](std::span<const std::byte> bytes) {
+    console.out << AsText(bytes) << std::flush;
+    return Status();
+  };
+  const Seconds limit(flags.watches ? 365 * 24 * 3600 : 120);
+  const Result<Ended> ended =
+      RunProgram(command, {.at = machine.clock().Steady() + limit, .stop = interruption.token()});
+  if (!ended.ok()) return Fail(console, kFailed, ended.error());
+  // kubectl adds a line about the exit code.
+  console.err << ended->errors.substr(0, ended->errors.find("command terminated with"));
+  return ended->succeeded() ? kSuccess : kFailed;
+}
+
+int RunStatus(Console& console, const StatusFlags& flags) {
+  const auto resolved = flags.workload.Resolve(flags.connection, false, console);
+  if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
+  const ConnectionFlags::Target& target = resolved->target;
+  if (resolved->workload && target.cluster.endpoints.empty())
+    return RunStatusInDaemon(console, flags, *resolved->workload);
+  const SystemClock clock;
   constexpr Seconds kWatchPause{2};
   constexpr std::string_view kClearScreen = "\x1b[H\x1b[2J";
   const bool is_terminal = OutputGoesToTerminal();
-  const Format format =
-      flags.format.is_default() && is_terminal ? Format::kSummary : flags.format.format();
+  const Format format = ChooseStatusFormat(flags);
   std::optional<Interruption> interruption;
   if (flags.watches) interruption.emplace();
   const std::stop_token stop = interruption ? interruption->token() : std::stop_token();
@@ -216,6 +264,7 @@ int RunStatus(Console& console, const StatusFlags& flags, const Clock& clock,
 
 Run DeclareStatus(CLI::App& app) {
   auto flags = std::make_shared<StatusFlags>();
+  flags->workload.Declare(app, false);
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app, "table|summary|json");
   app.get_option("--write-out")
@@ -227,7 +276,7 @@ Run DeclareStatus(CLI::App& app) {
       "members. Both add the findings of the daemon that runs with the same configuration.\n"
       "Exit code 1: a member is faulty or cannot be checked, or the cluster has lost data. For an\n"
       "exit code that also covers the backups, use `doctor`.");
-  return OnTarget(std::move(flags), RunStatus);
+  return [flags](Console& console) { return RunStatus(console, *flags); };
 }
 
 }  // namespace warden::cli

@@ -48,9 +48,14 @@ class WalWriter {
   std::string bytes_;
 };
 
-// etcdserverpb.Metadata.
-MessageWriter Metadata(const NewCluster& cluster, const NewMember& self) {
-  return MessageWriter().Varint(1, self.id).Varint(2, cluster.id);
+// The records with which etcd creates a log: etcdserverpb.Metadata, and an empty snapshot.
+WalWriter BeginWal(const WalIds& ids) {
+  WalWriter wal;
+  wal.AddCrc();
+  wal.Add(RecordType::kMetadata,
+          MessageWriter().Varint(1, ids.member_id).Varint(2, ids.cluster_id));
+  wal.Add(RecordType::kSnapshot, MessageWriter().Varint(1, 0).Varint(2, 0));
+  return wal;
 }
 
 // raftpb.Entry with a raftpb.ConfChange that adds the member as a voter.
@@ -210,11 +215,12 @@ std::optional<Record> TakeRecord(std::string_view& wal) {
 
 }  // namespace
 
+std::string EmptyWalBytes(const WalIds& ids) {
+  return BeginWal(ids).bytes();
+}
+
 std::string WalBytes(const NewCluster& cluster, const NewMember& self, Target target) {
-  WalWriter wal;
-  wal.AddCrc();
-  wal.Add(RecordType::kMetadata, Metadata(cluster, self));
-  wal.Add(RecordType::kSnapshot, MessageWriter().Varint(1, 0).Varint(2, 0));
+  WalWriter wal = BeginWal({.member_id = self.id, .cluster_id = cluster.id});
   std::uint64_t index = 0;
   for (const NewMember& member : cluster.members) {
     wal.Add(RecordType::kEntry, AddMember(member, ++index, target));

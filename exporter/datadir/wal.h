@@ -49,6 +49,9 @@ struct WalIds {
   std::uint64_t cluster_id = 0;
   friend bool operator==(const WalIds&, const WalIds&) = default;
 };
+// The log of a member that has been added to a cluster and has no entry yet. An etcd that finds it
+// ignores its initial-* settings, and gets the members and the data from the leader.
+std::string EmptyWalBytes(const WalIds& ids);
 // Of how a file begins; kWalHeadBytes are more than enough. kDataLoss: it is no log, or the
 // checksum of that record is wrong.
 Result<WalIds> ReadWalIds(std::string_view bytes);

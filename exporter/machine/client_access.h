@@ -14,8 +14,9 @@ struct ClientAccess {
   std::string source;  // as InstalledEtcd::source, or the directory of the certificates
   config::Endpoint endpoint;
   config::TlsConfig tls = {};
-  std::vector<std::string> advertised = {};  // the client URLs in the member list
-  bool has_data = false;                     // this etcd has run
+  std::vector<std::string> advertised = {};            // the client URLs in the member list
+  std::vector<config::Endpoint> other_endpoints = {};  // of members in other containers
+  bool has_data = false;                               // this etcd has run
 };
 
 // Whether the URL leads to 127.0.0.1:2379, with or without TLS.

@@ -15,6 +15,18 @@ namespace {
 constexpr std::size_t kLogLines = 12;
 constexpr std::uint64_t kLogTailBytes = std::uint64_t{64} << 10;
 
+// Returns the time of the last change, and the end of the text.
+Result<std::pair<std::int64_t, std::string>> ReadTail(Files& files, const Files::Path& path) {
+  WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
+  std::vector<std::byte> bytes(std::min(state.size_bytes, kLogTailBytes));
+  WARDEN_ASSIGN_OR_RETURN(const std::size_t count,
+                          file->ReadAt(state.size_bytes - bytes.size(), bytes));
+  return std::pair(state.changed_seconds, std::string(AsText(bytes).substr(0, count)));
+}
+
+}  // namespace
+
 std::vector<std::string> DescribeLog(std::string_view text, const std::string& command) {
   std::vector<std::string> lines;
   for (const std::string_view line : Split(text, '\n')) {
@@ -28,18 +40,6 @@ std::vector<std::string> DescribeLog(std::string_view text, const std::string& c
   lines.insert(lines.begin(), "the last lines in the log of etcd (`" + command + "` has more):");
   return lines;
 }
-
-// Returns the time of the last change, and the end of the text.
-Result<std::pair<std::int64_t, std::string>> ReadTail(Files& files, const Files::Path& path) {
-  WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(path));
-  WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
-  std::vector<std::byte> bytes(std::min(state.size_bytes, kLogTailBytes));
-  WARDEN_ASSIGN_OR_RETURN(const std::size_t count,
-                          file->ReadAt(state.size_bytes - bytes.size(), bytes));
-  return std::pair(state.changed_seconds, std::string(AsText(bytes).substr(0, count)));
-}
-
-}  // namespace
 
 std::vector<std::string> DescribeServiceLog(const std::string& unit) {
   const Result<std::string> text = ReadOutput(

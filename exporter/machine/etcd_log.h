@@ -2,11 +2,15 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/files.h"
 
 namespace warden::machine {
+
+// The last lines of `text`. `command` shows more of the log.
+std::vector<std::string> DescribeLog(std::string_view text, const std::string& command);
 
 // Both return lines for people: a heading and the last lines of the log, or where to find the log.
 std::vector<std::string> DescribeServiceLog(const std::string& unit);

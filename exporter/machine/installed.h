@@ -5,6 +5,7 @@
 // an etcd that reads another directory would start without the restored data.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@
 #include "exporter/machine/systemd.h"
 
 namespace warden::machine {
+
+class Supervisor;
 
 struct InstalledEtcd {
   std::string source;  // "etcd.service", "/etc/kubernetes/manifests/etcd.yaml", "process 812"
@@ -30,6 +33,8 @@ struct InstalledEtcd {
   bool joins = false;  // --initial-cluster-state=existing: it cannot found a new cluster
   // Files that can have these settings: the manifest, or the unit and what the unit names.
   std::vector<Files::Path> settings_files;
+  // Stops and starts an etcd in another pod or container (supervised_node.h); nullptr: none.
+  std::shared_ptr<Supervisor> supervisor;
   bool is_process = false;
   // A process of another user or in a container. Every user can start one, so it decides nothing.
   bool is_hint = false;

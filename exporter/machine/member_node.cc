@@ -15,6 +15,7 @@
 #include "exporter/machine/manual_node.h"
 #include "exporter/machine/pods.h"
 #include "exporter/machine/static_pod.h"
+#include "exporter/machine/supervised_node.h"
 
 namespace warden::machine {
 namespace {
@@ -332,6 +333,7 @@ InstalledOptions MachineOptions(const Path& manifests) {
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const NodeTools& tools) {
+  if (etcd.supervisor) return MakeSupervisedNode(etcd, tools);
   if (etcd.settings_files.empty()) {
     return Status(
         Code::kFailedPrecondition,

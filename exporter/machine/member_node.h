@@ -1,6 +1,6 @@
 // The etcd of this machine, which can be stopped, told to join a cluster, and started: a static pod
-// of the kubelet, or a systemd service. Procedures know no other property of a machine, so a new
-// kind of node needs only another implementation.
+// of the kubelet, a systemd service, or a pod or container. Procedures know no other property of a
+// machine, so a new kind of node needs only another implementation.
 #pragma once
 
 #include <functional>
@@ -15,6 +15,7 @@
 #include "exporter/base/json.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/membership.h"
+#include "exporter/datadir/wal.h"
 #include "exporter/machine/installed.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/machine/probes.h"
@@ -54,6 +55,9 @@ class MemberNode {
   // never founds a new one. Call it while etcd is stopped. Fails and changes nothing if the
   // settings are in a form that is not known.
   virtual Status SetJoin(const std::string& initial_cluster) = 0;
+  // Follows SetJoin when the cluster has the new member. A node whose settings cannot be changed
+  // tells its etcd these ids instead.
+  virtual Status SetIdentity(const datadir::WalIds& /*ids*/) { return {}; }
   // Changes the settings of a member that has joined. With the state "existing", an etcd that loses
   // its data comes back under its old id, and its vote can count for entries that it no longer has.
   // With the state "new" and all members in `initial_cluster`, it does not come back. Does nothing
@@ -128,7 +132,7 @@ Status WaitFor(const NodeTools& tools, const std::function<Result<std::string>()
 // Where to look for the etcd of this machine, also while its work is in progress.
 InstalledOptions MachineOptions(const Files::Path& manifests);
 
-// kFailedPrecondition: etcd is neither a static pod nor a systemd service.
+// kFailedPrecondition: etcd is not a static pod, a systemd service or supervised.
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const NodeTools& tools);

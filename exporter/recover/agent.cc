@@ -7,11 +7,13 @@
 #include "exporter/backup/save.h"
 #include "exporter/base/host.h"
 #include "exporter/base/record_store.h"
+#include "exporter/base/scratch_file.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/client_access.h"
 #include "exporter/machine/listens.h"
 #include "exporter/recover/inspector.h"
+#include "exporter/recover/link_ends.h"
 #include "exporter/recover/member_steps.h"
 #include "exporter/recover/readiness.h"
 #include "exporter/recover/salvage.h"
@@ -30,21 +32,30 @@ constexpr const char* kStateDirectory = "/var/lib/etcd-warden-recover";
 constexpr const char* kLockDirectory = "/run/etcd-warden-recover";
 constexpr Seconds kAwaitedAgeMax{24 * 3600};
 
-// A step continues when its lines cannot be sent.
-class LinkProgress final : public ProgressSink {
- public:
-  explicit LinkProgress(remote::Link& link) : link_(link) {}
-  void Step(const std::string& line) override { Send("step", line); }
-  void Note(const std::string& line) override { Send("note", line); }
-  ByteProgress Measure(const std::string& /*task*/) override { return {}; }
-
- private:
-  void Send(const char* kind, const std::string& line) {
-    if (!link_.is_broken()) link_.Send({{kind, line}}).ok();
-  }
-
-  remote::Link& link_;
+// Where the agent of one etcd keeps its files.
+struct AgentPlaces {
+  Files::Path state;      // the journal, and the snapshot of a restore
+  Files::Path scratch;    // the copy of the data for a rebuild
+  Files::Path snapshots;  // of the running cluster
+  Files::Path lock;
+  Files::Path failed_start;
 };
+
+// A helper ends with the command, so the volume of the member has what must stay.
+AgentPlaces PlacesOf(const machine::InstalledEtcd& etcd) {
+  if (etcd.supervisor) {
+    const Files::Path state =
+        machine::FindVolume(etcd.supervisor->workload(), etcd.data_dir) / ".etcd-warden";
+    const Files::Path temporary = ScratchDirectory();
+    return {state, temporary / "work", state, temporary / "lock", state / "failed-start"};
+  }
+  Sha256 digest;
+  digest.Add(etcd.data_dir.string());
+  const std::string name = FormatHex(digest.Digest().substr(0, 8));
+  const Files::Path state = Files::Path(kStateDirectory) / name;
+  const Files::Path lock = Files::Path(kLockDirectory) / name;
+  return {state, state / "work", kStateDirectory, lock, lock.string() + ".failed-start"};
+}
 
 // A member that advertises 0.0.0.0 is asked at the host of its peer URL.
 std::string ClientUrlOf(const Member& member) {
@@ -66,7 +77,7 @@ class Agent {
   Agent& operator=(const Agent&) = delete;
 
   Result<Json> Run(const Request& request) {
-    if (request.step == Step::kIdentify) return Identify(request.member);
+    if (request.step == Step::kIdentify) return Identify(request);
     if (request.step == Step::kOpen) return Open(request);
     if (inspector_ == nullptr) return Status(Code::kFailedPrecondition, "no member is open");
     const etcd::ClusterOptions access = AccessTo(request.members);
@@ -99,9 +110,9 @@ class Agent {
 
  private:
   machine::PreflightTools Preflight() { return {files_, clock_, resolver_, stop_}; }
-  Files::Path JournalFile() const { return directory_ / "journal.json"; }
-  Files::Path AwaitedFile() const { return directory_ / "awaited.json"; }
-  Files::Path Work() const { return directory_ / "work"; }
+  Files::Path JournalFile() const { return places_.state / "journal.json"; }
+  Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
+  Files::Path Work() const { return places_.state / "work"; }
 
   Status Change(const Request& request, const etcd::ClusterOptions& access) {
     const MemberSteps steps{.etcd = etcd_,
@@ -118,7 +129,7 @@ class Agent {
         return {};
       case Step::kAwait:
         if (request.members.empty()) return RemoveIfThere(files_, AwaitedFile());
-        WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory_));
+        WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.state));
         return SaveRecord(files_, AwaitedFile(), AwaitedMembers{clock_.Now(), request.members});
       case Step::kRemove:
         return Remove(request.member, access);
@@ -129,7 +140,7 @@ class Agent {
       case Step::kSalvageDatabase:
         return SendSalvaged(request.step == Step::kSalvage);
       case Step::kReceive:
-        ClearWork().ok();  // a failure shows when the file is created
+        Clear(Work()).ok();  // a failure shows when the file is created
         WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, steps.snapshot));
         return steps.Preview(request);
       case Step::kPreview:
@@ -156,8 +167,16 @@ class Agent {
     return {};
   }
 
-  Result<Json> Identify(const Member& member) {
-    WARDEN_RETURN_IF_ERROR(FindEtcdOf(member));
+  Result<Json> Identify(const Request& request) {
+    if (request.workload) {
+      WARDEN_ASSIGN_OR_RETURN(etcd_, machine::DescribeFromHelper(files_, *request.workload)
+                                         .WithContext("its layout is not understood"));
+      etcd_.supervisor = std::make_shared<LinkSupervisor>(link_, *request.workload);
+      WARDEN_ASSIGN_OR_RETURN(const std::string password, machine::ReadRootPassword(files_, etcd_));
+      return WriteRecord(
+          Identity{MemberOf(etcd_), etcd_.source, password, !etcd_.server_tls.ca_file.empty()});
+    }
+    WARDEN_RETURN_IF_ERROR(FindEtcdOf(request.member));
     WARDEN_ASSIGN_OR_RETURN(const std::string boot,
                             files_.ReadAll("/proc/sys/kernel/random/boot_id", 100));
     // Containers share the kernel, but not the directory of the locks.
@@ -171,12 +190,10 @@ class Agent {
 
   Result<Json> Open(const Request& request) {
     timeout_ = std::chrono::ceil<Milliseconds>(request.timeout);
-    Sha256 digest;
-    digest.Add(etcd_.data_dir.string());
-    const std::string name = FormatHex(digest.Digest().substr(0, 8));
-    directory_ = Files::Path(kStateDirectory) / name;
-    WARDEN_RETURN_IF_ERROR(TakeLock(Files::Path(kLockDirectory) / name));
-    WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));  // an earlier agent can have changed it
+    places_ = PlacesOf(etcd_);
+    WARDEN_RETURN_IF_ERROR(TakeLock(places_.lock));
+    // An earlier agent can have changed the settings.
+    if (!etcd_.supervisor) WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));
     credentials_ = request.credentials.value_or(Credentials());
     machine::InstalledEtcd asked = etcd_;
     // At a plain address, a certificate does not name a user.
@@ -187,8 +204,7 @@ class Agent {
     }
     WARDEN_ASSIGN_OR_RETURN(copies_, credentials_.Apply(own_));
     credentials_.has_certificate = !own_.tls.cert_file.empty();
-    inspector_ = std::make_unique<Inspector>(
-        etcd_, Files::Path(kLockDirectory) / (name + ".failed-start"), Preflight());
+    inspector_ = std::make_unique<Inspector>(etcd_, places_.failed_start, Preflight());
     MachineFacts facts = inspector_->Look(request.member, own_);
     is_running_ = facts.is_running;
     const Result<Journal> journal = LoadRecord<Journal>(files_, JournalFile());
@@ -228,6 +244,9 @@ class Agent {
       const auto endpoint = config::ParseEndpoint(ClientUrlOf(member));
       if (endpoint.ok()) endpoints.push_back(*endpoint);
     }
+    // The only member can advertise an address that leads a helper to itself.
+    if (etcd_.supervisor && members.size() == 1 && IsSameMember(members.front(), MemberOf(etcd_)))
+      return access;
     if (!endpoints.empty()) access.endpoints = std::move(endpoints);
     return access;
   }
@@ -256,48 +275,51 @@ class Agent {
   Status Replace(const Request& request, const etcd::ClusterOptions& access) {
     const bool is_preview = request.step == Step::kPreviewReplace;
     const bool trusts_machine = std::ranges::count(request.ignored, upkeep::kClusterCheck) > 0;
-    return upkeep::RunReplacement(
-               {.request = {.member = request.member.name,
-                            .is_preview = is_preview,
-                            .trusts_machine = trusts_machine},
-                .options = {.is_preview = is_preview,
-                            .replaces_good_data = request.replace.replaces_good_data,
-                            .timeout = timeout_,
-                            .ignored = request.ignored},
-                .cluster = access,
-                .has_predecessors_data = request.replace.replaces_other_cluster},
-               clock_, progress_, stop_)
-        .status();
+    upkeep::ReplaceCommand command{
+        .request = {.member = request.member.name,
+                    .is_preview = is_preview,
+                    .trusts_machine = trusts_machine},
+        .options = {.is_preview = is_preview,
+                    .replaces_good_data = request.replace.replaces_good_data,
+                    .timeout = timeout_,
+                    .ignored = request.ignored},
+        .cluster = access,
+        .has_predecessors_data = request.replace.replaces_other_cluster};
+    if (etcd_.supervisor) {
+      command.etcd = etcd_;
+      command.options.snapshot_dir = places_.snapshots;
+      if (!is_preview) WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
+    }
+    return upkeep::RunReplacement(std::move(command), clock_, progress_, stop_).status();
   }
 
   Readiness CheckAllWays(const Members& members) {
     Readiness readiness = inspector_->CheckRepair(members, credentials_);
-    Status salvage = ClearWork();
+    Status salvage = Clear(places_.scratch);
     if (salvage.ok())
       salvage = restore::FindOldData(files_, {"", etcd_.data_dir, etcd_.wal_dir}).status();
-    if (salvage.ok()) salvage = CheckSalvage(etcd_, Work(), timeout_, Preflight());
+    if (salvage.ok()) salvage = CheckSalvage(etcd_, places_.scratch, timeout_, Preflight());
     if (!salvage.ok()) readiness.rebuild = {salvage.message()};
     return readiness;
   }
 
   Status CheckRoomForSnapshot(const Journal& journal) {
     WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
-    WARDEN_RETURN_IF_ERROR(ClearWork());
+    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(Work()));
     return machine::CheckRoom(files_, Work(), plan.snapshot.size_bytes).status();
   }
 
   Status SendSalvaged(bool uses_log) {
-    WARDEN_RETURN_IF_ERROR(ClearWork());
+    WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
     WARDEN_ASSIGN_OR_RETURN(const Files::Path snapshot,
-                            Salvage(etcd_, uses_log, Work(), timeout_, Preflight()));
+                            Salvage(etcd_, uses_log, places_.scratch, timeout_, Preflight()));
     WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Open(snapshot));
     return link_.SendFile(*file);
   }
 
   Result<Json> SaveCluster(const etcd::ClusterOptions& access) {
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(kStateDirectory));
-    const Files::Path path =
-        Files::Path(kStateDirectory) / (backup::MakeId(clock_.Now(), 0) + ".db");
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
+    const Files::Path path = places_.snapshots / (backup::MakeId(clock_.Now(), 0) + ".db");
     const auto cluster = etcd::MakeCluster(access, clock_);
     const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
     WARDEN_RETURN_IF_ERROR(
@@ -310,22 +332,24 @@ class Agent {
 
   Status Record(Journal journal) {
     journal.was_running = journal.id == journal_.id ? journal_.was_running : is_running_;
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory_));
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.state));
     WARDEN_RETURN_IF_ERROR(SaveRecord(files_, JournalFile(), journal));
     journal_ = std::move(journal);
     return {};
   }
 
-  Status ClearWork() {
-    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(Work()));
-    return files_.MakeDirectories(Work());
+  Status Clear(const Files::Path& directory) {
+    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(directory));
+    return files_.MakeDirectories(directory);
   }
 
   // Another machine can be in the next stage already, so a prepared restore keeps its snapshot.
   void RemoveWork() {
     const bool may_continue =
         journal_.is_unfinished() || (!journal_.id.empty() && journal_.stage == Stage::kPrepared);
-    if (lock_ != nullptr && !may_continue) files_.RemoveTree(Work()).ok();
+    if (lock_ == nullptr) return;
+    if (!may_continue) files_.RemoveTree(Work()).ok();
+    if (places_.scratch != Work()) files_.RemoveTree(places_.scratch).ok();
   }
 
   remote::Link& link_;
@@ -340,7 +364,7 @@ class Agent {
   Credentials credentials_;
   std::unique_ptr<Inspector> inspector_;
   std::vector<std::unique_ptr<MemoryFile>> copies_;
-  Files::Path directory_;
+  AgentPlaces places_;
   std::unique_ptr<FileLock> lock_;
   Journal journal_;
   bool is_running_ = false;
@@ -352,16 +376,10 @@ Status ServeAgent(const std::string& version, const std::stop_token& stop) {
   Channel channel = Channel::OfStandardStreams();
   remote::Link link(channel, remote::kSilenceMax);
   Agent agent(link, stop);
-  WARDEN_RETURN_IF_ERROR(link.Send({{"version", version}}));
-  while (!stop.stop_requested() && !link.is_broken()) {
-    const Result<remote::Message> message = link.Receive();
-    if (!message.ok()) break;
-    WARDEN_ASSIGN_OR_RETURN(const Request request, ReadRecord<Request>(message->head));
-    const Result<Json> result = agent.Run(request);
-    if (link.is_broken()) break;
-    (result.ok() ? link.Send({{"result", *result}}) : link.SendFailure(result.error())).ok();
-  }
-  return {};
+  return ServeLink(link, version, stop, [&](const ParsedJson& head) -> Result<Json> {
+    WARDEN_ASSIGN_OR_RETURN(const Request request, ReadRecord<Request>(head));
+    return agent.Run(request);
+  });
 }
 
 }  // namespace warden::recover

@@ -134,7 +134,9 @@ class Assigner {
 
   void RefuseUnknown(std::size_t i, const std::string& remedy) {
     const MemberFacts& member = all_[i];
-    if (!member.machine) {
+    if (!member.machine && situation_.has_workload) {
+      Refuse("the state of " + member.Label() + " is unknown: " + member.failure);
+    } else if (!member.machine) {
       Refuse("the state of " + member.Label() + " is unknown: " + member.failure +
              "; repair the access, correct it with --host " + ShellWord(member.Label()) +
              "=SSH-TARGET, or " + remedy);

@@ -84,6 +84,8 @@ void MemberData::ListFields(RecordFields& fields) {
 void Identity::ListFields(RecordFields& fields) {
   fields("member", member);
   fields("place", place);
+  fields("root_password", root_password);
+  fields("has_certificate", has_certificate);
 }
 
 void Readiness::ListFields(RecordFields& fields) {

@@ -77,6 +77,9 @@ struct MemberData {
 struct Identity {
   Member member;
   std::string place;  // the same for two connections to one etcd
+  // Only from a helper: how the settings of its etcd let a client log in.
+  std::string root_password = {};
+  bool has_certificate = false;
 
   void ListFields(RecordFields& fields);
 };

@@ -5,20 +5,41 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/recover/daemon_store.h"
+#include "exporter/recover/link_ends.h"
 
 namespace warden::recover {
 
 Result<std::unique_ptr<Fleet>> Fleet::Create(const Options& options, std::string version,
                                              const Tools& tools) {
   auto fleet = std::make_unique<Fleet>(options, std::move(version), tools);
-  WARDEN_ASSIGN_OR_RETURN(fleet->program_, remote::OwnProgram::Read(tools.files));
+  fleet->situation_.has_workload = options.workload != nullptr;
+  if (!options.workload) {
+    WARDEN_ASSIGN_OR_RETURN(fleet->program_, remote::OwnProgram::Read(tools.files));
+  }
   // Each machine finds its own certificates unless the operator has named some.
   etcd::ClusterOptions access = etcd::OptionsOf(options.cluster);
   const bool has_certificate = !access.tls.cert_file.empty();
   if (!options.is_cluster_named) access.tls = {};
   WARDEN_ASSIGN_OR_RETURN(fleet->credentials_, Credentials::Read(tools.files, access));
-  fleet->credentials_.has_certificate = has_certificate;
+  Credentials& credentials = fleet->credentials_;
+  if (options.daemon && credentials.user.empty() && credentials.certificate.empty())
+    credentials = options.daemon->credentials();
+  credentials.has_certificate = has_certificate || !credentials.certificate.empty();
   return fleet;
+}
+
+Fleet::~Fleet() {
+  connections_.clear();
+  std::vector<std::jthread> threads;
+  for (const std::string& place : helpers_) {
+    threads.emplace_back([this, &place] {
+      const Status removed = options_.workload->RemoveHelper(place);
+      const MutexLock lock(mutex_);
+      if (!removed.ok())
+        tools_.progress.Note("the helper of " + place + " is left: " + removed.message());
+    });
+  }
 }
 
 std::vector<std::string> Fleet::Transcript() const {
@@ -26,23 +47,59 @@ std::vector<std::string> Fleet::Transcript() const {
   return transcript_;
 }
 
-Status Fleet::Connect(std::size_t index) {
-  MemberFacts& facts = situation_.members[index];
+Result<std::optional<machine::WorkloadEtcd>> Fleet::StartAgent(std::size_t index) {
+  const std::string& host = member(index).host;
   // An agent can wait for the whole time limit without a word.
   const Milliseconds patience = options_.timeout + 2 * remote::kSilenceMax;
-  WARDEN_ASSIGN_OR_RETURN(
-      connections_[index],
-      remote::Connection::Open({facts.host, options_.ssh_config}, program_, patience));
-  if (connections_[index]->version() != version_) {
-    return {Code::kFailedPrecondition,
-            "this etcd-warden does not run there, and the installed program has another version"};
+  if (!options_.workload) {
+    WARDEN_ASSIGN_OR_RETURN(
+        connections_[index],
+        remote::Connection::Open({host, options_.ssh_config}, program_, patience));
+    if (connections_[index]->version() == version_) return std::optional<machine::WorkloadEtcd>();
+    return Status(
+        Code::kFailedPrecondition,
+        "this etcd-warden does not run there, and the installed program has another version");
   }
-  WARDEN_ASSIGN_OR_RETURN(
-      const ParsedJson found,
-      Exchange(index, {.step = Step::kIdentify, .member = facts.member}, Call()));
-  WARDEN_ASSIGN_OR_RETURN(const Identity identity, ReadRecord<Identity>(found));
+  WARDEN_ASSIGN_OR_RETURN(workload::Helper helper,
+                          options_.workload->StartHelper(host, tools_.stop));
   {
     const MutexLock lock(mutex_);
+    helpers_.insert(host);
+  }
+  helper.command.emplace_back(remote::kAgentCommand);
+  WARDEN_ASSIGN_OR_RETURN(connections_[index],
+                          remote::Connection::Start(std::move(helper.command), patience));
+  if (connections_[index]->version() == version_) return std::optional(std::move(helper.etcd));
+  return Status(Code::kFailedPrecondition,
+                "the image has etcd-warden " + connections_[index]->version() +
+                    "; use the same version here, or name another image with --image");
+}
+
+Result<std::string> Fleet::Supervise(std::size_t index, const ParsedJson& head) {
+  WARDEN_ASSIGN_OR_RETURN(const ControlRequest request, ReadRecord<ControlRequest>(head));
+  const bool changes = request.control > machine::Control::kCheckStop;
+  if (!options_.workload || (changes && options_.is_preview))
+    return Status(Code::kPermissionDenied, "the agent must not stop or start etcd now");
+  return options_.workload->Execute(request.control, member(index).host,
+                                    situation_.Works(member(index)), tools_.stop);
+}
+
+Status Fleet::Connect(std::size_t index) {
+  MemberFacts& facts = situation_.members[index];
+  WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
+  const Request identify{
+      .step = Step::kIdentify, .member = facts.member, .workload = std::move(workload)};
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson found, Exchange(index, identify, Call()));
+  WARDEN_ASSIGN_OR_RETURN(const Identity identity, ReadRecord<Identity>(found));
+  Credentials credentials;
+  {
+    const MutexLock lock(mutex_);
+    if (credentials_.user.empty() && !identity.root_password.empty()) {
+      credentials_.user = "root";
+      credentials_.password = identity.root_password;
+    }
+    credentials_.has_certificate = credentials_.has_certificate || identity.has_certificate;
+    credentials = credentials_;
     const bool is_open = std::ranges::count(places_, identity.place) > 0;
     places_[index] = identity.place;
     if (is_open)
@@ -56,7 +113,7 @@ Status Fleet::Connect(std::size_t index) {
   // The machine has shown that it has this member, so it gets the credentials.
   const Request open{.step = Step::kOpen,
                      .member = facts.member,
-                     .credentials = credentials_,
+                     .credentials = credentials,
                      .timeout = options_.timeout};
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Exchange(index, open, Call()));
   WARDEN_ASSIGN_OR_RETURN(facts.machine, ReadRecord<MachineFacts>(answer));
@@ -111,8 +168,10 @@ Status Fleet::Open(const Indexes& members) {
     MemberFacts& facts = situation_.members[index];
     facts.failure = connected.message();
     connections_[index].reset();
-    return connected.code() == Code::kAlreadyExists ? connected.WithContext(facts.Label())
-                                                    : Status();
+    if (connected.code() != Code::kAlreadyExists) return Status();
+    const MutexLock lock(mutex_);
+    helpers_.erase(facts.host);  // the other recovery still needs it
+    return connected.WithContext(facts.Label());
   });
 }
 
@@ -161,7 +220,12 @@ Result<ParsedJson> Fleet::Exchange(std::size_t index, const Request& request, co
     status = message.status();
     if (!status.ok()) break;
     if (const ParsedJson* result = FindField(message->head, "result")) return *result;
-    Relay(index, message->head, call.shows_steps);
+    if (!message->head.contains("control")) {
+      Relay(index, message->head, call.shows_steps);
+      continue;
+    }
+    const Result<std::string> output = Supervise(index, message->head);
+    status = output.ok() ? link.Send({{"output", *output}}) : link.SendFailure(output.error());
   }
   return connection.Explain(status);
 }

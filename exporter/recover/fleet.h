@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ class Fleet {
                                                const Tools& tools);
   Fleet(const Options& options, std::string version, const Tools& tools)
       : options_(options), version_(std::move(version)), tools_(tools) {}
+  ~Fleet();  // removes the helpers
+  Fleet(const Fleet&) = delete;
+  Fleet& operator=(const Fleet&) = delete;
 
   Situation& situation() { return situation_; }
   const MemberFacts& member(std::size_t index) const { return situation_.members[index]; }
@@ -68,7 +72,11 @@ class Fleet {
                   const std::function<Status(std::size_t)>& action);
 
  private:
+  // Returns the description of the etcd if the agent runs in a helper.
+  Result<std::optional<machine::WorkloadEtcd>> StartAgent(std::size_t index)
+      WARDEN_EXCLUDES(mutex_);
   Status Connect(std::size_t index) WARDEN_EXCLUDES(mutex_);
+  Result<std::string> Supervise(std::size_t index, const ParsedJson& head);
   Result<ParsedJson> Exchange(std::size_t index, const Request& request, const Call& call);
   void Relay(std::size_t index, const ParsedJson& head, bool shows_steps) WARDEN_EXCLUDES(mutex_);
 
@@ -81,6 +89,7 @@ class Fleet {
   std::vector<std::unique_ptr<remote::Connection>> connections_;
   mutable Mutex mutex_;
   std::vector<std::string> places_ WARDEN_GUARDED_BY(mutex_);  // of the members, as in Identity
+  std::set<std::string> helpers_ WARDEN_GUARDED_BY(mutex_);    // the places that have one
   std::vector<std::string> transcript_ WARDEN_GUARDED_BY(mutex_);
 };
 

@@ -86,7 +86,8 @@ StartResult Inspector::CheckStart(bool is_late) {
   const std::vector<std::string> log = ReadEtcdLog();
   StartResult result{.end = machine::FindEtcdEnd(log)};
   result.has_ended = is_late || (result.end && log != log_before_start_);
-  if (result.has_ended) WriteAtomically(tools_.files, failed_start_file_, DescribeLogEnd()).ok();
+  if (result.has_ended && tools_.files.MakeDirectories(failed_start_file_.parent_path()).ok())
+    WriteAtomically(tools_.files, failed_start_file_, DescribeLogEnd()).ok();
   return result;
 }
 

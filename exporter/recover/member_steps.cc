@@ -7,6 +7,7 @@
 
 #include "exporter/base/log.h"
 #include "exporter/base/text.h"
+#include "exporter/machine/supervised_node.h"
 #include "exporter/restore/check/reference.h"
 #include "exporter/restore/undo.h"
 
@@ -61,6 +62,12 @@ Result<std::unique_ptr<FileLock>> LockIf(bool is_needed, const MemberSteps& step
   return restore::LockRuns(steps.tools.files, steps.etcd.data_dir, steps.etcd.wal_dir);
 }
 
+restore::PlacementOptions PlacementOf(const MemberSteps& steps, bool is_preview) {
+  restore::PlacementOptions placement{.is_preview = is_preview, .notes_choice = false};
+  if (steps.etcd.supervisor) placement.etcd = steps.etcd;
+  return placement;
+}
+
 }  // namespace
 
 Status MemberSteps::Start() const {
@@ -82,8 +89,7 @@ Status MemberSteps::Preview(const Request& request) const {
   WARDEN_ASSIGN_OR_RETURN(restore::Journal journal, FindRun(*this, request));
   if (journal.is_over()) journal = {};
   return WithMember(*this, journal, [&](restore::MemberRun& member) {
-    WARDEN_RETURN_IF_ERROR(
-        restore::PlaceMember(run, {.is_preview = true, .notes_choice = false}, tools));
+    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, true), tools));
     WARDEN_RETURN_IF_ERROR(restore::PreviewMember(run, tools));
     return restore::CheckNode(run, member);
   });
@@ -96,7 +102,7 @@ Status MemberSteps::Advance(const Request& request) const {
   if (stage == Stage::kPrepared && journal.state == restore::RunState::kUndone) journal = {};
   const bool needs_place = stage == Stage::kPrepared || stage == Stage::kSwapping;
   if (needs_place && !journal.ended_well()) {
-    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, {.notes_choice = false}, tools));
+    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, false), tools));
   }
   const bool can_write = stage == Stage::kPrepared || !journal.id.empty();
   WARDEN_ASSIGN_OR_RETURN(const auto lock, LockIf(can_write && !journal.ended_well(), *this));
@@ -142,6 +148,8 @@ Status MemberSteps::PreviewUndo(const Request& request) const {
                                            " is missing, so the place of the old data is unknown"};
   }
   if (journal.id.empty() || journal.state == restore::RunState::kUndone) return {};
+  if (etcd.supervisor)
+    WARDEN_RETURN_IF_ERROR(etcd.supervisor->Execute(machine::Control::kCheckStop).status());
   const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
   return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = journal.id, .is_preview = true},
                                   *probes, tools)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,8 +13,11 @@
 #include "exporter/recover/decide.h"
 #include "exporter/recovery_point/recovery_point.h"
 #include "exporter/restore/run/plan_maker.h"
+#include "exporter/workload/workload.h"
 
 namespace warden::recover {
+
+class DaemonStore;
 
 struct Options {
   config::ClusterConfig cluster = {};
@@ -22,6 +26,9 @@ struct Options {
   std::map<std::string, std::string> hosts = {};  // the targets of ssh, by the names of members
   std::vector<std::string> gone = {};
   std::string ssh_config = {};
+  // The pods or containers of the members, and the etcd-warden next to them. Both can be null.
+  std::shared_ptr<workload::Workload> workload = {};
+  std::shared_ptr<DaemonStore> daemon = {};
 
   // The state to restore. Without a source and a target, the recovery chooses.
   recovery_point::Request source = {};

@@ -41,7 +41,8 @@ void SetBump(const Situation& situation, const Options& options, restore::PlanWi
   wishes.bump = options.bump;
   wishes.bump_by = options.bump_by;
   for (const Copy& copy : ListCopies(situation)) {
-    if (!copy.member) continue;
+    // A plan that is made next to the backup directory reads their revisions there.
+    if (!copy.member && !options.daemon) continue;
     // How far the cluster has come after the copy of a member that does not work is unknown. A
     // point without a time raises the revision most.
     wishes.seen.push_back({.at = copy.works ? situation.now : WallTime(),
@@ -52,8 +53,7 @@ void SetBump(const Situation& situation, const Options& options, restore::PlanWi
 
 }  // namespace
 
-Planner::Planner(Fleet& fleet, const StoredStates& stored, const Options& options,
-                 const Tools& tools)
+Planner::Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Tools& tools)
     : fleet_(fleet),
       situation_(fleet.situation()),
       stored_(stored),
@@ -237,7 +237,7 @@ restore::PlanOptions Planner::MakePlanOptions() const {
   if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
   restore::PlanWishes& wishes = wanted.cluster;
   SetBump(situation_, options_, wishes);
-  wanted.current = etcd::OptionsOf(options_.cluster);
+  if (!options_.cluster.endpoints.empty()) wanted.current = etcd::OptionsOf(options_.cluster);
   wanted.leaders = recovery_point::LeaderPolicy::kKeepUnchanged;
   if (const auto quota = options_.cluster.quota_backend_bytes) wishes.quota_bytes = *quota;
   std::vector<std::string> entries;
@@ -263,7 +263,7 @@ Result<Database> Planner::CreatePlan(restore::PlanOptions wanted) {
     snapshot.emplace(std::move(opened));
     return Status();
   };
-  WARDEN_ASSIGN_OR_RETURN(plan_, restore::CreatePlan(std::move(wanted), tools_));
+  WARDEN_ASSIGN_OR_RETURN(plan_, stored_.CreatePlan(std::move(wanted)));
   return std::move(snapshot.value());
 }
 

@@ -14,7 +14,7 @@ namespace warden::recover {
 // The references outlive the planner, and the planner must outlive the restore of its plan.
 class Planner {
  public:
-  Planner(Fleet& fleet, const StoredStates& stored, const Options& options, const Tools& tools);
+  Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Tools& tools);
 
   // Fails if the snapshot of a named state cannot be used, or if a connection breaks.
   Status Run();
@@ -41,7 +41,7 @@ class Planner {
 
   Fleet& fleet_;
   Situation& situation_;
-  const StoredStates& stored_;
+  BackupStore& stored_;
   const Options& options_;
   const Tools& tools_;
   Sampler sampler_;

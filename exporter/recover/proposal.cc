@@ -19,8 +19,8 @@ std::string ConditionName(Condition condition) {
   return kNames.at(static_cast<std::size_t>(condition));
 }
 
-std::string PlaceName(const std::string& destination) {
-  return destination.empty() ? "this machine" : destination;
+std::string PlaceName(const Situation& situation, const std::string& destination) {
+  return destination.empty() ? situation.backup_place : destination;
 }
 
 // The columns REVISION, CHANGED and CLUSTER.
@@ -54,7 +54,7 @@ Row RowOf(const Situation& situation, const MemberFacts& member, const Assessmen
   const bool is_wrong =
       assessment.condition == Condition::kLost && machine.data.state == DataState::kWhole;
   return {member.Label(),
-          PlaceName(member.host),
+          member.host.empty() ? "this machine" : member.host,
           state,
           is_wrong ? "wrong" : std::string(DataStateName(machine.data.state)),
           copy[0],
@@ -88,19 +88,19 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
       add("the database cannot be used on " + member.salvage.database_failure);
   }
   for (const StoredState& state : situation.states) {
-    const std::string backups = "backups at " + PlaceName(state.destination) + ": ";
+    const std::string backups = "backups at " + PlaceName(situation, state.destination) + ": ";
     if (!state.failure.empty()) add(backups + state.failure);
     if (state.restorable)
       add(backups + "only revision " + std::to_string(*state.restorable) + " can be restored");
   }
   for (const StoredState& state : situation.undone_states) {
     if (decision.to_restore.empty()) break;
-    add("backups at " + PlaceName(state.destination) + ": revision " +
+    add("backups at " + PlaceName(situation, state.destination) + ": revision " +
         std::to_string(state.revision()) +
         " is of a restore that was undone; its newest backup is " + state.backup_id);
   }
   for (const EmptyPlace& place : situation.empty_places) {
-    add("backups at " + PlaceName(place.destination) + ": " +
+    add("backups at " + PlaceName(situation, place.destination) + ": " +
         (place.failure.empty() ? "no backup" : place.failure));
   }
   if (situation.hashes && !situation.hashes->failure.empty()) {
@@ -244,11 +244,11 @@ Proposal ListFacts(const Situation& situation, const Decision& decision) {
     const StoredState& state = situation.states[*copy.state];
     const Row cells = DescribeCopy(situation, copy);
     table.push_back(
-        {"backups", PlaceName(state.destination), state.is_latest ? "latest" : "earlier",
+        {"backups", PlaceName(situation, state.destination), state.is_latest ? "latest" : "earlier",
          state.has_archive ? "archive" : "backup", cells[0], cells[1], cells[2], "", "", ""});
   }
   for (const EmptyPlace& place : situation.empty_places) {
-    table.push_back({"backups", PlaceName(place.destination),
+    table.push_back({"backups", PlaceName(situation, place.destination),
                      place.failure.empty() ? "none" : "unknown", "", "", "", "", "", "", ""});
   }
   table.insert(table.begin(), {"NAME", "PLACE", "STATE", "DATA", "REVISION", "CHANGED", "CLUSTER",
@@ -297,9 +297,11 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
 void AddRehearsal(const Situation& situation, const Indexes& members, Proposal& proposal) {
   for (const std::size_t i : members) {
     const MemberFacts& member = situation.members[i];
-    const std::string unreached = "its machine was not reached: " + member.failure +
-                                  "; repair the access, or correct it with --host " +
-                                  ShellWord(member.Label()) + "=SSH-TARGET";
+    const std::string unreached = situation.has_workload
+                                      ? member.failure
+                                      : "its machine was not reached: " + member.failure +
+                                            "; repair the access, or correct it with --host " +
+                                            ShellWord(member.Label()) + "=SSH-TARGET";
     const Readiness ready =
         member.readiness.value_or(Readiness{{unreached}, {unreached}, {unreached}, {}});
     const auto judge = [&](std::vector<std::string> faults, const std::vector<std::string>& more) {

@@ -21,7 +21,7 @@ std::string DescribeReadOnly(const Files::Path& directory) {
 }  // namespace
 
 Status CheckIsManaged(const machine::InstalledEtcd& etcd) {
-  if (!etcd.settings_files.empty()) return {};
+  if (!etcd.settings_files.empty() || etcd.supervisor) return {};
   return {
       Code::kFailedPrecondition,
       "the command cannot stop and start " + etcd.source + ", because " +

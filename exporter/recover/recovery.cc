@@ -5,6 +5,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/daemon_store.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recover/repair.h"
 #include "exporter/recover/stages.h"
@@ -118,7 +119,7 @@ Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const s
   WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<Fleet> fleet, Fleet::Create(options, version, tools));
   auto recovery = std::make_unique<Recovery>(options, tools, std::move(fleet));
   Situation& situation = recovery->fleet_->situation();
-  recovery->stored_.List(situation);
+  recovery->backups_.List(situation);
   WARDEN_RETURN_IF_ERROR(Survey(*recovery->fleet_, options, tools));
   if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   recovery->decision_ = {.members = AssessMembers(situation, ListCopies(situation))};
@@ -131,7 +132,10 @@ Recovery::Recovery(const Options& options, const Tools& tools, std::unique_ptr<F
       tools_(tools),
       fleet_(std::move(fleet)),
       stored_(options, tools),
-      planner_(*fleet_, stored_, options, tools) {}
+      backups_(options.daemon && !options.cluster.backup
+                   ? static_cast<BackupStore&>(*options.daemon)
+                   : stored_),
+      planner_(*fleet_, backups_, options, tools) {}
 
 void Recovery::FindJournal() {
   std::vector<Journal> all;
@@ -259,6 +263,12 @@ Status Recovery::ProposeNewWay() {
   return is_healthy && options_.is_preview ? Rehearse() : Status();
 }
 
+void Recovery::AddWorkloadRemarks() {
+  if (!options_.workload || !proposal_.changes()) return;
+  proposal_.notes.push_back(options_.workload->DescribeStop());
+  std::ranges::move(options_.workload->ListRisks(), std::back_inserter(proposal_.risks));
+}
+
 void Recovery::ProposeRecovery() {
   const bool is_stuck = IsUndoStuck();
   const std::string last_id = journal_.id;
@@ -276,7 +286,7 @@ void Recovery::ProposeRecovery() {
     proposal_.next_steps.push_back("Run `etcd-warden recover` again to finish restore " + last_id +
                                    ".");
   }
-  if (proposed.ok()) return;
+  if (proposed.ok()) return AddWorkloadRemarks();
   if (!proposal_.changes()) proposal_.losses.clear();
   proposal_.Refuse(proposed.message());
 }
@@ -315,6 +325,7 @@ void Recovery::ProposeUndo() {
   proposal_.next_steps = {
       "The revision has gone back, so restart every client that keeps a watch or a cache: the API "
       "servers, controllers and kubelets of Kubernetes, Patroni, and programs that hold a lock."};
+  AddWorkloadRemarks();
 }
 
 Status Recovery::Remaining() const {
@@ -353,7 +364,9 @@ Status Recovery::RestoreAll() {
             .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
   }
-  if (const Status adopted = AdoptPlan(plan, options_, tools_); !adopted.ok()) {
+  Status adopted = AdoptPlan(plan, options_, tools_);
+  if (adopted.ok() && options_.daemon) adopted = options_.daemon->Adopt(plan);
+  if (!adopted.ok()) {
     fleet_->Say("RISK the backup directory does not know the new cluster: " + adopted.message());
   }
   WARDEN_RETURN_IF_ERROR(WithWaysOn(stages.Restore(participants_, decision_, journal_)));
@@ -361,6 +374,7 @@ Status Recovery::RestoreAll() {
   const Status described = DescribeSuccessor(plan, options_, tools_);
   if (!described.ok())
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
+  if (options_.daemon) return {};
   const bool is_known = described.ok() && restore::TakesOldPlace(plan);
   proposal_.next_steps.push_back(
       "Set up the backups again: sudo etcd-warden init" + options_.place_flags +
@@ -405,14 +419,17 @@ Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
                        const std::function<Status()>& confirm, const Options& options,
                        const std::string& version, const Tools& tools) {
   WARDEN_ASSIGN_OR_RETURN(const auto fleet, Fleet::Create(options, version, tools));
-  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, tools, member));
+  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, tools, options.workload ? "" : member));
   const std::vector<MemberFacts>& all = fleet->situation().members;
   const auto found = std::ranges::find_if(all, [&](const MemberFacts& each) {
-    return each.machine || each.Label() == member || FormatId(each.member.id) == member;
+    return (each.machine && !options.workload) || each.Label() == member ||
+           FormatId(each.member.id) == member;
   });
   if (found == all.end()) {
-    return {Code::kInvalidArgument, "the cluster has no member " + member + "; add --host " +
-                                        member + "=SSH-TARGET for a member that was removed"};
+    const std::string remedy =
+        options.workload ? "`etcd-warden recover --dry-run` lists the members"
+                         : "add --host " + member + "=SSH-TARGET for a member that was removed";
+    return {Code::kInvalidArgument, "the cluster has no member " + member + "; " + remedy};
   }
   Request request{.step = Step::kPreviewReplace,
                   .ignored = options.ignored,

@@ -9,6 +9,7 @@
 
 #include "exporter/recover/planning.h"
 #include "exporter/recover/proposal.h"
+#include "exporter/recover/stored.h"
 
 namespace warden::recover {
 
@@ -45,6 +46,7 @@ class Recovery {
   Status PreviewRestore();
   // Says for a healthy cluster which ways would work.
   Status Rehearse();
+  void AddWorkloadRemarks();
   Status CheckNothingHasChanged();
   Status RestoreAll();
   Status Undo();
@@ -53,6 +55,7 @@ class Recovery {
   const Tools& tools_;
   std::unique_ptr<Fleet> fleet_;
   StoredStates stored_;
+  BackupStore& backups_;  // those of the daemon, unless this machine has some
   Planner planner_;
   Decision decision_;
   Proposal proposal_;

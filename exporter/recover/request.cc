@@ -81,6 +81,7 @@ void ReplaceOrder::ListFields(RecordFields& fields) {
 void Request::ListFields(RecordFields& fields) {
   fields("step", Named{step, StepName, Step::kSave});
   fields("member", member);
+  fields("workload", workload);
   fields("credentials", credentials);
   fields("timeout", timeout);
   fields("members", members);

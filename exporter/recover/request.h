@@ -10,6 +10,7 @@
 
 #include "exporter/base/memory_file.h"
 #include "exporter/etcd/cluster.h"
+#include "exporter/machine/workload_etcd.h"
 #include "exporter/recover/facts.h"
 
 namespace warden::recover {
@@ -78,9 +79,10 @@ struct ReplaceOrder {
 struct Request {
   Step step = Step::kOpen;
   Member member = {};
-  std::optional<Credentials> credentials = {};  // kOpen
-  Nanoseconds timeout{};                        // kOpen: of each later step that waits
-  Members members = {};                         // the members to ask, or to reach
+  std::optional<machine::WorkloadEtcd> workload = {};  // kIdentify, in a helper
+  std::optional<Credentials> credentials = {};         // kOpen
+  Nanoseconds timeout{};                               // kOpen: of each later step that waits
+  Members members = {};                                // the members to ask, or to reach
   std::optional<Journal> journal = {};
   Stage stage = Stage::kPrepared;
   restore::UndoStage undo_stage = restore::UndoStage::kStop;

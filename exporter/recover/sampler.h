@@ -4,16 +4,16 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/recover/backup_store.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/fleet.h"
-#include "exporter/recover/stored.h"
 
 namespace warden::recover {
 
 // The references outlive the sampler.
 class Sampler {
  public:
-  Sampler(Fleet& fleet, const StoredStates& stored, std::stop_token stop)
+  Sampler(Fleet& fleet, BackupStore& stored, std::stop_token stop)
       : fleet_(fleet), stored_(stored), stop_(std::move(stop)) {}
 
   // Samples the members and the backups until the summaries of the situation can be compared.
@@ -32,7 +32,7 @@ class Sampler {
   Status SampleAll(const mvcc::SamplePoints& points);
 
   Fleet& fleet_;
-  const StoredStates& stored_;
+  BackupStore& stored_;
   const std::stop_token stop_;
   std::vector<Snapshot> snapshots_;
   mvcc::SamplePoints done_;

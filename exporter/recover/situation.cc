@@ -7,6 +7,22 @@
 
 namespace warden::recover {
 
+void StoredState::ListFields(RecordFields& fields) {
+  fields("destination", destination);
+  fields("history", history);
+  fields("time", time);
+  fields("backup_id", backup_id);
+  fields("has_archive", has_archive);
+  fields("is_latest", is_latest);
+  fields("is_highest", is_highest);
+  fields("members", members);
+}
+
+void EmptyPlace::ListFields(RecordFields& fields) {
+  fields("destination", destination);
+  fields("failure", failure);
+}
+
 std::string MemberFacts::Label() const {
   if (!member.name.empty()) return ToSingleLine(member.name, 64);
   return member.id != 0 ? FormatId(member.id) : host;

@@ -30,12 +30,15 @@ struct StoredState {
   std::string place_flags = {};                 // as in Options
 
   std::int64_t revision() const { return history.revision.value_or(0); }
+  void ListFields(RecordFields& fields);
 };
 
 // A backup directory or destination without a state.
 struct EmptyPlace {
   std::string destination;
   std::string failure = {};  // why it cannot be read; empty: it has no backup
+
+  void ListFields(RecordFields& fields);
 };
 
 // The attempts to turn the data of a member into a snapshot.
@@ -47,7 +50,7 @@ struct SalvageAttempts {
 
 struct MemberFacts {
   Member member;
-  std::string host = {};       // the target of ssh; empty: this machine
+  std::string host = {};       // the target of ssh, a pod or a container; empty: this machine
   bool is_named = false;       // by --host
   bool is_configured = false;  // as an endpoint of the cluster
   bool is_awaited = false;
@@ -71,6 +74,8 @@ struct Situation {
   std::vector<EmptyPlace> empty_places = {};
   backup::Lineage lineage = {};  // the restores that the backup directory and the journals record
   WallTime now{};
+  bool has_workload = false;  // the members run in pods or containers, so ssh cannot help
+  std::string backup_place = "this machine";  // of the backup directory
 
   // The view with the best evidence about the member; nullptr if it has answered in none.
   const LiveView* ViewOf(const MemberFacts& member) const;

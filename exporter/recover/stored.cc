@@ -150,7 +150,7 @@ const StoredStates::Source& StoredStates::SourceOf(const StoredState& state) con
 }
 
 std::optional<std::int64_t> StoredStates::FindDifference(
-    const StoredState& state, const std::vector<mvcc::RecordDigest>& records) const {
+    const StoredState& state, const std::vector<mvcc::RecordDigest>& records) {
   const Source& source = SourceOf(state);
   const auto acting =
       recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
@@ -186,7 +186,7 @@ std::optional<std::int64_t> StoredStates::FindDifference(
   return difference;
 }
 
-void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) const {
+void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) {
   const Source& source = SourceOf(state);
   const auto acting =
       recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/recover/backup_store.h"
 #include "exporter/recover/options.h"
 #include "exporter/recover/situation.h"
 #include "exporter/recovery_point/archived.h"
@@ -13,18 +14,17 @@
 namespace warden::recover {
 
 // The options and the tools outlive the object.
-class StoredStates {
+class StoredStates final : public BackupStore {
  public:
   StoredStates(const Options& options, const Tools& tools) : options_(options), tools_(tools) {}
 
-  // Adds the states, the places without one, and the restores that the backup directory records.
-  void List(Situation& situation);
-  // Adds the samples to the state. An unreadable sample is left out, and so is unknown.
-  void Sample(const mvcc::SamplePoints& points, StoredState& state) const;
-  // Returns a revision of which the state has another record than these. Compares only the
-  // files of the backup directory.
-  std::optional<std::int64_t> FindDifference(const StoredState& state,
-                                             const std::vector<mvcc::RecordDigest>& records) const;
+  void List(Situation& situation) override;
+  void Sample(const mvcc::SamplePoints& points, StoredState& state) override;
+  std::optional<std::int64_t> FindDifference(
+      const StoredState& state, const std::vector<mvcc::RecordDigest>& records) override;
+  Result<restore::Plan> CreatePlan(restore::PlanOptions wanted) override {
+    return restore::CreatePlan(std::move(wanted), tools_);
+  }
 
  private:
   struct Place {

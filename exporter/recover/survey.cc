@@ -43,7 +43,9 @@ class Surveyor {
         installed_(machine::FindInstalled(tools.files, machine::ThisMachine())) {}
 
   Status Run() {
-    if (options_.plan) {
+    if (options_.workload) {
+      WARDEN_RETURN_IF_ERROR(OpenReplicas(*options_.workload));
+    } else if (options_.plan) {
       AddPlanned(*options_.plan);
     } else {
       AddFirstMembers();
@@ -52,7 +54,7 @@ class Surveyor {
     if (options_.plan) {
       AddUnplanned(*options_.plan);
       WARDEN_RETURN_IF_ERROR(OpenAll());
-    } else if (options_.is_cluster_named) {
+    } else if (options_.is_cluster_named && !options_.workload) {
       WARDEN_RETURN_IF_ERROR(VisitEndpoints());
     }
     if (all_.empty()) {
@@ -101,6 +103,15 @@ class Surveyor {
       if (FindIn(today, all_[i].member) != nullptr) Add(today);
     }
     for (std::size_t i = planned; i < all_.size(); ++i) all_[i].is_gone = true;
+  }
+
+  // Each replica is meant to be a member. The data and the backups can name further members.
+  Status OpenReplicas(const workload::Workload& workload) {
+    for (const workload::Replica& each : workload.ListReplicas())
+      all_.push_back({.member = {.name = each.name}, .host = each.place, .is_named = true});
+    WARDEN_RETURN_IF_ERROR(OpenAll());
+    for (const StoredState& state : situation_.states) Add(state.members);
+    return {};
   }
 
   // With --host alone, the etcd of the operator's machine may have nothing to do with the cluster.
@@ -272,17 +283,24 @@ class Surveyor {
     });
   }
 
+  void ChooseHost(MemberFacts& member) const {
+    const auto named = options_.hosts.find(member.Label());
+    member.is_named = member.is_named || named != options_.hosts.end();
+    if (named == options_.hosts.end() && IsLocal(member.member)) return;
+    member.host = named == options_.hosts.end() ? HostOf(member.member) : named->second;
+    if (member.host.empty()) member.failure = "its URLs have no host";
+  }
+
   Status OpenNew() {
     Indexes wanted;
     for (; opened_ < all_.size(); ++opened_) {
       MemberFacts& each = all_[opened_];
-      const auto named = options_.hosts.find(each.Label());
-      each.is_named = each.is_named || named != options_.hosts.end();
-      const bool is_local = named == options_.hosts.end() && IsLocal(each.member);
-      if (!is_local)
-        each.host = named == options_.hosts.end() ? HostOf(each.member) : named->second;
       each.is_gone = each.is_gone || std::ranges::count(options_.gone, each.Label()) > 0;
-      if (!is_local && each.host.empty()) each.failure = "its URLs have no host";
+      if (!options_.workload) {
+        ChooseHost(each);
+      } else if (each.host.empty()) {
+        each.failure = "no pod or container of the workload has this member";
+      }
       const bool is_wanted =
           only_.empty() || only_ == each.Label() || only_ == FormatId(each.member.id);
       if (is_wanted && !each.is_gone && each.failure.empty()) wanted.push_back(opened_);

@@ -73,15 +73,21 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
   return argv;
 }
 
+Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> command,
+                                                      Milliseconds patience,
+                                                      const OwnProgram& program) {
+  WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(command)));
+  auto connection = std::make_unique<Connection>(std::move(process), patience);
+  WARDEN_RETURN_IF_ERROR(connection->Greet(program));
+  return connection;
+}
+
 Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
                                                      const OwnProgram& program,
                                                      Milliseconds patience) {
   const auto open = [&](std::vector<std::string> prefix) -> Result<std::unique_ptr<Connection>> {
     std::ranges::move(AgentCommand(ssh, program), std::back_inserter(prefix));
-    WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(prefix)));
-    auto connection = std::make_unique<Connection>(std::move(process), patience);
-    WARDEN_RETURN_IF_ERROR(connection->Greet(program));
-    return connection;
+    return Start(std::move(prefix), patience, program);
   };
   const std::optional<OperatorAccount> account =
       ssh.target.empty() ? std::nullopt : FindOperatorAccount();
@@ -120,7 +126,10 @@ Status Connection::End(const Status& failure) {
   if (ended.status().code() == Code::kNotFound) return ended.error();
   const bool has_words = ended.ok() && !Trim(ended->errors).empty();
   if (!has_words) return {Code::kUnavailable, failure.message()};
-  return {Code::kUnavailable, ToSingleLine(Trim(Split(Trim(ended->errors), '\n').back()))};
+  std::vector<std::string_view> lines = Split(Trim(ended->errors), '\n');
+  // kubectl adds this line to the words of the program.
+  if (lines.size() > 1 && lines.back().starts_with("command terminated with")) lines.pop_back();
+  return {Code::kUnavailable, ToSingleLine(Trim(lines.back()))};
 }
 
 }  // namespace warden::remote

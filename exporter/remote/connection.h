@@ -41,6 +41,10 @@ class Connection {
   // Under sudo, ssh runs with the account of the operator, and else with that of root.
   static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnProgram& program,
                                                   Milliseconds patience);
+  // The same for a command that starts an agent by itself, such as `kubectl exec`.
+  static Result<std::unique_ptr<Connection>> Start(std::vector<std::string> command,
+                                                   Milliseconds patience,
+                                                   const OwnProgram& program = {});
   Connection(std::unique_ptr<Coprocess> process, Milliseconds patience)
       : process_(std::move(process)), link_(process_->channel(), patience) {}
 

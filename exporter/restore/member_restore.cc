@@ -20,7 +20,7 @@ namespace {
 // Saves a plan that has no file, so that an interrupted run can continue with it.
 Status KeepPlan(const Plan& plan, const RestoreTools& tools) {
   const std::string path =
-      plan.places.front().data_dir.string() + ".restore-plan-" + plan.id + ".json";
+      SidePath(tools.files, plan.places.front().data_dir, "restore-plan-" + plan.id + ".json");
   WARDEN_RETURN_IF_ERROR(SavePlan(tools.files, path, plan));
   tools.progress.Note("the plan is saved in " + path +
                       "; to continue an interrupted run, add --plan " + path);
@@ -60,7 +60,8 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
   WARDEN_RETURN_IF_ERROR(datadir::CheckPaths(place->data_dir, place->wal_dir));
   machine::InstalledOptions search = machine::ThisMachine();
   search.manifests = {placement.manifests};
-  const auto installed = machine::FindInstalled(files, search);
+  const auto installed =
+      placement.etcd ? std::vector{*placement.etcd} : machine::FindInstalled(files, search);
   // With another data directory, the log directory of the old member must stay, too.
   const bool is_log_of_other = std::ranges::any_of(installed, [&](const auto& etcd) {
     return etcd.wal_dir && etcd.wal_dir == place->wal_dir && etcd.data_dir != place->data_dir;

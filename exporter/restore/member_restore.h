@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "exporter/base/progress.h"
+#include "exporter/machine/installed.h"
 #include "exporter/offsite/unpacked.h"
 #include "exporter/restore/local_run.h"
 #include "exporter/restore/run/plan_maker.h"
@@ -41,6 +42,7 @@ struct PlacementOptions {
   bool saves_plan = false;
   bool is_preview = false;   // nothing is created or saved
   bool notes_choice = true;  // a note says which data directory was chosen, and why
+  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: it is found on this machine
 };
 
 // Completes `run` for this machine: the directories of `run.member`, who must be in the plan, their

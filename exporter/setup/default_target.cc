@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/workload/container_list.h"
 
 namespace warden::setup {
 namespace {
@@ -93,6 +94,22 @@ Result<DefaultTarget> ChooseLocal(std::vector<ClientAccess> local) {
                                             "; choose one with --endpoints and its certificates");
 }
 
+// The cluster that has the default address comes first, whether it runs in containers or not.
+Result<DefaultTarget> ChooseContainers(Files& files, const Clock& clock) {
+  std::vector<ClientAccess> found;
+  for (const workload::ContainerCluster& cluster :
+       workload::ListContainerClusters(files).clusters) {
+    std::optional<ClientAccess> access = cluster.FindAccess(files);
+    if (!access) continue;
+    if (machine::IsDefaultAddress(access->endpoint) ||
+        std::ranges::any_of(access->other_endpoints, machine::IsDefaultAddress))
+      return DefaultTarget{.etcd = std::move(access)};
+    found.push_back(*std::move(access));
+  }
+  if (found.empty() || LookForPlainEtcd({}, clock).answers) return DefaultTarget();
+  return ChooseLocal(std::move(found));
+}
+
 }  // namespace
 
 bool IsPackagedSample(std::string_view text) {
@@ -118,6 +135,7 @@ Result<DefaultTarget> FindDefaultTarget(Files& files, const std::string& config_
   }
   std::vector<ClientAccess> local = machine::FindClientAccess(
       files, machine::FindInstalled(files, machine::ThisMachine()), HostName());
+  if (config_file.empty() && local.empty()) return ChooseContainers(files, clock);
   if (config_file.empty() && std::ranges::all_of(local, IsPlainDefault)) return DefaultTarget();
   const PlainEtcd plain = LookForPlainEtcd(local, clock);
   if (!config_file.empty()) return ChooseBetween(config_file, plain);

@@ -218,7 +218,11 @@ class Run {
     if (own == nullptr || etcd::ReachedMembers(look.view, look.members).contains(own->id))
       return {};
     // etcd joins only if its settings have exactly the members, which can have changed.
-    if (own->name.empty()) WARDEN_RETURN_IF_ERROR(SetJoin(look, own));
+    if (own->name.empty()) {
+      WARDEN_RETURN_IF_ERROR(SetJoin(look, own));
+      WARDEN_RETURN_IF_ERROR(
+          tools_.node.SetIdentity({.member_id = own->id, .cluster_id = journal_.cluster_id}));
+    }
     return tools_.node.Start();
   }
 

@@ -5,6 +5,7 @@
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/record_store.h"
+#include "exporter/restore/run/journal.h"
 
 namespace warden::upkeep {
 namespace {
@@ -37,19 +38,20 @@ void ReplaceJournal::ListFields(RecordFields& fields) {
   fields("is_manual", is_manual, Presence::kAdded);
 }
 
-Files::Path ReplaceJournalPath(const Files::Path& data_dir) {
-  Files::Path path = data_dir;
-  path += ".replace.json";
-  return path;
+Files::Path ReplaceJournalPath(Files& files, const Files::Path& data_dir) {
+  // Earlier versions have put the journal next to a mount point, too.
+  Files::Path outside = data_dir.string() + ".replace.json";
+  if (files.Stat(outside).ok()) return outside;
+  return restore::SidePath(files, data_dir, "replace.json");
 }
 
 Status SaveReplaceJournal(Files& files, const ReplaceJournal& journal) {
-  return SaveRecord(files, ReplaceJournalPath(journal.data_dir), journal);
+  return SaveRecord(files, ReplaceJournalPath(files, journal.data_dir), journal);
 }
 
 Result<std::optional<ReplaceJournal>> LoadReplaceJournal(Files& files,
                                                          const Files::Path& data_dir) {
-  const Files::Path path = ReplaceJournalPath(data_dir);
+  const Files::Path path = ReplaceJournalPath(files, data_dir);
   Result<ReplaceJournal> journal = LoadRecord<ReplaceJournal>(files, path);
   if (journal.status().code() == Code::kNotFound) return std::optional<ReplaceJournal>();
   if (!journal.ok() && journal.error().code() != Code::kDataLoss) return journal.error();

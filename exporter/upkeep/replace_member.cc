@@ -110,12 +110,12 @@ Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& b
                         std::string(StepName(begun.step)) + "\"");
   WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindPlace(look, options.target));
   if (replacement.peer_urls != begun.peer_urls) {
-    return Status(Code::kFailedPrecondition, "replace " + begun.member +
-                                                 ": the replacement began with the peer URL " +
-                                                 Join(begun.peer_urls, ",") +
-                                                 "; to use another URL, remove the learner with "
-                                                 "`etcd-warden member remove`, and delete " +
-                                                 ReplaceJournalPath(begun.data_dir).string());
+    return Status(Code::kFailedPrecondition,
+                  "replace " + begun.member + ": the replacement began with the peer URL " +
+                      Join(begun.peer_urls, ",") +
+                      "; to use another URL, remove the learner with "
+                      "`etcd-warden member remove`, and delete " +
+                      ReplaceJournalPath(context.files, begun.data_dir).string());
   }
   replacement.old_id = begun.old_id;
   return ReportPlan(look, replacement, begun, options, context);
@@ -266,9 +266,10 @@ Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, con
   const auto search = machine::MachineOptions(command.manifests);
   WARDEN_ASSIGN_OR_RETURN(const Look look,
                           LookAtMembers(*cluster, clock, options.look_timeout, stop));
-  WARDEN_ASSIGN_OR_RETURN(
-      options.target,
-      FindReplaceTarget(command.request, look, machine::FindInstalled(files, search), files));
+  const auto installed =
+      command.etcd ? std::vector{*command.etcd} : machine::FindInstalled(files, search);
+  WARDEN_ASSIGN_OR_RETURN(options.target,
+                          FindReplaceTarget(command.request, look, installed, files));
   options.target.has_predecessors_data = command.has_predecessors_data;
   const ReplaceTarget& found = options.target;
   const auto say = [&](const std::string& line) { progress.Step(line); };

@@ -61,7 +61,8 @@ struct ReplaceCommand {
   ReplaceOptions options;  // its target is found by the request
   etcd::ClusterOptions cluster;
   Files::Path manifests = "/etc/kubernetes/manifests";
-  bool has_predecessors_data = false;    // see ReplaceTarget
+  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: it is found on this machine
+  bool has_predecessors_data = false;               // see ReplaceTarget
   std::function<Status()> confirm = {};  // is called before the first change; may be empty
 };
 

@@ -184,8 +184,9 @@ warden_test(datadir_test
 warden_test(machine_test
   SOURCES machine/api_server_test.cc machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
           machine/preflight_test.cc machine/probes_test.cc machine/service_unit_test.cc
-          machine/static_pod_test.cc machine/unknown_test.cc
-  DEPENDS warden_machine warden_test_databases)
+          machine/static_pod_test.cc machine/unknown_test.cc machine/workload_etcd_test.cc
+          workload/container_list_test.cc workload/helper_pod_test.cc
+  DEPENDS warden_workload warden_test_databases)
 
 warden_test(recovery_point_test
   SOURCES recovery_point/other_clusters_test.cc recovery_point/recovery_point_test.cc

@@ -154,11 +154,14 @@ std::string ProbeName(const Path& data_dir) {
   return data_dir.filename().string() + ".restore-probe" + std::string(kPartialSuffix);
 }
 
+Path SidePath(Files& files, const Path& data_dir, const std::string& name) {
+  const Result<bool> is_mount = files.IsMountPoint(data_dir);
+  return is_mount.ok() && *is_mount ? data_dir / name : Path(data_dir.string() + "." + name);
+}
+
 Result<std::unique_ptr<FileLock>> LockRuns(Files& files, const Path& data_dir,
                                            const std::optional<Path>& wal_dir) {
-  Path path = data_dir;
-  path += ".restore.lock";
-  Result<std::unique_ptr<FileLock>> lock = files.Lock(path);
+  Result<std::unique_ptr<FileLock>> lock = files.Lock(SidePath(files, data_dir, "restore.lock"));
   if (!lock.ok() && lock.error().code() != Code::kFailedPrecondition) return lock.error();
   if (!lock.ok()) {
     return lock.error().WithContext("another restore or undo may be running in " +

@@ -95,8 +95,12 @@ Status CheckWriter(const Journal& journal);
 // Durable when it returns.
 Status SaveJournal(Files& files, const Journal& journal);
 
+// The path of a file about the data directory: "<data dir>.<name>", or "<data dir>/<name>" if the
+// directory is a mount point. The parent of a volume can be read-only, or end with its container.
+Files::Path SidePath(Files& files, const Files::Path& data_dir, const std::string& name);
+
 // Held by whoever restores or undoes there, so that two do not at once: a lock on the file
-// "<data dir>.restore.lock", which stays. kFailedPrecondition if somebody does. Removes the
+// "restore.lock" of SidePath, which stays. kFailedPrecondition if somebody does. Removes the
 // journals that a crash has left half written, and the probes, which lie around the WAL directory
 // as well.
 Result<std::unique_ptr<FileLock>> LockRuns(Files& files, const Files::Path& data_dir,

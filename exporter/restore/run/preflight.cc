@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
 #include "exporter/machine/preflight.h"
@@ -64,7 +65,9 @@ Result<FileOwner> FindOwner(Files& files, const Path& data_dir, bool is_there) {
                           files.Owner(is_there ? data_dir : ParentOf(data_dir)));
   if (owner.user != 0) return owner;
   const Result<FileOwner> member = files.Owner(data_dir / "member");
-  return member.ok() && member->user != 0 ? *member : owner;
+  if (member.ok()) return member->user != 0 ? *member : owner;
+  // The empty volume of a pod is root's, and lets the group of etcd write.
+  return IsRoot() ? owner : files.Owner("/proc/self");
 }
 
 // Where the new data is written, and so where room is needed.

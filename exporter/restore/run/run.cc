@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/backup/manifest.h"
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/restore/run/down.h"
@@ -232,11 +233,12 @@ Result<std::optional<FileOwner>> OwnerToChange(Files& files, const Journal& jour
   WARDEN_ASSIGN_OR_RETURN(const FileOwner own, files.Owner(journal.data_dir));
   WARDEN_ASSIGN_OR_RETURN(const FileOwner wanted, files.Owner(journal.staging.data_dir));
   const bool fits = own.user == wanted.user || wanted.user == 0 || (own.user == 0 && had_data);
-  if (fits) return std::optional<FileOwner>();
+  // Another user than root has created the new data in the directory, as its etcd will.
+  if (fits || !IsRoot()) return std::optional<FileOwner>();
   WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.List(journal.data_dir));
   for (const DirectoryEntry& entry : entries) {
     // In a mount point, the journals and the new data are inside.
-    const bool is_expected = entry.name.starts_with("restore-") ||
+    const bool is_expected = entry.name.starts_with("restore-") || entry.name == "restore.lock" ||
                              entry.name.starts_with("member") || entry.name == "lost+found";
     if (is_expected) continue;
     // The directory of another user can let etcd's group or every user create files.

@@ -1,0 +1,135 @@
+#include "exporter/machine/supervised_node.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "exporter/base/record_store.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/machine/etcd_log.h"
+
+namespace warden::machine {
+namespace {
+
+class SupervisedNode final : public MemberNode {
+ public:
+  SupervisedNode(InstalledEtcd etcd, NodeTools tools)
+      : etcd_(std::move(etcd)), tools_(std::move(tools)) {}
+
+  Findings CheckStart(const StartConditions& conditions,
+                      const std::string& /*initial_cluster*/) override {
+    Findings findings = machine::CheckStart(
+        etcd_, conditions, {tools_.files, tools_.clock, tools_.resolver, tools_.stop});
+    const Status can_stop = Execute(Control::kCheckStop);
+    findings.push_back(
+        {.severity = can_stop.ok() ? Severity::kOk : Severity::kError,
+         .subject = "stop",
+         .found = can_stop.ok() ? etcd_.source + " can be stopped" : can_stop.message()});
+    return findings;
+  }
+  Result<std::vector<std::string>> CheckRestore(const RestoredMember& /*member*/) override {
+    WARDEN_RETURN_IF_ERROR(Execute(Control::kCheckStop));
+    return std::vector<std::string>();
+  }
+
+  Status Stop() override {
+    tools_.say("stop " + etcd_.source);
+    WARDEN_RETURN_IF_ERROR(Execute(Control::kStop));
+    const Files::Path database = datadir::DatabaseIn(etcd_.data_dir);
+    return WaitFor(tools_, [&]() -> Result<std::string> {
+      const Result<bool> is_locked = tools_.files.IsLocked(database);
+      if (!is_locked.ok() && is_locked.error().code() != Code::kNotFound) return is_locked.error();
+      return is_locked.ok() && *is_locked ? "a process still locks " + database.string() : "";
+    });
+  }
+  Status Start() override {
+    tools_.say("start " + etcd_.source);
+    WARDEN_RETURN_IF_ERROR(CorrectFilesOfScripts());
+    return Execute(Control::kStart);
+  }
+  Status Reinstate(bool was_running) override {
+    if (was_running) return Start();
+    WARDEN_RETURN_IF_ERROR(CorrectFilesOfScripts());
+    return Execute(Control::kRelease);
+  }
+
+  Status SetJoin(const std::string& /*initial_cluster*/) override { return {}; }
+  Status SetJoined(const std::string& /*initial_cluster*/) override { return {}; }
+  Status SetIdentity(const datadir::WalIds& ids) override {
+    const std::optional<datadir::WalIds> found = ReadIdentity();
+    if (found == ids) return {};
+    if (found) {
+      return {Code::kFailedPrecondition,
+              etcd_.source + " has been started meanwhile, and has the data of another member; " +
+                  "remove the learner with `etcd-warden member remove`"};
+    }
+    // Without the directory snap, a start script of Bitnami deletes the log.
+    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(etcd_.data_dir / "member/snap"));
+    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(LogDirectory()));
+    return WriteAtomically(tools_.files, LogDirectory() / datadir::kWalFileName,
+                           datadir::EmptyWalBytes(ids));
+  }
+
+  std::vector<std::string> DescribeLog() override {
+    const Result<std::string> log = etcd_.supervisor->Execute(Control::kReadLog);
+    return machine::DescribeLog(log.ok() ? *log : "", workload().log_command);
+  }
+  std::string StopCommand() const override { return workload().stop_command; }
+  std::string StartCommand() const override { return workload().start_command; }
+
+ private:
+  const WorkloadEtcd& workload() const { return etcd_.supervisor->workload(); }
+  Status Execute(Control control) const { return etcd_.supervisor->Execute(control).status(); }
+  Files::Path LogDirectory() const { return etcd_.wal_dir.value_or(etcd_.data_dir / "member/wal"); }
+
+  // The ids with which etcd would start; nullopt without a log.
+  std::optional<datadir::WalIds> ReadIdentity() const {
+    const auto entries = tools_.files.List(LogDirectory());
+    if (!entries.ok()) return std::nullopt;
+    const auto log = std::ranges::find_if(*entries, datadir::IsWalFile, &DirectoryEntry::name);
+    if (log == entries->end()) return std::nullopt;
+    const auto file = tools_.files.Open(LogDirectory() / log->name);
+    std::string head(datadir::kWalHeadBytes, '\0');
+    if (!file.ok() || !(*file)->ReadAt(0, std::as_writable_bytes(std::span(head))).ok())
+      return std::nullopt;
+    const Result<datadir::WalIds> ids = datadir::ReadWalIds(head);
+    return ids.ok() ? std::optional(*ids) : std::nullopt;
+  }
+
+  // The start scripts of Bitnami's charts up to version 10 trust two files next to the data. They
+  // fail with an old member_id, and delete the data if the log of their hook reports a removal.
+  Status CorrectFilesOfScripts() const {
+    const std::optional<datadir::WalIds> ids = ReadIdentity();
+    if (!ids || !HasBitnamiScripts(etcd_.settings.environment)) return {};
+    Files& files = tools_.files;
+    const Files::Path removal = etcd_.data_dir.parent_path() / "member_removal.log";
+    if (files.Stat(removal).ok())
+      WARDEN_RETURN_IF_ERROR(files.Rename(removal, removal.string() + ".old"));
+    const Files::Path id_file = etcd_.data_dir / "member_id";
+    if (!files.Stat(id_file).ok()) return {};
+    // With this file, the script would update the member, which can give a learner a vote.
+    const bool is_learner = !files.Stat(datadir::DatabaseIn(etcd_.data_dir)).ok();
+    return is_learner ? files.Remove(id_file)
+                      : WriteAtomically(files, id_file, FormatId(ids->member_id) + "\n");
+  }
+
+  const InstalledEtcd etcd_;
+  const NodeTools tools_;
+};
+
+}  // namespace
+
+std::string_view ControlName(Control control) {
+  constexpr std::array<std::string_view, 5> kNames = {"read-log", "check-stop", "stop", "start",
+                                                      "release"};
+  return kNames.at(static_cast<std::size_t>(control));
+}
+
+std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd, const NodeTools& tools) {
+  return std::make_unique<SupervisedNode>(etcd, tools);
+}
+
+}  // namespace warden::machine

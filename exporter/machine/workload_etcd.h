@@ -1,0 +1,46 @@
+// An etcd that Kubernetes or a container engine runs, as its pod or container describes it.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "exporter/base/record.h"
+#include "exporter/machine/describe.h"
+
+namespace warden::machine {
+
+struct WorkloadEtcd {
+  std::string source;                                   // "pod/etcd-0", "container/etcd-1"
+  std::vector<std::string> command = {};                // empty: the image starts etcd
+  std::map<std::string, std::string> environment = {};  // outranks the variables of the helper
+  // The command can have "$(NAME)", and the helper has a second container that runs etcd's image.
+  bool is_pod = false;
+  std::vector<Files::Path> volumes = {};  // the mounts that outlive the container
+  std::string address = {};  // "host" or "host:port"; serves if etcd advertises only itself
+  // The commands with which a person does the same.
+  std::string stop_command = {};
+  std::string start_command = {};
+  std::string log_command = {};
+
+  void ListFields(RecordFields& fields);
+};
+
+// Whether the scripts of Bitnami's image start this etcd.
+bool HasBitnamiScripts(const ProgramFlags& environment);
+
+// Reads the settings. Fails if a script can give etcd other settings.
+Result<InstalledEtcd> DescribeWorkloadEtcd(Files& files, const WorkloadEtcd& workload,
+                                           const HostPaths& to_host);
+
+// The same within the helper of the etcd, which has its mounts, its variables and its user. The
+// client URL is one that the helper can reach. Fails unless the data is in a volume.
+Result<InstalledEtcd> DescribeFromHelper(Files& files, WorkloadEtcd workload);
+
+// The volume that has the path; empty if none has it.
+Files::Path FindVolume(const WorkloadEtcd& workload, const Files::Path& path);
+
+// The password that Bitnami's scripts give to the user root; empty if there is none.
+Result<std::string> ReadRootPassword(Files& files, const InstalledEtcd& etcd);
+
+}  // namespace warden::machine

@@ -1,0 +1,121 @@
+#include "exporter/recover/daemon_agent.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "exporter/base/record_store.h"
+#include "exporter/recover/daemon_request.h"
+#include "exporter/recover/link_ends.h"
+#include "exporter/recover/planning.h"
+#include "exporter/recover/stored.h"
+
+namespace warden::recover {
+namespace {
+
+class DaemonAgent {
+ public:
+  DaemonAgent(remote::Link& link, config::ValidConfig config, std::stop_token stop)
+      : link_(link),
+        config_(std::move(config)),
+        progress_(link),
+        tools_{files_, clock_, *log_, progress_, std::move(stop)} {}
+
+  Result<Json> Run(const ParsedJson& head) {
+    WARDEN_ASSIGN_OR_RETURN(DaemonRequest request, ReadRecord<DaemonRequest>(head));
+    StoredState state = request.state.value_or(StoredState());
+    switch (request.step) {
+      case DaemonStep::kListClusters:
+        return WriteRecord(ListClusters());
+      case DaemonStep::kOpen:
+        return Open(request.cluster);
+      case DaemonStep::kList: {
+        Situation found;
+        stored_.List(found);
+        return WriteRecord(StoreListing{found.states, found.empty_places, found.lineage});
+      }
+      case DaemonStep::kSample:
+        stored_.Sample(request.points, state);
+        return WriteRecord(state);
+      case DaemonStep::kFindDifference:
+        return FindDifference(state);
+      case DaemonStep::kPlan:
+        return CreatePlan(std::move(request.wanted));
+      case DaemonStep::kAdopt:
+        break;
+    }
+    WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(request.plan));
+    WARDEN_RETURN_IF_ERROR(AdoptPlan(plan, options_, tools_));
+    return Json::object();
+  }
+
+ private:
+  ConfiguredClusters ListClusters() const {
+    ConfiguredClusters list;
+    for (const config::ClusterConfig& cluster : config_->clusters) {
+      list.clusters.push_back({.name = cluster.name, .endpoints = {}});
+      for (const config::Endpoint& each : cluster.endpoints)
+        list.clusters.back().endpoints.push_back(each.url);
+    }
+    return list;
+  }
+
+  Result<Json> Open(const std::string& name) {
+    const auto found = std::ranges::find(config_->clusters, name, &config::ClusterConfig::name);
+    if (found == config_->clusters.end()) return Status(Code::kNotFound, "no cluster is " + name);
+    options_.cluster = *found;
+    WARDEN_ASSIGN_OR_RETURN(const Credentials credentials,
+                            Credentials::Read(files_, etcd::OptionsOf(*found)));
+    return WriteRecord(credentials);
+  }
+
+  Result<Json> FindDifference(const StoredState& state) {
+    const auto scratch = TemporaryDirectory::Create(files_, ScratchDirectory());
+    const Files::Path file = scratch.ok() ? (*scratch)->path() / "records.json" : "";
+    WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, file));
+    WARDEN_ASSIGN_OR_RETURN(const std::string text,
+                            files_.ReadAll(file, std::numeric_limits<std::uint32_t>::max()));
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseJson(text));
+    WARDEN_ASSIGN_OR_RETURN(const mvcc::Samples samples, ReadRecord<mvcc::Samples>(json));
+    return Json{{"revision", WriteValue(stored_.FindDifference(state, samples.records))}};
+  }
+
+  // The command cannot ask the cluster again before it stops the members, so no key of a leader
+  // is kept.
+  Result<Json> CreatePlan(restore::PlanOptions wanted) {
+    if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
+    if (const auto quota = options_.cluster.quota_backend_bytes)
+      wanted.cluster.quota_bytes = *quota;
+    wanted.current = etcd::OptionsOf(options_.cluster);
+    wanted.on_verified = [&](const Files::Path& path) {
+      WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Open(path));
+      WARDEN_RETURN_IF_ERROR(link_.Send({{"file_follows", true}}));
+      return link_.SendFile(*file);
+    };
+    WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, stored_.CreatePlan(std::move(wanted)));
+    return Json{{"plan", DumpJson(restore::ToJson(plan))}};
+  }
+
+  remote::Link& link_;
+  const config::ValidConfig config_;
+  PosixFiles files_;
+  SystemClock clock_;
+  const std::unique_ptr<Logger> log_ = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+  LinkProgress progress_;
+  const Tools tools_;
+  Options options_;
+  StoredStates stored_{options_, tools_};
+};
+
+}  // namespace
+
+Status ServeDaemonAgent(const std::string& config_file, const std::string& version,
+                        const std::stop_token& stop) {
+  WARDEN_ASSIGN_OR_RETURN(config::ValidConfig config, config::Load(config_file));
+  Channel channel = Channel::OfStandardStreams();
+  remote::Link link(channel, remote::kSilenceMax);
+  DaemonAgent agent(link, std::move(config), stop);
+  return ServeLink(link, version, stop, [&](const ParsedJson& head) { return agent.Run(head); });
+}
+
+}  // namespace warden::recover

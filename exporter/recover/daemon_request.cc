@@ -1,0 +1,80 @@
+#include "exporter/recover/daemon_request.h"
+
+#include <array>
+
+namespace warden::recover {
+namespace {
+
+using Bump = restore::PlanWishes::Bump;
+
+std::string_view DaemonStepName(DaemonStep step) {
+  constexpr std::array<std::string_view, 7> kNames = {"list-clusters",   "open", "list", "sample",
+                                                      "find-difference", "plan", "adopt"};
+  return kNames.at(static_cast<std::size_t>(step));
+}
+
+std::string_view BumpName(Bump bump) {
+  constexpr std::array<std::string_view, 4> kNames = {"as-needed", "auto", "none", "given"};
+  return kNames.at(static_cast<std::size_t>(bump));
+}
+
+std::string_view UnprovenName(offsite::Unproven unproven) {
+  return unproven == offsite::Unproven::kAccept ? "accept" : "refuse";
+}
+
+struct SeenRevision : restore::RevisionPoint {
+  void ListFields(RecordFields& fields) {
+    fields("at", at);
+    fields("revision", revision);
+    fields("cluster_id", HexId{cluster_id});
+  }
+};
+
+void ListPlanFields(restore::PlanOptions& wanted, RecordFields& fields) {
+  fields("source", wanted.source.source);
+  fields("revision", wanted.source.target.revision);
+  fields("time", wanted.source.target.time);
+  fields("destination", wanted.source.destination);
+  fields("unproven", Named{wanted.source.fetch.unproven, UnprovenName, offsite::Unproven::kAccept});
+  fields("is_preview", wanted.is_preview);
+  restore::PlanWishes& wishes = wanted.cluster;
+  fields("initial_cluster", wishes.initial_cluster);
+  fields("etcd_version", wishes.etcd_version);
+  fields("data_dirs", wishes.data_dirs.by_name);
+  fields("wal_dirs", wishes.wal_dirs.by_name);
+  fields("bump", Named{wishes.bump, BumpName, Bump::kGiven});
+  fields("bump_by", wishes.bump_by);
+  std::vector<SeenRevision> seen;
+  seen.reserve(wishes.seen.size());
+  for (const restore::RevisionPoint& each : wishes.seen) seen.push_back({each});
+  fields("seen", seen);
+  if (fields.from() != nullptr) wishes.seen.assign(seen.begin(), seen.end());
+}
+
+}  // namespace
+
+void ConfiguredCluster::ListFields(RecordFields& fields) {
+  fields("name", name);
+  fields("endpoints", endpoints);
+}
+
+void ConfiguredClusters::ListFields(RecordFields& fields) {
+  fields("clusters", clusters);
+}
+
+void StoreListing::ListFields(RecordFields& fields) {
+  fields("states", states);
+  fields("empty_places", empty_places);
+  fields("lineage", lineage);
+}
+
+void DaemonRequest::ListFields(RecordFields& fields) {
+  fields("step", Named{step, DaemonStepName, DaemonStep::kAdopt});
+  fields("cluster", cluster);
+  fields("state", state);
+  fields("points", points);
+  fields.Object("wanted", [&](RecordFields& inner) { ListPlanFields(wanted, inner); });
+  fields("plan", plan);
+}
+
+}  // namespace warden::recover

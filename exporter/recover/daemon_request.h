@@ -1,0 +1,56 @@
+// The requests to the agent in the pod or container of etcd-warden.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/situation.h"
+#include "exporter/restore/planner.h"
+
+namespace warden::recover {
+
+enum class DaemonStep : std::uint8_t {
+  kListClusters,    // returns the ConfiguredClusters
+  kOpen,            // chooses the cluster, and returns its Credentials
+  kList,            // returns a StoreListing
+  kSample,          // returns the state with more samples
+  kFindDifference,  // receives a file with Samples, and returns a revision or null
+  kPlan,            // announces and sends the snapshot, and returns the plan
+  kAdopt,           // lets the backups continue with the cluster of the plan
+};
+
+struct ConfiguredCluster {
+  std::string name;
+  std::vector<std::string> endpoints;
+
+  void ListFields(RecordFields& fields);
+};
+
+struct ConfiguredClusters {
+  std::vector<ConfiguredCluster> clusters;
+
+  void ListFields(RecordFields& fields);
+};
+
+struct StoreListing {
+  std::vector<StoredState> states;
+  std::vector<EmptyPlace> empty_places;
+  backup::Lineage lineage;
+
+  void ListFields(RecordFields& fields);
+};
+
+struct DaemonRequest {
+  DaemonStep step = DaemonStep::kListClusters;
+  std::string cluster = {};
+  std::optional<StoredState> state = {};
+  mvcc::SamplePoints points = {};
+  restore::PlanOptions wanted = {};  // only the fields that a recovery sets
+  std::string plan = {};
+
+  void ListFields(RecordFields& fields);
+};
+
+}  // namespace warden::recover

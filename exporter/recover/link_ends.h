@@ -1,0 +1,54 @@
+// The agent's end of a link, as the interfaces that the procedures use.
+#pragma once
+
+#include <functional>
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "exporter/base/progress.h"
+#include "exporter/machine/supervised_node.h"
+#include "exporter/remote/link.h"
+
+namespace warden::recover {
+
+// A step continues when its lines cannot be sent.
+class LinkProgress final : public ProgressSink {
+ public:
+  explicit LinkProgress(remote::Link& link) : link_(link) {}
+  void Step(const std::string& line) override { Send("step", line); }
+  void Note(const std::string& line) override { Send("note", line); }
+  ByteProgress Measure(const std::string& /*task*/) override { return {}; }
+
+ private:
+  void Send(const char* kind, const std::string& line) {
+    if (!link_.is_broken()) link_.Send({{kind, line}}).ok();
+  }
+
+  remote::Link& link_;
+};
+
+// A helper has no rights in Kubernetes or in the engine, so it asks the operator's command.
+struct ControlRequest {
+  machine::Control control = machine::Control::kReadLog;
+
+  void ListFields(RecordFields& fields);
+};
+
+class LinkSupervisor final : public machine::Supervisor {
+ public:
+  LinkSupervisor(remote::Link& link, machine::WorkloadEtcd workload)
+      : link_(link), workload_(std::move(workload)) {}
+  const machine::WorkloadEtcd& workload() const override { return workload_; }
+  Result<std::string> Execute(machine::Control control) override;
+
+ private:
+  remote::Link& link_;
+  const machine::WorkloadEtcd workload_;
+};
+
+// Greets the command, and answers its requests until the link ends or stays silent.
+Status ServeLink(remote::Link& link, const std::string& version, const std::stop_token& stop,
+                 const std::function<Result<Json>(const ParsedJson&)>& answer);
+
+}  // namespace warden::recover

@@ -1,0 +1,186 @@
+#include "exporter/workload/container_list.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "exporter/base/environment.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/machine/listens.h"
+#include "exporter/machine/peer_checks.h"
+#include "exporter/machine/unit_syntax.h"
+#include "exporter/workload/client.h"
+
+namespace warden::workload {
+namespace {
+
+std::string NetworkOf(const ParsedJson& object) {
+  const ParsedJson& networks = At(object, "NetworkSettings/Networks");
+  std::string mode = TextAt(object, "HostConfig/NetworkMode");
+  return mode == "host" || networks.empty() ? mode : networks.begin().key();
+}
+
+// A file outside of the volumes can be reached while the container runs.
+Files::Path FindPathOnHost(const ParsedJson& object, const Files::Path& path) {
+  Files::Path inside = "/";
+  Files::Path outside = "/proc/" + DumpJson(Json(At(object, "State/Pid"))) + "/root";
+  for (const ParsedJson& mount : At(object, "Mounts")) {
+    const Files::Path target = datadir::Shortest(TextAt(mount, "Destination"));
+    if (!datadir::IsWithin(path, target) || !datadir::IsWithin(target, inside)) continue;
+    inside = target;
+    outside = TextAt(mount, "Source");
+  }
+  return datadir::Shortest(outside / path.lexically_relative(inside));
+}
+
+std::string FindPublishedPort(const ParsedJson& object, const machine::InstalledEtcd& etcd) {
+  const auto listens = machine::ParseHostAndPort(etcd.listen_client_urls.front());
+  const std::string port = listens.ok() ? std::to_string(listens->port) : "2379";
+  for (const char* place : {"NetworkSettings/Ports", "HostConfig/PortBindings"}) {
+    const ParsedJson& ports = At(object, place);
+    if (!ports.contains(port + "/tcp")) continue;
+    for (const ParsedJson& binding : ports[port + "/tcp"]) {
+      const std::string host = TextAt(binding, "HostIp");
+      if (TextAt(binding, "HostPort").empty() || host.find(':') != std::string::npos) continue;
+      return (host.empty() || host == "0.0.0.0" ? "127.0.0.1" : host) + ":" +
+             TextAt(binding, "HostPort");
+    }
+  }
+  return "";
+}
+
+std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& object) {
+  std::string name = TextAt(object, "Name");
+  if (name.starts_with('/')) name.erase(0, 1);
+  EtcdContainer found{.name = name, .object = object, .network = NetworkOf(object)};
+  machine::WorkloadEtcd& workload = found.workload;
+  workload.source = "container/" + name;
+  workload.command = FindStrings(object, "Args");
+  // Podman repeats a program that has no arguments.
+  if (workload.command != Words{TextAt(object, "Path")})
+    workload.command.insert(workload.command.begin(), TextAt(object, "Path"));
+  machine::ProgramFlags variables;
+  for (const std::string& each : FindStrings(At(object, "Config"), "Env"))
+    machine::Assign(each, variables);
+  workload.environment = {variables.begin(), variables.end()};
+  workload.environment.emplace("HOSTNAME", TextAt(object, "Config/Hostname"));
+  for (const ParsedJson& mount : At(object, "Mounts")) {
+    if (TextAt(mount, "Type") != "tmpfs")
+      workload.volumes.emplace_back(TextAt(mount, "Destination"));
+  }
+  const Files::Path program = workload.command.front();
+  const std::string image = Files::Path(TextAt(object, "Config/Image")).filename();
+  const bool has_image = image.substr(0, image.find_first_of(":@")) == "etcd";
+  const bool is_helper = name.ends_with("-etcd-warden") || program.filename() == "etcd-warden";
+  const bool is_of_kubelet = At(object, "Config/Labels").contains("io.kubernetes.pod.name");
+  if ((program.filename() != "etcd" && !has_image) || is_helper || is_of_kubelet ||
+      program.filename() == "etcdctl")
+    return std::nullopt;
+  const auto to_host = [&](const Files::Path& path) { return FindPathOnHost(object, path); };
+  Result<machine::InstalledEtcd> etcd = machine::DescribeWorkloadEtcd(files, workload, to_host);
+  found.etcd = etcd.ok() ? *std::move(etcd) : machine::UnknownEtcd(workload.source, etcd.error());
+  if (!etcd.ok()) found.etcd.listen_client_urls = {"http://0.0.0.0:2379"};
+  found.published = FindPublishedPort(object, found.etcd);
+  return found;
+}
+
+bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
+  const std::vector<std::string_view> entries = Split(one.etcd.initial_cluster, ',');
+  return one.network == other.network &&
+         std::ranges::any_of(other.etcd.peer_urls, [&](const std::string& url) {
+           const bool is_unique = one.network == "host" || !machine::IsLoopbackUrl(url);
+           return is_unique && std::ranges::count(entries, other.etcd.name + "=" + url) > 0;
+         });
+}
+
+// Takes the first container and all that are connected with it out of the list.
+std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left) {
+  std::vector<EtcdContainer> members = {left.front()};
+  left.erase(left.begin());
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    const EtcdContainer member = members[i];
+    std::erase_if(left, [&](const EtcdContainer& other) {
+      if (!NamesPeer(member, other) && !NamesPeer(other, member)) return false;
+      members.push_back(other);
+      return true;
+    });
+  }
+  std::ranges::sort(members, {}, &EtcdContainer::name);
+  return members;
+}
+
+Result<ParsedJson> InspectAll(const Client& engine) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string ids,
+                          engine.Run({"ps", "--all", "--quiet"}, {.limit = Seconds(10)}));
+  if (Trim(ids).empty()) return ParsedJson();
+  Words words = {"container", "inspect"};
+  for (const std::string_view id : Split(Trim(ids), '\n')) words.emplace_back(id);
+  return engine.Get(words);
+}
+
+}  // namespace
+
+std::optional<machine::ClientAccess> ContainerCluster::FindAccess(Files& files) const {
+  std::optional<machine::ClientAccess> access;
+  for (const EtcdContainer& member : members) {
+    machine::InstalledEtcd etcd = member.etcd;
+    if (member.network != "host") {
+      if (member.published.empty()) continue;
+      const bool has_tls = etcd.listen_client_urls.front().starts_with("https:");
+      etcd.client_urls = {(has_tls ? "https://" : "http://") + member.published};
+      etcd.listen_client_urls.clear();
+    }
+    for (machine::ClientAccess& each : machine::FindClientAccess(files, {etcd}, "")) {
+      if (each.source != etcd.source) continue;
+      if (access) access->other_endpoints.push_back(each.endpoint);
+      if (!access) access = std::move(each);
+    }
+  }
+  return access;
+}
+
+std::vector<ContainerCluster> GroupContainers(Files& files, const std::string& engine,
+                                              const ParsedJson& containers) {
+  std::vector<EtcdContainer> left;
+  for (const ParsedJson& object : containers) {
+    if (auto found = ReadEtcdContainer(files, object)) left.push_back(*std::move(found));
+  }
+  std::vector<ContainerCluster> clusters;
+  while (!left.empty()) {
+    ContainerCluster cluster{.engine = engine, .members = TakeCluster(left)};
+    for (const ParsedJson& object : containers) {
+      const Words arguments = FindStrings(object, "Args");
+      const bool serves = Files::Path(TextAt(object, "Path")).filename() == "etcd-warden" &&
+                          std::ranges::count(arguments, "serve") > 0;
+      if (serves && NetworkOf(object) == cluster.members.front().network)
+        cluster.daemons.push_back(object);
+    }
+    clusters.push_back(std::move(cluster));
+  }
+  return clusters;
+}
+
+ContainerListing ListContainerClusters(Files& files) {
+  ContainerListing listing;
+  // The ports and the files of an engine on another machine cannot be reached from here.
+  const bool has_docker = files.Stat("/run/docker.sock").ok() && GetVariable("DOCKER_HOST").empty();
+  for (const std::string engine : {"podman", "docker"}) {
+    if (!FindProgram(engine) || (engine == "docker" && !has_docker)) continue;
+    const Result<ParsedJson> containers = InspectAll(Client({engine}));
+    if (!containers.ok()) {
+      listing.failures.push_back(containers.error().message());
+      continue;
+    }
+    for (ContainerCluster& cluster : GroupContainers(files, engine, *containers)) {
+      // The program docker can be Podman.
+      const auto is_same = [&](const ContainerCluster& other) {
+        return At(other.members.front().object, "Id") == At(cluster.members.front().object, "Id");
+      };
+      if (std::ranges::none_of(listing.clusters, is_same))
+        listing.clusters.push_back(std::move(cluster));
+    }
+  }
+  return listing;
+}
+
+}  // namespace warden::workload

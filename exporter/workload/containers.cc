@@ -1,0 +1,221 @@
+#include "exporter/workload/containers.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "exporter/base/mutex.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/temporary_directory.h"
+#include "exporter/base/text.h"
+#include "exporter/machine/listens.h"
+#include "exporter/machine/peer_checks.h"
+#include "exporter/remote/link.h"
+#include "exporter/workload/client.h"
+#include "exporter/workload/container_list.h"
+
+namespace warden::workload {
+namespace {
+
+constexpr const char* kMountedProgram = "/etcd-warden";
+constexpr const char* kMountedScratch = "/etcd-warden-scratch";
+
+// A program with shared libraries needs those of this machine. etcd itself has none.
+Words MountOwnProgram(Files& files, const Files::Path& program) {
+  Words flags = {"--volume", program.string() + ":" + kMountedProgram + ":ro"};
+  const Result<std::string> maps = files.ReadAll("/proc/self/maps", std::size_t{1} << 22);
+  if (maps.ok() && maps->find("/libc.so") == std::string::npos) return flags;
+  for (const std::string directory : {"/lib", "/lib64", "/usr/lib"}) {
+    if (!files.Stat(directory).ok()) continue;
+    flags.insert(flags.end(), {"--volume", Join({directory, directory, "ro"}, ":")});
+  }
+  return flags;
+}
+
+// The default networks of the engines have no names for containers.
+bool HasNames(const EtcdContainer& member) {
+  return member.network != "bridge" && member.network != "podman" && member.network != "default" &&
+         member.network != "slirp4netns" && member.network != "pasta";
+}
+
+class Containers final : public Workload {
+ public:
+  Containers(Files& files, ContainerCluster cluster)
+      : files_(files), cluster_(std::move(cluster)), engine_({cluster_.engine}) {}
+
+  std::string Arguments() const override { return cluster_.members.front().workload.source; }
+
+  std::vector<Replica> ListReplicas() const override {
+    std::vector<Replica> replicas;
+    replicas.reserve(cluster_.members.size());
+    for (const EtcdContainer& each : cluster_.members)
+      replicas.push_back(
+          {each.workload.source, each.etcd.name.empty() ? "default" : each.etcd.name});
+    return replicas;
+  }
+
+  Result<std::vector<Daemon>> ListDaemons() const override {
+    std::vector<Daemon> daemons;
+    for (const ParsedJson& object : cluster_.daemons) {
+      const std::string name = Files::Path(TextAt(object, "Name")).filename();
+      daemons.push_back({"container/" + name, engine_.Line({"exec", "-i", name, "etcd-warden"}),
+                         At(object, "State/Running") == true ? "" : "it does not run"});
+    }
+    return daemons;
+  }
+
+  bool Serves(const std::string& url, bool is_from_daemon) const override {
+    const Result<machine::HostAndPort> asked = machine::ParseHostAndPort(url);
+    if (!asked.ok()) return false;
+    const std::string host = asked->host == "localhost" ? "127.0.0.1" : asked->host;
+    const std::string address = host + ":" + std::to_string(asked->port);
+    return std::ranges::any_of(cluster_.members, [&](const EtcdContainer& each) {
+      const auto is_same = [&](const std::string& own) { return own.ends_with("//" + address); };
+      if (each.network == "host") return std::ranges::any_of(each.etcd.client_urls, is_same);
+      if (!is_from_daemon) return each.published == address;
+      const ParsedJson& networks = At(each.object, "NetworkSettings/Networks");
+      const Words aliases = networks.empty() ? Words() : FindStrings(networks.front(), "Aliases");
+      return host == each.name || std::ranges::count(aliases, host) > 0;
+    });
+  }
+
+  std::string DescribeStop() const override {
+    return "containers: " + cluster_.engine + " stops and starts them; their settings stay";
+  }
+  std::vector<std::string> ListRisks() const override { return {}; }
+
+  Result<Helper> StartHelper(const std::string& place, const std::stop_token& stop) override {
+    const EtcdContainer& member = MemberAt(place);
+    WARDEN_RETURN_IF_ERROR(CheckCanBeStarted(member));
+    const std::string name = member.name + "-etcd-warden";
+    WARDEN_RETURN_IF_ERROR(AwaitEndOfHelper(name, stop));
+    WARDEN_ASSIGN_OR_RETURN(const Files::Path program, files_.ReadLink("/proc/self/exe"));
+    WARDEN_ASSIGN_OR_RETURN(const Files::Path scratch, MakeScratch(place));
+    Words words = {"run",          "--rm",          "--interactive",  "--name",
+                   name,           "--log-driver",  "none",           "--no-healthcheck",
+                   "--entrypoint", kMountedProgram, "--volumes-from", member.name};
+    const auto add = [&words](const char* flag, const std::string& value) {
+      if (!value.empty()) words.insert(words.end(), {flag, value});
+    };
+    add("--network", HasNames(member) ? member.network : "host");
+    add("--user", TextAt(member.object, "Config/User"));
+    add("--security-opt", "label=disable");
+    add("--volume", scratch.string() + ":" + kMountedScratch);
+    add("--env", std::string("TMPDIR=") + kMountedScratch);
+    std::ranges::move(MountOwnProgram(files_, program), std::back_inserter(words));
+    words.push_back(TextAt(member.object, "Image"));
+    Helper helper{.command = engine_.Line(words), .etcd = member.workload};
+    if (member.network != "host")
+      helper.etcd.address = HasNames(member) ? member.name : member.published;
+    helper.etcd.stop_command = engine_.Text({"stop", member.name});
+    helper.etcd.start_command = engine_.Text({"start", member.name});
+    helper.etcd.log_command = engine_.Text({"logs", member.name});
+    return helper;
+  }
+
+  // The engine removes the container when its agent has ended.
+  Status RemoveHelper(const std::string& place) override WARDEN_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    scratches_.erase(place);
+    return {};
+  }
+
+  Result<std::string> Execute(machine::Control control, const std::string& place,
+                              bool /*has_quorum*/, const std::stop_token& /*stop*/) override {
+    // The id keeps the command from reaching a successor of the container.
+    const std::string id = TextAt(MemberAt(place).object, "Id");
+    switch (control) {
+      case machine::Control::kReadLog:
+        return engine_.Run({"logs", "--tail", "100", id}, {.keeps_errors = true});
+      case machine::Control::kStop:
+        return engine_.Run({"stop", id});
+      case machine::Control::kStart:
+        return engine_.Run({"start", id});
+      default:
+        return std::string();
+    }
+  }
+
+ private:
+  const EtcdContainer& MemberAt(const std::string& place) const {
+    return *std::ranges::find_if(
+        cluster_.members, [&](const EtcdContainer& each) { return each.workload.source == place; });
+  }
+
+  Status CheckCanBeStarted(const EtcdContainer& member) const {
+    if (At(member.object, "HostConfig/AutoRemove") == true) {
+      return {Code::kFailedPrecondition,
+              "a stop would delete the container; create it without --rm"};
+    }
+    if (HasNames(member) || (cluster_.members.size() == 1 && !member.published.empty())) return {};
+    return {Code::kFailedPrecondition,
+            "the container gets another address at each start; connect "
+            "it to a network of its own, or publish its client port"};
+  }
+
+  // The name is the lock. The agent of a command that was killed first finishes its step.
+  Status AwaitEndOfHelper(const std::string& name, const std::stop_token& stop) const {
+    const Status ended =
+        Await(remote::kSilenceMax + Seconds(10), stop, [&]() -> Result<std::string> {
+          const Result<ParsedJson> found = engine_.Get({"container", "inspect", name});
+          if (!found.ok() || found->empty()) return std::string();
+          if (At(found->front(), "State/Running") != true) engine_.Run({"rm", name}).ok();
+          return name + " still runs";
+        });
+    if (ended.code() != Code::kDeadlineExceeded) return ended;
+    return {Code::kAlreadyExists,
+            "another recovery uses this container; run the command again when it has ended"};
+  }
+
+  // The user of the container may write the inner directory. No other user can reach it.
+  Result<Files::Path> MakeScratch(const std::string& place) WARDEN_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    WARDEN_ASSIGN_OR_RETURN(scratches_[place],
+                            TemporaryDirectory::Create(files_, ScratchDirectory()));
+    const Files::Path inner = scratches_[place]->path() / "scratch";
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(inner));
+    std::error_code error;
+    std::filesystem::permissions(inner, std::filesystem::perms::all, error);
+    if (error) return Status(Code::kPermissionDenied, inner.string() + ": " + error.message());
+    return inner;
+  }
+
+  Files& files_;
+  const ContainerCluster cluster_;
+  const Client engine_;
+  Mutex mutex_;
+  std::map<std::string, std::unique_ptr<TemporaryDirectory>> scratches_ WARDEN_GUARDED_BY(mutex_);
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string& name) {
+  ContainerListing listing = ListContainerClusters(files);
+  std::vector<std::string> names;
+  for (ContainerCluster& cluster : listing.clusters) {
+    if (std::ranges::count(cluster.members, name, &EtcdContainer::name) > 0)
+      return std::unique_ptr<Workload>(std::make_unique<Containers>(files, std::move(cluster)));
+    for (const EtcdContainer& each : cluster.members) names.push_back(each.name);
+  }
+  if (!listing.failures.empty()) return Status(Code::kUnavailable, Join(listing.failures, "; "));
+  return Status(Code::kInvalidArgument,
+                "no container of etcd has the name " + name +
+                    (names.empty() ? "; if root has started it, use sudo"
+                                   : "; the containers of etcd are " + Join(names, ", ")));
+}
+
+std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls) {
+  const auto installed = machine::FindInstalled(files, machine::ThisMachine());
+  if (!std::ranges::all_of(installed, &machine::InstalledEtcd::is_process)) return nullptr;
+  ContainerListing listing = ListContainerClusters(files);
+  for (ContainerCluster& cluster : listing.clusters) {
+    auto found = std::make_unique<Containers>(files, std::move(cluster));
+    const auto is_served = [&](const std::string& url) { return found->Serves(url, false); };
+    if (urls.empty() ? listing.clusters.size() == 1 : std::ranges::any_of(urls, is_served))
+      return found;
+  }
+  return nullptr;
+}
+
+}  // namespace warden::workload

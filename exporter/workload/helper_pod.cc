@@ -1,0 +1,180 @@
+#include "exporter/workload/helper_pod.h"
+
+#include <algorithm>
+#include <array>
+
+#include "exporter/base/text.h"
+#include "exporter/remote/connection.h"
+#include "exporter/workload/client.h"
+#include "exporter/workload/workload.h"
+
+namespace warden::workload {
+namespace {
+
+constexpr const char* kScratchVolume = "etcd-warden-scratch";
+constexpr const char* kScratchMount = "/etcd-warden";
+constexpr int kBitnamiUser = 1001;
+
+bool IsLastingVolume(const ParsedJson& volume) {
+  return volume.contains("persistentVolumeClaim") || volume.contains("hostPath");
+}
+
+// A second pod would get other content in an emptyDir, and needs no token.
+bool IsSharedVolume(const ParsedJson& volume) {
+  const ParsedJson& sources = At(volume, "projected/sources");
+  const auto is_token = [](const ParsedJson& each) { return each.contains("serviceAccountToken"); };
+  return IsLastingVolume(volume) || volume.contains("secret") || volume.contains("configMap") ||
+         volume.contains("csi") ||
+         (sources.is_array() && std::none_of(sources.begin(), sources.end(), is_token));
+}
+
+// Resolves "status.podIP" or "metadata.labels['app']".
+std::string ReadPodField(const ParsedJson& pod, std::string path) {
+  const std::size_t bracket = path.find("['");
+  const std::string key =
+      bracket == std::string::npos ? "" : path.substr(bracket + 2, path.size() - bracket - 4);
+  path = path.substr(0, bracket);
+  std::ranges::replace(path, '.', '/');
+  return key.empty() ? TextAt(pod, path) : FindString(At(pod, path), key).value_or("");
+}
+
+// The fields of a pod must have the values of the member, and not those of the helper.
+ParsedJson CopyVariables(const ParsedJson& pod, const ParsedJson& container) {
+  ParsedJson variables = ParsedJson::array();
+  for (const ParsedJson& each : At(container, "env")) {
+    const std::string name = TextAt(each, "name");
+    const std::string field = TextAt(each, "valueFrom/fieldRef/fieldPath");
+    if (name == "PATH" || name == "TMPDIR" || At(each, "valueFrom").contains("resourceFieldRef"))
+      continue;
+    variables.push_back(
+        field.empty() ? each : ParsedJson{{"name", name}, {"value", ReadPodField(pod, field)}});
+  }
+  variables.push_back({{"name", "TMPDIR"}, {"value", kScratchMount}});
+  return variables;
+}
+
+void CopyFields(const ParsedJson& from, std::initializer_list<const char*> keys, ParsedJson& to) {
+  for (const char* key : keys) {
+    if (from.contains(key)) to[key] = At(from, key);
+  }
+}
+
+// Both containers need the same group, or the agent cannot open the program of the other.
+ParsedJson MakeContainer(const char* name, const ParsedJson& spec, const ParsedJson& container) {
+  ParsedJson security = ParsedJson::object();
+  if (!At(spec, "securityContext").contains("runAsGroup")) security["runAsGroup"] = 0;
+  if (container.contains("securityContext")) security.update(At(container, "securityContext"));
+  return {{"name", name},
+          {"imagePullPolicy", "IfNotPresent"},
+          {"securityContext", security},
+          {"resources",
+           {{"requests", {{"cpu", "0"}, {"memory", "0"}}},
+            {"limits", {{"cpu", "2"}, {"memory", "2Gi"}}}}}};
+}
+
+ParsedJson MakeAgentContainer(const ParsedJson& pod, const ParsedJson& container,
+                              const std::string& image) {
+  const ParsedJson& spec = At(pod, "spec");
+  ParsedJson agent = MakeContainer(kAgentContainer, spec, container);
+  agent["image"] = image;
+  agent["command"] = {"etcd-warden", remote::kAgentCommand, kIdleFlag};
+  agent["env"] = CopyVariables(pod, container);
+  CopyFields(container, {"envFrom"}, agent);
+  // The user of etcd's image is not shown. The agent finds out whether this guess is right.
+  if (!At(spec, "securityContext").contains("runAsUser")) {
+    const bool is_bitnami = !FindNamed(At(container, "env"), "BITNAMI_DEBUG").is_null();
+    agent["securityContext"].emplace("runAsUser", is_bitnami ? kBitnamiUser : 0);
+  }
+  ParsedJson& mounts = agent["volumeMounts"];
+  mounts.push_back({{"name", kScratchVolume}, {"mountPath", kScratchMount}});
+  for (const ParsedJson& mount : At(container, "volumeMounts")) {
+    if (IsSharedVolume(FindNamed(At(spec, "volumes"), TextAt(mount, "name"))))
+      mounts.push_back(mount);
+  }
+  return agent;
+}
+
+}  // namespace
+
+Result<ParsedJson> FindEtcdContainer(const ParsedJson& spec) {
+  const ParsedJson& containers = At(spec, "containers");
+  if (containers.size() == 1) return containers.front();
+  if (const ParsedJson& named = FindNamed(containers, "etcd"); !named.is_null()) return named;
+  return Status(Code::kFailedPrecondition,
+                "the pods have several containers, and none is named etcd");
+}
+
+std::string ImageOf(const ParsedJson& container) {
+  const std::string image = TextAt(container, "image");
+  return image.substr(0, image.find(kStopMark));
+}
+
+bool HasStopHook(const ParsedJson& container) {
+  const ParsedJson& hook = At(container, "lifecycle/preStop");
+  const Words command = FindStrings(At(hook, "exec"), "command");
+  const bool only_waits = hook.contains("sleep") ||
+                          (!command.empty() && Files::Path(command.front()).filename() == "sleep");
+  return !hook.is_null() && !only_waits;
+}
+
+machine::WorkloadEtcd DescribeEtcdOfPod(const ParsedJson& pod, const ParsedJson& container) {
+  const std::string name = TextAt(pod, "metadata/name");
+  machine::WorkloadEtcd etcd{.source = "pod/" + name,
+                             .command = FindStrings(container, "command"),
+                             .is_pod = true,
+                             .address = TextAt(pod, "status/podIP")};
+  if (etcd.address.find(':') != std::string::npos) etcd.address.clear();  // IPv6
+  for (std::string& word : FindStrings(container, "args")) etcd.command.push_back(std::move(word));
+  if (FindNamed(At(container, "env"), "HOSTNAME").is_null()) etcd.environment["HOSTNAME"] = name;
+  for (const ParsedJson& mount : At(container, "volumeMounts")) {
+    if (IsLastingVolume(FindNamed(At(pod, "spec/volumes"), TextAt(mount, "name"))))
+      etcd.volumes.emplace_back(TextAt(mount, "mountPath"));
+  }
+  return etcd;
+}
+
+std::string HelperNameOf(const std::string& pod_name) {
+  return pod_name + "-etcd-warden";
+}
+
+ParsedJson MakeHelperPod(const ParsedJson& pod, const ParsedJson& container,
+                         const HelperImage& image) {
+  const ParsedJson& own = At(pod, "spec");
+  const ParsedJson agent = MakeAgentContainer(pod, container, image.name);
+  ParsedJson program = MakeContainer("etcd", own, container);
+  program["image"] = ImageOf(container);
+  program["command"] = {"etcd", "gateway", "start", "--listen-addr=127.0.0.1:0"};
+  ParsedJson spec = {{"containers", ParsedJson::array({agent, program})},
+                     {"restartPolicy", "Never"},
+                     {"shareProcessNamespace", true},
+                     {"automountServiceAccountToken", false},
+                     {"enableServiceLinks", false},
+                     {"terminationGracePeriodSeconds", 1}};
+  CopyFields(
+      own,
+      {"nodeName", "tolerations", "securityContext", "hostNetwork", "hostAliases", "dnsPolicy",
+       "dnsConfig", "imagePullSecrets", "serviceAccountName", "runtimeClassName"},
+      spec);
+  // The kubelet would change the rights of all files while etcd uses them.
+  if (At(spec, "securityContext").contains("fsGroup"))
+    spec["securityContext"]["fsGroupChangePolicy"] = "OnRootMismatch";
+  for (const ParsedJson& secret : image.pull_secrets) {
+    if (FindNamed(At(spec, "imagePullSecrets"), TextAt(secret, "name")).is_null())
+      spec["imagePullSecrets"].push_back(secret);
+  }
+  spec["volumes"].push_back({{"name", kScratchVolume}, {"emptyDir", ParsedJson::object()}});
+  for (const ParsedJson& volume : At(own, "volumes")) {
+    if (!FindNamed(At(agent, "volumeMounts"), TextAt(volume, "name")).is_null())
+      spec["volumes"].push_back(volume);
+  }
+  const ParsedJson owner = {{"apiVersion", "v1"},
+                            {"kind", "Pod"},
+                            {"name", TextAt(pod, "metadata/name")},
+                            {"uid", TextAt(pod, "metadata/uid")}};
+  const ParsedJson metadata = {{"name", HelperNameOf(TextAt(pod, "metadata/name"))},
+                               {"labels", {{"app.kubernetes.io/name", "etcd-warden-helper"}}},
+                               {"ownerReferences", ParsedJson::array({owner})}};
+  return {{"apiVersion", "v1"}, {"kind", "Pod"}, {"metadata", metadata}, {"spec", spec}};
+}
+
+}  // namespace warden::workload

@@ -1,0 +1,329 @@
+#include "exporter/workload/stateful_set.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
+#include "exporter/machine/listens.h"
+#include "exporter/workload/client.h"
+#include "exporter/workload/helper_pod.h"
+
+namespace warden::workload {
+namespace {
+
+using machine::Control;
+
+constexpr Seconds kHelperStartTime{180};
+// The kubelet waits up to five minutes before it starts a container that has crashed often.
+constexpr Seconds kKubeletTime{400};
+
+std::string PodNameOf(const std::string& place) {
+  return place.substr(place.find('/') + 1);
+}
+
+const ParsedJson& StatusOf(const ParsedJson& pod, const std::string& container) {
+  return FindNamed(At(pod, "status/containerStatuses"), container);
+}
+
+// Says why a container of the pod does not run; empty if all run.
+std::string DescribeWait(const ParsedJson& pod) {
+  const ParsedJson& statuses = At(pod, "status/containerStatuses");
+  for (const ParsedJson& status : statuses) {
+    if (At(status, "state").contains("running")) continue;
+    const ParsedJson& state = At(status, "state").empty() ? status : At(status, "state").front();
+    return "its container " + TextAt(status, "name") + " is in the state " +
+           ToSingleLine(Trim(TextAt(state, "reason") + " " + TextAt(state, "message")));
+  }
+  if (!statuses.empty()) return "";
+  return "it is in the phase " + TextAt(pod, "status/phase") + " " + TextAt(pod, "status/message");
+}
+
+class StatefulSet final : public Workload {
+ public:
+  StatefulSet(StatefulSetOptions options, Client kubectl, ParsedJson object)
+      : options_(std::move(options)), kubectl_(std::move(kubectl)), object_(std::move(object)) {}
+
+  // Without the right to list Services, only the Service of the StatefulSet is known.
+  void ReadNeighbours() {
+    daemons_ = kubectl_.Get({"get", "pods", "-l", "app.kubernetes.io/name=etcd-warden", "-ojson"});
+    services_ = {TextAt(object_, "spec/serviceName")};
+    const Result<ParsedJson> list = kubectl_.Get({"get", "services", "-ojson"});
+    if (!list.ok()) return;
+    const ParsedJson& labels = At(object_, "spec/template/metadata/labels");
+    for (const ParsedJson& service : At(*list, "items")) {
+      bool selects = !At(service, "spec/selector").empty();
+      for (const auto& [key, value] : At(service, "spec/selector").items())
+        selects = selects && labels.contains(key) && labels[key] == value;
+      if (selects) services_.insert(TextAt(service, "metadata/name"));
+    }
+  }
+
+  std::string Arguments() const override {
+    std::string text = "statefulset/" + options_.name + " -n " + Namespace();
+    for (const auto& [flag, value] : {std::pair(" --context ", &options_.context),
+                                      std::pair(" --kubeconfig ", &options_.kubeconfig),
+                                      std::pair(" --image ", &options_.image)}) {
+      if (!value->empty()) text += flag + ShellWord(*value);
+    }
+    return text;
+  }
+
+  std::vector<Replica> ListReplicas() const override {
+    const std::int64_t first = FindInteger(At(object_, "spec/ordinals"), "start").value_or(0);
+    std::vector<Replica> replicas;
+    for (std::int64_t i = 0; i < FindInteger(At(object_, "spec"), "replicas").value_or(1); ++i) {
+      const std::string name = options_.name + "-" + std::to_string(first + i);
+      replicas.push_back({.place = "pod/" + name, .name = name});
+    }
+    return replicas;
+  }
+
+  Result<std::vector<Daemon>> ListDaemons() const override {
+    WARDEN_RETURN_IF_ERROR(daemons_.status());
+    std::vector<Daemon> daemons;
+    for (const ParsedJson& pod : At(*daemons_, "items")) {
+      const std::string name = TextAt(pod, "metadata/name");
+      if (At(pod, "metadata").contains("deletionTimestamp")) continue;
+      const bool runs = At(StatusOf(pod, kAgentContainer), "state").contains("running");
+      daemons.push_back({"pod/" + name, ExecIn(name), runs ? "" : DescribeWait(pod)});
+    }
+    return daemons;
+  }
+
+  // The name is "[POD.]SERVICE[.NAMESPACE[.svc...]]".
+  bool Serves(const std::string& url, bool is_from_daemon) const override {
+    const Result<machine::HostAndPort> address = machine::ParseHostAndPort(url);
+    if (!is_from_daemon || !address.ok()) return false;
+    const std::vector<std::string_view> parts = Split(address->host, '.');
+    const std::vector<Replica> replicas = ListReplicas();
+    const bool names_pod = std::ranges::count(replicas, parts.front(), &Replica::name) > 0;
+    const std::size_t service = names_pod ? 1 : 0;
+    return service < parts.size() && services_.contains(std::string(parts[service])) &&
+           (service + 1 == parts.size() || parts[service + 1] == Namespace());
+  }
+
+  std::string DescribeStop() const override {
+    return "pods: to stop a member, its image gets the suffix " + std::string(kStopMark) +
+           " for a while; the StatefulSet, the pods and the claims stay";
+  }
+
+  std::vector<std::string> ListRisks() const override {
+    std::vector<std::string> risks;
+    for (const ParsedJson& owner : At(object_, "metadata/ownerReferences")) {
+      risks.push_back("The StatefulSet belongs to the " + TextAt(owner, "kind") + " " +
+                      TextAt(owner, "name") +
+                      ". Pause its operator first, or it can replace pods and members meanwhile.");
+    }
+    const bool rolls =
+        TextAt(object_, "spec/updateStrategy/type") != "OnDelete" &&
+        At(object_, "status/currentRevision") != At(object_, "status/updateRevision");
+    if (rolls) {
+      risks.emplace_back(
+          "An update of the StatefulSet is not finished, so Kubernetes can replace a pod "
+          "meanwhile. Then run the same command again.");
+    }
+    return risks;
+  }
+
+  Result<Helper> StartHelper(const std::string& place, const std::stop_token& stop) override {
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson pod, ReadMemberPod(place));
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson container, FindEtcdContainer(At(pod, "spec")));
+    WARDEN_ASSIGN_OR_RETURN(const HelperImage image, FindImage());
+    const std::string name = HelperNameOf(PodNameOf(place));
+    const Status started = StartHelperPod(MakeHelperPod(pod, container, image), stop);
+    if (!started.ok()) {
+      if (started.code() != Code::kAlreadyExists) RemoveHelper(place).ok();
+      return started.WithContext("start the pod " + name);
+    }
+    Helper helper{.command = ExecIn(name), .etcd = DescribeEtcdOfPod(pod, container)};
+    const std::string own = TextAt(container, "name");
+    const std::string setting = own + "=" + ImageOf(container);
+    helper.etcd.stop_command =
+        kubectl_.Text({"set", "image", place, setting + std::string(kStopMark)});
+    helper.etcd.start_command = kubectl_.Text({"set", "image", place, setting});
+    helper.etcd.log_command = kubectl_.Text({"logs", place, "-c", own});
+    return helper;
+  }
+
+  Status RemoveHelper(const std::string& place) override {
+    return kubectl_.Run({"delete", "pod", HelperNameOf(PodNameOf(place)), "--ignore-not-found"})
+        .status();
+  }
+
+  Result<std::string> Execute(Control control, const std::string& place, bool has_quorum,
+                              const std::stop_token& stop) override {
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson pod, ReadMemberPod(place));
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson container, FindEtcdContainer(At(pod, "spec")));
+    if (control == Control::kReadLog)
+      return kubectl_.Run({"logs", place, "-c", TextAt(container, "name"), "--tail=100"});
+    if (control == Control::kCheckStop) {
+      WARDEN_RETURN_IF_ERROR(CheckStop(pod, container, has_quorum));
+    } else if (control == Control::kStop) {
+      WARDEN_RETURN_IF_ERROR(Stop(pod, container, stop));
+    } else {
+      WARDEN_RETURN_IF_ERROR(SetImage(pod, container, ImageOf(container)));
+      if (control == Control::kStart) WARDEN_RETURN_IF_ERROR(AwaitStart(pod, container, stop));
+    }
+    return std::string();
+  }
+
+ private:
+  std::string Namespace() const { return TextAt(object_, "metadata/namespace"); }
+
+  Words ExecIn(const std::string& pod) const {
+    return kubectl_.Line({"exec", "-i", pod, "-c", kAgentContainer, "--", "etcd-warden"});
+  }
+
+  // Null if there is no such pod.
+  Result<ParsedJson> ReadPod(const std::string& name) const {
+    return kubectl_.Get({"get", "pod", name, "--ignore-not-found", "-ojson"});
+  }
+
+  Result<ParsedJson> ReadMemberPod(const std::string& place) const {
+    WARDEN_ASSIGN_OR_RETURN(ParsedJson pod, ReadPod(PodNameOf(place)));
+    const ParsedJson& owners = At(pod, "metadata/ownerReferences");
+    if (TextAt(FindNamed(owners, options_.name), "uid") != TextAt(object_, "metadata/uid")) {
+      return Status(Code::kNotFound,
+                    "the StatefulSet has no " + place + "; find the cause with `" +
+                        kubectl_.Text({"describe", "statefulset/" + options_.name}) + "`");
+    }
+    if (At(pod, "metadata").contains("deletionTimestamp"))
+      return Status(Code::kUnavailable, place + " is being deleted; wait for its successor");
+    if (TextAt(pod, "spec/nodeName").empty()) {
+      return Status(Code::kUnavailable,
+                    place +
+                        " has no node; if its volume is lost, delete its claim and the pod, so "
+                        "that it gets a new volume");
+    }
+    return pod;
+  }
+
+  Result<HelperImage> FindImage() const {
+    if (!options_.image.empty()) return HelperImage{.name = options_.image};
+    WARDEN_RETURN_IF_ERROR(daemons_.status());
+    for (const ParsedJson& pod : At(*daemons_, "items")) {
+      const std::string image =
+          TextAt(FindNamed(At(pod, "spec/containers"), kAgentContainer), "image");
+      if (!image.empty()) return HelperImage{image, At(pod, "spec/imagePullSecrets")};
+    }
+    return Status(Code::kFailedPrecondition,
+                  "the namespace has no pod of etcd-warden; name its image with --image");
+  }
+
+  // A helper that is left from another run can still have an agent, whose lock then decides.
+  Status StartHelperPod(const ParsedJson& manifest, const std::stop_token& stop) {
+    const std::string name = TextAt(manifest, "metadata/name");
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson left, ReadPod(name));
+    if (!left.is_null()) {
+      const char* const label = "app.kubernetes.io/name";
+      if (FindString(At(left, "metadata/labels"), label) !=
+          FindString(At(manifest, "metadata/labels"), label))
+        return {Code::kAlreadyExists, "another pod has this name"};
+      const bool is_usable =
+          DescribeWait(left).empty() && !At(left, "metadata").contains("deletionTimestamp") &&
+          At(left, "metadata/ownerReferences") == At(manifest, "metadata/ownerReferences");
+      if (is_usable) return {};
+      WARDEN_RETURN_IF_ERROR(kubectl_.Run({"delete", "pod", name, "--ignore-not-found"}).status());
+    }
+    WARDEN_RETURN_IF_ERROR(
+        kubectl_.Run({"create", "-f", "-"}, {.input = DumpJson(Json(manifest))}).status());
+    return Await(kHelperStartTime, stop, [&]() -> Result<std::string> {
+      WARDEN_ASSIGN_OR_RETURN(const ParsedJson pod, ReadPod(name));
+      std::string wait = DescribeWait(pod);
+      const bool is_hopeless = pod.is_null() || TextAt(pod, "status/phase") == "Failed" ||
+                               wait.find("Err") != std::string::npos ||
+                               wait.find("BackOff") != std::string::npos;
+      if (is_hopeless) return Status(Code::kUnavailable, wait);
+      return wait;
+    });
+  }
+
+  // The uid keeps the change from reaching a successor of the pod.
+  Status SetImage(const ParsedJson& pod, const ParsedJson& container, const std::string& image,
+                  const char* dry_run = "none") const {
+    if (TextAt(container, "image") == image) return {};
+    const Json changed = {{"name", TextAt(container, "name")}, {"image", image}};
+    const Json patch = {{"metadata", {{"uid", TextAt(pod, "metadata/uid")}}},
+                        {"spec", {{"containers", Json::array({changed})}}}};
+    return kubectl_
+        .Run({"patch", "pod", TextAt(pod, "metadata/name"), "-p", DumpJson(patch),
+              std::string("--dry-run=") + dry_run})
+        .status();
+  }
+
+  Status CheckStop(const ParsedJson& pod, const ParsedJson& container, bool has_quorum) const {
+    if (has_quorum && HasStopHook(container)) {
+      return {Code::kPermissionDenied,
+              "a stop of the pod runs its preStop hook, which can remove the member; take the hook "
+              "out of the StatefulSet first, in Bitnami's chart with "
+              "removeMemberOnContainerTermination=false"};
+    }
+    const Status allowed =
+        SetImage(pod, container, ImageOf(container) + std::string(kStopMark), "server");
+    return allowed.ok() ? allowed : Status(Code::kPermissionDenied, allowed.message());
+  }
+
+  Status AwaitContainer(const ParsedJson& before, const ParsedJson& container, const char* what,
+                        const std::function<bool(const ParsedJson&)>& is_done,
+                        const std::stop_token& stop) const {
+    const std::string name = TextAt(before, "metadata/name");
+    return Await(kKubeletTime, stop, [&]() -> Result<std::string> {
+      WARDEN_ASSIGN_OR_RETURN(const ParsedJson pod, ReadPod(name));
+      if (TextAt(pod, "metadata/uid") != TextAt(before, "metadata/uid"))
+        return Status(Code::kAborted, "the pod " + name + " was deleted meanwhile");
+      if (is_done(StatusOf(pod, TextAt(container, "name")))) return std::string();
+      return "the kubelet has not " + std::string(what) + " etcd in the pod " + name;
+    });
+  }
+
+  // Only this reason shows that the kubelet knows the change, and will not start etcd again.
+  Status Stop(const ParsedJson& pod, const ParsedJson& container,
+              const std::stop_token& stop) const {
+    WARDEN_RETURN_IF_ERROR(SetImage(pod, container, ImageOf(container) + std::string(kStopMark)));
+    const auto is_held = [](const ParsedJson& status) {
+      return TextAt(status, "state/waiting/reason") == "InvalidImageName";
+    };
+    return AwaitContainer(pod, container, "stopped", is_held, stop);
+  }
+
+  Status AwaitStart(const ParsedJson& pod, const ParsedJson& container,
+                    const std::stop_token& stop) const {
+    const ParsedJson& restarts = At(StatusOf(pod, TextAt(container, "name")), "restartCount");
+    const auto has_started = [&](const ParsedJson& status) {
+      return At(status, "state").contains("running") || At(status, "restartCount") != restarts;
+    };
+    return AwaitContainer(pod, container, "started", has_started, stop);
+  }
+
+  const StatefulSetOptions options_;
+  const Client kubectl_;
+  const ParsedJson object_;
+  Result<ParsedJson> daemons_ = ParsedJson();
+  std::set<std::string> services_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Workload>> OpenStatefulSet(const StatefulSetOptions& options) {
+  Words prefix = {"kubectl"};
+  if (!options.kubeconfig.empty()) prefix.push_back("--kubeconfig=" + options.kubeconfig);
+  if (!options.context.empty()) prefix.push_back("--context=" + options.context);
+  Words get = {"get", "statefulset/" + options.name, "-ojson"};
+  if (!options.namespace_name.empty()) get.push_back("--namespace=" + options.namespace_name);
+  WARDEN_ASSIGN_OR_RETURN(ParsedJson object, Client(prefix).Get(get));
+  prefix.insert(prefix.end(), {"-n", TextAt(object, "metadata/namespace")});
+  const Client kubectl(prefix);
+  WARDEN_RETURN_IF_ERROR(FindEtcdContainer(At(object, "spec/template/spec")).status());
+  auto opened = std::make_unique<StatefulSet>(options, kubectl, std::move(object));
+  if (opened->ListReplicas().empty()) {
+    return Status(Code::kFailedPrecondition,
+                  "the StatefulSet has no pods; give it one for each member with `" +
+                      kubectl.Text({"scale", "statefulset/" + options.name, "--replicas=N"}) + "`");
+  }
+  opened->ReadNeighbours();
+  return std::unique_ptr<Workload>(std::move(opened));
+}
+
+}  // namespace warden::workload

@@ -1,0 +1,28 @@
+// The members in the pods of a StatefulSet.
+//
+// A StatefulSet cannot stop one of its pods, and a smaller number of replicas can delete claims. So
+// the StatefulSet is never changed, and no pod is deleted. A member is stopped in its pod, by an
+// image name that is not valid. The pod keeps its address, its claims and its emptyDirs, and tools
+// for GitOps see no difference. The name also records the image to which the pod returns.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "exporter/workload/workload.h"
+
+namespace warden::workload {
+
+struct StatefulSetOptions {
+  std::string name;
+  // kubectl has a default for each of these three.
+  std::string namespace_name = {};
+  std::string context = {};
+  std::string kubeconfig = {};
+  std::string image = {};  // for the helpers; empty: that of the etcd-warden in the namespace
+};
+
+// Reads the StatefulSet, and changes nothing.
+Result<std::unique_ptr<Workload>> OpenStatefulSet(const StatefulSetOptions& options);
+
+}  // namespace warden::workload

@@ -1,0 +1,61 @@
+// The pods of a StatefulSet or the containers of one cluster, as the operator's kubectl, docker or
+// podman shows them. The agent of a member runs in a helper: a second pod or container with the
+// volumes, the network and the user of the member.
+#pragma once
+
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "exporter/base/result.h"
+#include "exporter/machine/supervised_node.h"
+#include "exporter/machine/workload_etcd.h"
+
+namespace warden::workload {
+
+// With this flag, the command of the agent only keeps a helper pod alive.
+inline constexpr const char* kIdleFlag = "--idle";
+// The configuration in a pod or container of etcd-warden.
+inline constexpr const char* kDaemonConfig = "/etc/etcd-warden/etcd-warden.yaml";
+
+struct Replica {
+  std::string place;  // "pod/etcd-0", "container/etcd-1"
+  std::string name;   // that its member probably has
+};
+
+struct Helper {
+  std::vector<std::string> command;  // starts etcd-warden in the helper; arguments follow it
+  machine::WorkloadEtcd etcd;
+};
+
+// An etcd-warden that runs next to the members.
+struct Daemon {
+  std::string place;
+  std::vector<std::string> command;  // starts etcd-warden there; arguments follow it
+  std::string failure = {};          // why no command can run there
+};
+
+// Thread-safe. `place` is that of a replica.
+class Workload {
+ public:
+  virtual ~Workload() = default;
+
+  // The arguments that name the workload in a command: "statefulset/etcd -n apisix".
+  virtual std::string Arguments() const = 0;
+  virtual std::vector<Replica> ListReplicas() const = 0;
+  virtual Result<std::vector<Daemon>> ListDaemons() const = 0;
+  // Whether the endpoint leads to these members: from a daemon, or else from this machine.
+  virtual bool Serves(const std::string& url, bool is_from_daemon) const = 0;
+  // For the plan: how members are stopped, and which other programs can interfere.
+  virtual std::string DescribeStop() const = 0;
+  virtual std::vector<std::string> ListRisks() const = 0;
+
+  // kAlreadyExists: another recovery uses the member.
+  virtual Result<Helper> StartHelper(const std::string& place, const std::stop_token& stop) = 0;
+  virtual Status RemoveHelper(const std::string& place) = 0;
+  // `has_quorum`: the member works, so a hook can remove it from its cluster.
+  virtual Result<std::string> Execute(machine::Control control, const std::string& place,
+                                      bool has_quorum, const std::stop_token& stop) = 0;
+};
+
+}  // namespace warden::workload

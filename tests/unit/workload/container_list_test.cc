@@ -1,0 +1,59 @@
+// The containers of a cluster, in the form in which Docker prints them.
+#include "exporter/workload/container_list.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace warden::workload {
+namespace {
+
+ParsedJson DockerContainer(const std::string& project, const std::string& name,
+                           const std::string& members, const std::string& port) {
+  ParsedJson object = *ParseJson(R"({
+    "Path": "/usr/local/bin/etcd", "State": {"Pid": 0}, "Config": {"Image": "quay.io/etcd:v3.5"},
+    "Mounts": [{"Type": "volume", "Source": "/var/lib/docker/volumes/v/_data",
+                "Destination": "/etcd"}]})");
+  object["Name"] = "/" + project + "-" + name + "-1";
+  object["Args"] = {"--name=" + name, "--data-dir=/etcd/data", "--initial-cluster=" + members,
+                    "--initial-advertise-peer-urls=http://" + name + ":2380"};
+  object["NetworkSettings"]["Networks"][project + "_default"] = ParsedJson::object();
+  object["HostConfig"]["PortBindings"]["2379/tcp"].push_back({{"HostIp", ""}, {"HostPort", port}});
+  return object;
+}
+
+TEST(ContainerList, KeepsACloneInAnotherProjectApart) {
+  const std::string both = "a=http://a:2380,b=http://b:2380";
+  PosixFiles files;
+  const std::vector<ContainerCluster> clusters = GroupContainers(
+      files, "docker",
+      ParsedJson::array({DockerContainer("prod", "a", "a=http://a:2380", "12379"),
+                         DockerContainer("test", "a", both, "32379"),
+                         DockerContainer("prod", "b", both, "22379"),
+                         DockerContainer("prod", "c", "c=http://c:2380", "42379")}));
+  ASSERT_EQ(clusters.size(), 3U);
+  ASSERT_EQ(clusters[0].members.size(), 2U);
+  EXPECT_EQ(clusters[0].members[1].name, "prod-b-1");
+  EXPECT_EQ(clusters[0].members[0].etcd.data_dir, "/var/lib/docker/volumes/v/_data/data");
+  const machine::ClientAccess access =
+      clusters[0].FindAccess(files).value_or(machine::ClientAccess());
+  EXPECT_EQ(access.endpoint.url, "http://127.0.0.1:12379");
+  ASSERT_EQ(access.other_endpoints.size(), 1U);
+  EXPECT_EQ(access.other_endpoints[0].url, "http://127.0.0.1:22379");
+}
+
+TEST(ContainerList, PassesOverClientsHelpersAndPods) {
+  const ParsedJson member = DockerContainer("prod", "a", "", "2379");
+  ParsedJson client = member;
+  client["Path"] = "etcdctl";
+  ParsedJson helper = member;
+  helper["Path"] = "/etcd-warden";
+  ParsedJson pod = member;
+  pod["Config"]["Labels"]["io.kubernetes.pod.name"] = "etcd-node-1";
+  PosixFiles files;
+  EXPECT_TRUE(GroupContainers(files, "docker", ParsedJson::array({client, helper, pod})).empty());
+}
+
+}  // namespace
+}  // namespace warden::workload
