@@ -31,11 +31,12 @@ from lab.certificates import Certificates  # noqa: E402
 # The directories that are mounted, and how they are called in a test's own directory.
 MOUNTED = {
     "/etc/kubernetes/pki/etcd": "pki",
-    "/run/secrets/etcd-warden": "secrets",
+    "/run/secrets": "secrets",
     "/var/lib/etcd-warden": "backups",
 }
 CA, CERT, KEY = ("ca_file", "cert_file", "key_file")
 RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p\n"
+KEY_FILE = "# manifest key: 0123456789abcdef\nAGE-SECRET-KEY-1ONLYITSBEGINNINGISCHECKED\n"
 
 
 def setUpModule() -> None:
@@ -80,6 +81,8 @@ class MountedFiles:
             file = self.directory / self.here(path)
             file.parent.mkdir(parents=True, exist_ok=True)
             text = contents[key].read_text() if key in contents else "secret\n"
+            if key in ("manifest_key_file", "age_identity_file"):
+                text = KEY_FILE
             file.write_text(RECIPIENT if key == "age_recipients_file" else text)
 
     def check(self, text: str, container: Object | None = None) -> subprocess.CompletedProcess[str]:

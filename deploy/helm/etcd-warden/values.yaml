@@ -1,5 +1,6 @@
 # The values of the chart. Helm refuses keys that are not in this file (values.schema.json).
-# docs/kubernetes.md explains the installation on the control plane of kubeadm.
+# docs/kubernetes.md explains the installation on the control plane of kubeadm, and docs/statefulset.md that for the etcd of an
+# application.
 
 # Which objects the chart makes:
 #   deployment   the pods, and all other objects
@@ -24,6 +25,54 @@ image:
 # Several replicas need config.clusters[].backup.lock, so that only one of them takes each backup. Each replica needs its
 # own storage: hostPath with one replica on each node, or the mode statefulset.
 replicas: 1
+
+# An etcd in a StatefulSet of the same namespace.
+etcd:
+  # Name of its Service. This value switches all defaults for kubeadm off: config.clusters, hostNetwork, the directories of
+  # the node in `tls` and `storage`, the selector and the toleration for control-plane nodes, and the priority class. The
+  # backups are then on a volume claim, and the pod meets the restricted Pod Security Standard.
+  service: ""
+  # `helm install` and `helm upgrade` read the next two values, and the headless Service, from the StatefulSet behind `service`.
+  # If there is none yet, and in `helm template`, which Argo CD uses, `service` must be the headless Service.
+  statefulSet: ""  # default without a StatefulSet to read: `service` without "-headless"
+  members: 0       # default without a StatefulSet to read: 3
+  port: 2379
+  clusterDomain: cluster.local
+  # Client URL of each member. Default: POD.HEADLESS-SERVICE.NAMESPACE.svc.CLUSTER-DOMAIN:PORT
+  endpoints: []
+  # The label etcd_cluster, and the folder of the backups. Default: `service` without "-headless", a dot, and the namespace.
+  name: ""
+  # A user of etcd with the role root.
+  auth:
+    username: root
+    passwordSecret: {name: "", key: etcd-root-password}
+  # The name of either Secret switches TLS on. The pod gets only these keys of the Secrets.
+  tls:
+    caSecret: {name: "", key: ca.crt}  # default name: that of clientSecret
+    clientSecret: {name: "", certKey: tls.crt, keyKey: tls.key}
+    serverName: ""  # the name in the certificates of the members, if they lack the names of the pods
+  # Further keys of the cluster, as in config.clusters[]. They replace those that the chart writes: hourly backups, an archive
+  # of 24 hours and a daily drill. For example {backup: {schedules: [{every: 15m}]}}.
+  config: {}
+
+# Copies of the backups and of the archive, for etcd.service or for the one cluster with backups in config.clusters. All
+# replicas share the destination.
+backups:
+  # s3://BUCKET/PATH, or REMOTE:PATH with rclone.configSecret. Give each cluster its own path.
+  destination: ""
+  # Secret with variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+  credentialsSecret: ""
+  # URL of another S3 store than Amazon's. It sets AWS_ENDPOINT_URL, and the NetworkPolicy allows its port.
+  endpoint: ""
+  # Secret with the key that signs the backups; required with a destination. Make it from a file that you keep outside of
+  # the cluster, because the Secret is lost with the namespace: `etcd-warden recover --key-file` takes the same file.
+  keySecret: {name: "", key: recovery.key}
+  # Public keys of age that encrypt the copies.
+  ageRecipients: []
+  # true: the file in keySecret also has a private key of age, so drills can restore encrypted copies.
+  drillsDecrypt: true
+  putOnly: false  # true: never delete at the destination, and accept credentials that cannot read
+  retention: [{keep_last: 24, daily: 30, monthly: 12}]  # rules for the copies; not used with putOnly
 
 # The configuration of etcd-warden; docs/configuration.md explains the keys. A list in your values replaces the whole list here.
 # The default is for kubeadm: etcd-warden asks the member on its own node, and finds the other members in the member list.
@@ -163,8 +212,8 @@ networkPolicy:
   from:
     - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
   etcdCIDRs: []  # for example [10.0.0.0/24]; default: every address
-  etcdPorts: [2379]
-  storePorts: [443]  # ports of the destinations for copies; []: no destinations
+  etcdPorts: [2379]  # with etcd.service, the ports of its endpoints are added
+  storePorts: [443]  # ports of the destinations for copies; []: no destinations. The port of backups.endpoint is added
   extraEgress: []
 
 # Settings for the objects of the Prometheus operator.
@@ -180,8 +229,9 @@ monitoring:
   basicAuth: {}
   tlsConfig: {}
 
+# "auto", here and in prometheusRule: true with etcd.service if the cluster has the Prometheus operator.
 serviceMonitor:
-  enabled: false
+  enabled: auto
   relabelings: []
   metricRelabelings: []
 
@@ -205,7 +255,7 @@ scrapeConfig:
     tlsConfig: {}
 
 prometheusRule:
-  enabled: false
+  enabled: auto
   # Labels for every alert. With alertmanagerConfig, the chart also adds the label `namespace`, which the operator needs for
   # its routes.
   alertLabels: {}

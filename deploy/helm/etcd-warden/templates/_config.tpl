@@ -1,6 +1,7 @@
 {{- /* etcd-warden.yaml: .Values.config, with the files of the Secrets that other values name. */}}
 {{- define "etcd-warden.config" -}}
 {{- $config := deepCopy .Values.config }}
+{{- $_ := set $config "clusters" (include "etcd-warden.clusters" . | fromYamlArray) }}
 {{- range $section := list "webhook" "api" }}
 {{- with (index $.Values $section).tokenSecret }}
 {{- if .name }}
@@ -20,13 +21,15 @@
 
 {{- /* What the schema cannot say, since it is about several values at once. */}}
 {{- define "etcd-warden.check" -}}
-{{- include "etcd-warden.checkMode" .Values }}
+{{- include "etcd-warden.checkEtcd" . }}
+{{- include "etcd-warden.checkMode" . }}
+{{- include "etcd-warden.checkBackups" . }}
 {{- include "etcd-warden.checkMonitoring" .Values }}
 {{- include "etcd-warden.checkReaders" . }}
 {{- if and (eq .Values.tls.source "secret") (not .Values.tls.secretName) }}
 {{- fail "tls.source is secret: name it in tls.secretName" }}
 {{- end }}
-{{- range .Values.config.clusters }}
+{{- range include "etcd-warden.clusters" . | fromYamlArray }}
 {{- include "etcd-warden.checkCluster" (dict "cluster" . "values" $.Values) }}
 {{- end }}
 {{- end }}
@@ -46,31 +49,35 @@
 {{- end }}
 
 {{- define "etcd-warden.checkMode" -}}
+{{- $storage := include "etcd-warden.storageType" . }}
+{{- with .Values }}
 {{- $named := list .webhook.tokenSecret.name .api.tokenSecret.name .rclone.configSecret.name
-      .web.configSecret.name | compact }}
+      .web.configSecret.name (.backups).credentialsSecret ((.backups).keySecret).name | compact }}
 {{- $secrets := or $named .secrets .envFrom }}
 {{- if and (has .mode (list "static-pod" "sidecar")) $secrets }}
 {{- fail (printf (print
       "mode %s: a static pod cannot use Secrets; put the files into /etc/etcd-warden on the node, "
-      "name them in etcd-warden.yaml, and leave tokenSecret, configSecret, secrets, envFrom empty")
+      "name them in etcd-warden.yaml, and leave tokenSecret, configSecret, secrets, envFrom and "
+      "backups empty")
       .mode) }}
 {{- end }}
 {{- if and (eq .mode "sidecar") (not .hostNetwork) }}
 {{- fail (print "mode sidecar: kubeadm's etcd pod is on the host network, and so is everything in "
       "it; leave hostNetwork true") }}
 {{- end }}
-{{- if and (eq .mode "deployment") (eq .storage.type "pvc") (gt (int .replicas) 1) }}
+{{- if and (eq .mode "deployment") (eq $storage "pvc") (gt (int .replicas) 1) }}
 {{- fail (printf (print
       "replicas is %v, and a backup directory has one writer: mode statefulset gives each replica "
       "a volume claim of its own; or use storage.type hostPath") .replicas) }}
 {{- end }}
-{{- if and (eq .mode "statefulset") (ne .storage.type "pvc") }}
+{{- if and (eq .mode "statefulset") (ne $storage "pvc") }}
 {{- fail (printf "mode statefulset is for storage.type pvc; use mode deployment for %s"
       .storage.type) }}
 {{- end }}
 {{- if and (eq .mode "statefulset") .storage.pvc.existingClaim }}
 {{- fail (print "storage.pvc.existingClaim: mode statefulset makes the claims; use mode deployment "
       "for a claim that exists") }}
+{{- end }}
 {{- end }}
 {{- end }}
 

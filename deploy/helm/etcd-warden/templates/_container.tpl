@@ -7,15 +7,22 @@
   command: [etcd-warden]
   args:
     {{- include "etcd-warden.args" . | nindent 4 }}
-  {{- $env := .Values.env }}
+  {{- $env := default list .Values.env }}
   {{- if .Values.rclone.configSecret.name }}
   {{- $file := printf "/run/secrets/etcd-warden/rclone/%s" .Values.rclone.configSecret.key }}
   {{- $env = prepend $env (dict "name" "RCLONE_CONFIG" "value" $file) }}
   {{- end }}
+  {{- with (.Values.backups).endpoint }}
+  {{- $env = prepend $env (dict "name" "AWS_ENDPOINT_URL" "value" .) }}
+  {{- end }}
   {{- with $env }}
   env: {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.envFrom }}
+  {{- $envFrom := default list .Values.envFrom }}
+  {{- with (.Values.backups).credentialsSecret }}
+  {{- $envFrom = prepend $envFrom (dict "secretRef" (dict "name" .)) }}
+  {{- end }}
+  {{- with $envFrom }}
   envFrom: {{- toYaml . | nindent 4 }}
   {{- end }}
   ports:

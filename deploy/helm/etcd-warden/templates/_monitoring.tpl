@@ -5,6 +5,18 @@
 {{- end }}
 {{- end }}
 
+{{- /* "true" or nothing: whether the object of the Prometheus operator with this kind is made. */}}
+{{- define "etcd-warden.monitors" -}}
+{{- $root := first . }}
+{{- $kind := last . }}
+{{- $enabled := (index $root.Values (untitle $kind)).enabled }}
+{{- if eq (toString $enabled) "auto" }}
+{{- $known := $root.Capabilities.APIVersions.Has (print "monitoring.coreos.com/v1/" $kind) }}
+{{- $enabled = and ($root.Values.etcd).service $known }}
+{{- end }}
+{{- if and (include "etcd-warden.inCluster" $root) $enabled }}true{{ end }}
+{{- end }}
+
 {{- /* How Prometheus speaks to etcd-warden's own HTTP server. */}}
 {{- define "etcd-warden.httpClient" -}}
 {{- $client := dict }}

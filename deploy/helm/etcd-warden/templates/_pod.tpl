@@ -3,7 +3,8 @@
 {{- $v := .Values }}
 {{- if ge (int $v.runAsUser) 0 }}
 {{- int $v.runAsUser }}
-{{- else if or (eq $v.tls.source "hostPath") (eq $v.storage.type "hostPath") -}}
+{{- else if or (eq (include "etcd-warden.tlsSource" .) "hostPath")
+      (eq (include "etcd-warden.storageType" .) "hostPath") -}}
 0
 {{- else -}}
 65532
@@ -25,7 +26,7 @@ seccompProfile: {type: RuntimeDefault}
 {{- define "etcd-warden.affinity" -}}
 {{- if .Values.affinity }}
 {{- toYaml .Values.affinity }}
-{{- else if or (gt (int .Values.replicas) 1) (eq .Values.storage.type "hostPath") -}}
+{{- else if or (gt (int .Values.replicas) 1) (eq (include "etcd-warden.storageType" .) "hostPath") -}}
 podAntiAffinity:
   requiredDuringSchedulingIgnoredDuringExecution:
     - topologyKey: kubernetes.io/hostname
@@ -60,8 +61,7 @@ spec:
     {{- end }}
   {{- end }}
   {{- include "etcd-warden.podSettings" . | nindent 2 }}
-  nodeSelector: {{- toYaml .Values.nodeSelector | nindent 4 }}
-  tolerations: {{- toYaml .Values.tolerations | nindent 4 }}
+  {{- include "etcd-warden.placement" . | nindent 2 }}
   {{- with include "etcd-warden.affinity" . }}
   affinity: {{- . | nindent 4 }}
   {{- end }}
@@ -76,9 +76,10 @@ spec:
 
 {{- /* What every pod of our own has, on a node as well. */}}
 {{- define "etcd-warden.podSettings" -}}
-hostNetwork: {{ .Values.hostNetwork }}
-dnsPolicy: {{ default (ternary "Default" "ClusterFirst" .Values.hostNetwork) .Values.dnsPolicy }}
-{{- with ternary "system-node-critical" .Values.priorityClassName (eq .Values.mode "static-pod") }}
+{{- $hostNetwork := not (empty (include "etcd-warden.hostNetwork" .)) -}}
+hostNetwork: {{ $hostNetwork }}
+dnsPolicy: {{ default (ternary "Default" "ClusterFirst" $hostNetwork) .Values.dnsPolicy }}
+{{- with include "etcd-warden.priorityClassName" . }}
 priorityClassName: {{ . }}
 {{- end }}
 terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}

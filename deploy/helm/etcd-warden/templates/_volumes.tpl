@@ -14,11 +14,17 @@
 {{- define "etcd-warden.volumeMounts" -}}
 - {name: warden-config, mountPath: /etc/etcd-warden, readOnly: true}
 - {name: warden-tmp, mountPath: /tmp}
-{{- if ne .Values.tls.source "none" }}
+{{- if ne (include "etcd-warden.tlsSource" .) "none" }}
 - {name: warden-pki, mountPath: /etc/kubernetes/pki/etcd, readOnly: true}
 {{- end }}
 {{- if ne .Values.storage.type "none" }}
 - {name: warden-backups, mountPath: /var/lib/etcd-warden}
+{{- end }}
+{{- if include "etcd-warden.etcdSecrets" . }}
+- {name: warden-etcd, mountPath: /run/secrets/etcd, readOnly: true}
+{{- end }}
+{{- if ((.Values.backups).keySecret).name }}
+- {name: warden-key, mountPath: /run/secrets/backups, readOnly: true}
 {{- end }}
 {{- range $directory, $_ := include "etcd-warden.secrets" . | fromYaml }}
 - name: secret-{{ $directory }}
@@ -39,7 +45,7 @@
   {{- end }}
 - name: warden-tmp
   emptyDir: {}
-{{- if eq .Values.tls.source "hostPath" }}
+{{- if eq (include "etcd-warden.tlsSource" .) "hostPath" }}
 - name: warden-pki
   hostPath: {path: {{ .Values.tls.hostPath }}, type: Directory}
 {{- else if eq .Values.tls.source "secret" }}
@@ -47,6 +53,19 @@
   secret: {secretName: {{ .Values.tls.secretName }}, defaultMode: 0440}
 {{- end }}
 {{- include "etcd-warden.backupVolume" . }}
+{{- with include "etcd-warden.etcdSecrets" . }}
+- name: warden-etcd
+  projected:
+    defaultMode: 0440
+    sources: {{- trim . | nindent 6 }}
+{{- end }}
+{{- with ((.Values.backups).keySecret).name }}
+- name: warden-key
+  secret:
+    secretName: {{ quote . }}
+    defaultMode: 0440
+    items: [{key: {{ quote $.Values.backups.keySecret.key }}, path: recovery.key}]
+{{- end }}
 {{- range $directory, $name := include "etcd-warden.secrets" . | fromYaml }}
 - name: secret-{{ $directory }}
   secret: {secretName: {{ $name }}, defaultMode: 0440}
@@ -59,10 +78,11 @@
 {{- /* A StatefulSet brings its own, from volumeClaimTemplates. */}}
 {{- define "etcd-warden.backupVolume" -}}
 {{- $storage := .Values.storage }}
-{{- if eq $storage.type "hostPath" }}
+{{- $type := include "etcd-warden.storageType" . }}
+{{- if eq $type "hostPath" }}
 - name: warden-backups
   hostPath: {path: {{ $storage.hostPath }}, type: DirectoryOrCreate}
-{{- else if and (eq $storage.type "pvc") (eq .Values.mode "deployment") }}
+{{- else if and (eq $type "pvc") (eq .Values.mode "deployment") }}
 - name: warden-backups
   persistentVolumeClaim:
     claimName: {{ default (include "etcd-warden.fullname" .) $storage.pvc.existingClaim }}

@@ -1,5 +1,12 @@
 {{- $policy := .Values.networkPolicy }}
-{{- if and (include "etcd-warden.runsPods" .) $policy.enabled (not .Values.hostNetwork) }}
+{{- if and (include "etcd-warden.runsPods" .) $policy.enabled (not (include "etcd-warden.hostNetwork" .)) }}
+{{- $etcdPorts := list }}
+{{- range $policy.etcdPorts }}{{ $etcdPorts = append $etcdPorts (int .) }}{{ end }}
+{{- if (.Values.etcd).service }}
+{{- range include "etcd-warden.endpoints" . | fromYamlArray }}
+{{- $etcdPorts = append $etcdPorts (include "etcd-warden.port" . | int) }}
+{{- end }}
+{{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -28,7 +35,7 @@ spec:
         - {port: 53, protocol: TCP}
     # Allows the members of etcd.
     - ports:
-        {{- range $policy.etcdPorts }}
+        {{- range uniq $etcdPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
       {{- with $policy.etcdCIDRs }}
@@ -37,7 +44,7 @@ spec:
         - ipBlock: {cidr: {{ . | quote }}}
         {{- end }}
       {{- end }}
-    {{- with $policy.storePorts }}
+    {{- with include "etcd-warden.storePorts" . | fromJsonArray }}
     # Allows the destinations for copies.
     - ports:
         {{- range . }}

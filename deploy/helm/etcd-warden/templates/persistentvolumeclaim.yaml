@@ -1,5 +1,5 @@
 {{- $storage := .Values.storage }}
-{{- $claimed := and (eq $storage.type "pvc") (not $storage.pvc.existingClaim) }}
+{{- $claimed := and (eq (include "etcd-warden.storageType" .) "pvc") (not $storage.pvc.existingClaim) }}
 {{- if and (eq .Values.mode "deployment") $claimed }}
 apiVersion: v1
 kind: PersistentVolumeClaim

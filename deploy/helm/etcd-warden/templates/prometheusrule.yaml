@@ -1,4 +1,4 @@
-{{- if and (include "etcd-warden.inCluster" .) .Values.prometheusRule.enabled }}
+{{- if include "etcd-warden.monitors" (list . "PrometheusRule") }}
 {{- $labels := .Values.prometheusRule.alertLabels }}
 {{- if .Values.alertmanagerConfig.enabled }}
 {{- $labels = merge (dict "namespace" .Release.Namespace) $labels }}

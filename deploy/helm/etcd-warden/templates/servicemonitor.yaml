@@ -1,4 +1,4 @@
-{{- if and (include "etcd-warden.inCluster" .) .Values.serviceMonitor.enabled }}
+{{- if include "etcd-warden.monitors" (list . "ServiceMonitor") }}
 {{- $monitoring := .Values.monitoring }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -1,0 +1,79 @@
+{{- /* The entries of `clusters`, with the key and the destination of `backups`. */}}
+{{- define "etcd-warden.clusters" -}}
+{{- $clusters := deepCopy .Values.config.clusters }}
+{{- if (.Values.etcd).service }}
+{{- $cluster := include "etcd-warden.serviceCluster" . | fromYaml }}
+{{- $clusters = list (mergeOverwrite $cluster (deepCopy (default dict .Values.etcd.config))) }}
+{{- end }}
+{{- $backups := default dict .Values.backups }}
+{{- $key := "/run/secrets/backups/recovery.key" }}
+{{- range $clusters }}
+{{- with .backup }}
+{{- if and ($backups.keySecret).name (not .manifest_key_file) }}
+{{- $_ := set . "manifest_key_file" $key }}
+{{- end }}
+{{- if $backups.destination }}
+{{- $destination := include "etcd-warden.destination" $backups | fromYaml }}
+{{- $_ := set . "destinations" (prepend (default list .destinations) $destination) }}
+{{- if and $backups.ageRecipients $backups.drillsDecrypt (hasKey . "drill") (dig "drill" "copies" true .) }}
+{{- $_ := set . "drill" (mergeOverwrite (dict "age_identity_file" $key) .drill) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $clusters }}
+{{- end }}
+
+{{- /* The same name and settings as `etcd-warden init` chooses. */}}
+{{- define "etcd-warden.destination" -}}
+name: offsite
+remote: {{ quote .destination }}
+compression: zstd
+{{- with .ageRecipients }}
+age_recipients: {{ toJson . }}
+{{- end }}
+{{- if .putOnly }}
+put_only: true
+{{- else }}
+retention:
+  rules: {{ toJson .retention }}
+{{- end }}
+{{- end }}
+
+{{- /* The port of a URL. */}}
+{{- define "etcd-warden.port" -}}
+{{- $url := urlParse . }}
+{{- regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (ternary "80" "443" (eq $url.scheme "http")) }}
+{{- end }}
+
+{{- define "etcd-warden.storePorts" -}}
+{{- $ports := list }}
+{{- range .Values.networkPolicy.storePorts }}{{ $ports = append $ports (int .) }}{{ end }}
+{{- with (.Values.backups).endpoint }}
+{{- $ports = append $ports (include "etcd-warden.port" . | int) }}
+{{- end }}
+{{- toJson (uniq $ports) }}
+{{- end }}
+
+{{- define "etcd-warden.checkBackups" -}}
+{{- $backups := default dict .Values.backups }}
+{{- if or $backups.destination ($backups.keySecret).name }}
+{{- $count := 0 }}
+{{- range include "etcd-warden.clusters" . | fromYamlArray }}
+{{- if .backup }}{{ $count = add1 $count }}{{ end }}
+{{- end }}
+{{- if ne (int $count) 1 }}
+{{- fail (printf (print "backups.destination and backups.keySecret are for one cluster with backups, "
+      "and there are %d; each cluster needs its own destination and key in config.clusters") $count) }}
+{{- end }}
+{{- end }}
+{{- if $backups.destination }}
+{{- if not $backups.keySecret.name }}
+{{- fail (print "backups.destination needs a key that proves the copies: run `openssl rand -hex 32 "
+      ">recovery.key`, keep this file outside of the cluster, make a Secret from it, and name the "
+      "Secret in backups.keySecret.name") }}
+{{- end }}
+{{- else if or $backups.ageRecipients $backups.putOnly }}
+{{- fail "backups.ageRecipients and backups.putOnly concern only copies; set backups.destination" }}
+{{- end }}
+{{- end }}
