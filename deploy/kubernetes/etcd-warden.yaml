@@ -40,7 +40,11 @@ data:
   etcd-warden.yaml: |
     clusters:
     - backup:
+        archive:
+          keep_within: 24h
         directory: /var/lib/etcd-warden/prod
+        drill:
+          every: 24h
         lock: {}
         objective: 6h
         retention:
@@ -112,7 +116,7 @@ spec:
         app.kubernetes.io/version: "0.1.0"
       annotations:
         # A changed configuration starts new pods.
-        checksum/config: 94451f7c2b56fa8bafcd671dc06c52ebbb502ca9609e29611b6cd18d192b458b
+        checksum/config: 1762f0d99f113d2862bd191866ee91801cea2a2141b6ce0644ca4a8b236e7a11
     spec:
       serviceAccountName: etcd-warden
       automountServiceAccountToken: false
@@ -145,6 +149,8 @@ spec:
           image: "registry.example.com/etcd-warden:0.1.0"
           imagePullPolicy: IfNotPresent
           command: [etcd-warden]
+          # Commands write their receipts and reports into the working directory.
+          workingDir: /var/lib/etcd-warden
           args:
             - serve
             - --config.file=/etc/etcd-warden/etcd-warden.yaml

@@ -18,6 +18,8 @@ spec:
       image: "registry.example.com/etcd-warden:0.1.0"
       imagePullPolicy: IfNotPresent
       command: [etcd-warden]
+      # Commands write their receipts and reports into the working directory.
+      workingDir: /var/lib/etcd-warden
       args:
         - serve
         - --config.file=/etc/etcd-warden/etcd-warden.yaml

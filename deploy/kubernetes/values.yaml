@@ -21,11 +21,19 @@ config:
         directory: /var/lib/etcd-warden/prod
         objective: 6h
         schedules: [{every: 1h, jitter: 5m}]
+        archive: {keep_within: 24h}
+        drill: {every: 24h}
         # Only one of the three replicas takes each backup, and keeps it on its node.
         lock: {}
         retention:
           rules:
             - {keep_last: 24, daily: 7, weekly: 4}
+
+# Copies in a bucket, which the three replicas share. docs/kubernetes.md shows how to make both Secrets.
+# backups:
+#   destination: s3://bucket/prod
+#   credentialsSecret: etcd-warden-s3
+#   keySecret: {name: etcd-warden-key}
 
 webhook:
   tokenSecret: {name: etcd-warden-token, key: token}

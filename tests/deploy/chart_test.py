@@ -187,6 +187,14 @@ class Pods(unittest.TestCase):
                 writable = {each["mountPath"] for each in mounts if not each.get("readOnly")}
                 self.assertLessEqual(writable, {"/tmp", "/var/lib/etcd-warden"})
 
+    def test_commands_can_write_into_the_working_directory(self) -> None:
+        for name, spec in self.specs():
+            with self.subTest(name):
+                container = spec["containers"][0]
+                mounts = container["volumeMounts"]
+                writable = {each["mountPath"] for each in mounts if not each.get("readOnly")}
+                self.assertIn(container["workingDir"], writable)
+
     def test_a_claim_is_made_unless_there_is_one(self) -> None:
         for name, made in (("pod-network", True), ("claimed", False)):
             objects = rendered(values(name))

@@ -54,6 +54,9 @@ etcd:
   # Further keys of the cluster, as in config.clusters[]. They replace those that the chart writes: hourly backups, an archive
   # of 24 hours and a daily drill. For example {backup: {schedules: [{every: 15m}]}}.
   config: {}
+  # An image of etcd that is not older than the cluster, with `etcd` in its PATH; also without `service`. It becomes a second,
+  # idle container, and drills start its program. Without it, drills of a cluster newer than 3.4 do not start an etcd.
+  image: ""
 
 # Copies of the backups and of the archive, for etcd.service or for the one cluster with backups in config.clusters. All
 # replicas share the destination.
@@ -90,6 +93,8 @@ config:
         directory: /var/lib/etcd-warden/prod
         objective: 6h
         schedules: [{every: 1h, jitter: 5m}]
+        archive: {keep_within: 24h}
+        drill: {every: 24h}
         retention:
           rules:
             - {keep_last: 24, daily: 7, weekly: 4}
@@ -182,7 +187,7 @@ runAsUser: -1
 
 resources:
   requests: {cpu: 50m, memory: 64Mi}
-  limits: {memory: 512Mi}  # includes the page cache of files, which the kernel can free
+  limits: {memory: 512Mi}  # includes the etcd of a drill, and the page cache, which the kernel can free
 
 # Time for the etcd of a drill and for copies to end. A running backup is stopped at once, and repeated at the next start.
 terminationGracePeriodSeconds: 60

@@ -65,6 +65,9 @@
 {{- fail (print "mode sidecar: kubeadm's etcd pod is on the host network, and so is everything in "
       "it; leave hostNetwork true") }}
 {{- end }}
+{{- if and (eq .mode "sidecar") (.etcd).image }}
+{{- fail "etcd.image: the mode sidecar does not share the processes of etcd's pod; use the mode static-pod" }}
+{{- end }}
 {{- if and (eq .mode "deployment") (eq $storage "pvc") (gt (int .replicas) 1) }}
 {{- fail (printf (print
       "replicas is %v, and a backup directory has one writer: mode statefulset gives each replica "

@@ -1,10 +1,11 @@
 {{- /* The container: the same in a pod of our own, in a static pod, and beside an etcd. */}}
 {{- define "etcd-warden.container" -}}
-{{- $user := include "etcd-warden.runAsUser" . | int -}}
 - name: etcd-warden
   image: {{ include "etcd-warden.image" . | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   command: [etcd-warden]
+  # Commands write their receipts and reports into the working directory.
+  workingDir: {{ ternary "/tmp" "/var/lib/etcd-warden" (eq .Values.storage.type "none") }}
   args:
     {{- include "etcd-warden.args" . | nindent 4 }}
   {{- $env := default list .Values.env }}
@@ -30,14 +31,35 @@
   {{- include "etcd-warden.probes" . | trim | nindent 2 }}
   resources: {{- toYaml .Values.resources | nindent 4 }}
   securityContext:
-    runAsUser: {{ $user }}
-    runAsNonRoot: {{ ne $user 0 }}
-    allowPrivilegeEscalation: false
-    readOnlyRootFilesystem: true
-    capabilities: {drop: [ALL]}
-    seccompProfile: {type: RuntimeDefault}
+    {{- include "etcd-warden.securityContext" . | nindent 4 }}
   volumeMounts:
     {{- include "etcd-warden.volumeMounts" . | nindent 4 }}
+{{- end }}
+
+{{- define "etcd-warden.securityContext" -}}
+{{- $user := include "etcd-warden.runAsUser" . | int -}}
+runAsUser: {{ $user }}
+runAsNonRoot: {{ ne $user 0 }}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: {drop: [ALL]}
+seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{- /* A drill starts the program of an etcd process of its own user, through /proc/PID/exe. This
+container only keeps such a process alive. The image may have no shell, and `etcd gateway` idles in
+every version. It listens on a free port of loopback, and leads to no etcd. */}}
+{{- define "etcd-warden.drillContainer" -}}
+{{- with (.Values.etcd).image -}}
+- name: etcd-for-drills
+  image: {{ quote . }}
+  command: [etcd, gateway, start, "--listen-addr=127.0.0.1:0", "--endpoints=127.0.0.1:1"]
+  resources:
+    requests: {cpu: 1m, memory: 16Mi}
+    limits: {memory: 64Mi}
+  securityContext:
+    {{- include "etcd-warden.securityContext" $ | nindent 4 }}
+{{- end }}
 {{- end }}
 
 {{- define "etcd-warden.args" -}}

@@ -47,6 +47,10 @@ metadata:
   annotations:
     # A changed configuration starts new pods.
     checksum/config: {{ include "etcd-warden.config" . | sha256sum }}
+    {{- $default := "kubectl.kubernetes.io/default-container" }}
+    {{- if and (.Values.etcd).image (not (hasKey (default dict .Values.podAnnotations) $default)) }}
+    {{ $default }}: etcd-warden
+    {{- end }}
     {{- with .Values.podAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -70,6 +74,9 @@ spec:
   {{- end }}
   containers:
     {{- include "etcd-warden.container" . | nindent 4 }}
+    {{- with include "etcd-warden.drillContainer" . }}
+    {{- . | nindent 4 }}
+    {{- end }}
   volumes:
     {{- include "etcd-warden.volumes" . | nindent 4 }}
 {{- end }}
@@ -81,6 +88,9 @@ hostNetwork: {{ $hostNetwork }}
 dnsPolicy: {{ default (ternary "Default" "ClusterFirst" $hostNetwork) .Values.dnsPolicy }}
 {{- with include "etcd-warden.priorityClassName" . }}
 priorityClassName: {{ . }}
+{{- end }}
+{{- if (.Values.etcd).image }}
+shareProcessNamespace: true
 {{- end }}
 terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
 securityContext:

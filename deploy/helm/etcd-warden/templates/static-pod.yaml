@@ -19,6 +19,9 @@ spec:
   {{- include "etcd-warden.podSettings" . | nindent 2 }}
   containers:
     {{- include "etcd-warden.container" . | nindent 4 }}
+    {{- with include "etcd-warden.drillContainer" . }}
+    {{- . | nindent 4 }}
+    {{- end }}
   volumes:
     {{- include "etcd-warden.volumes" . | nindent 4 }}
 {{- end }}
