@@ -173,7 +173,7 @@ class Pods(unittest.TestCase):
                 self.assertEqual(not paths, security["runAsNonRoot"])
                 self.assertEqual(not paths, security["runAsUser"] != 0)
 
-    def test_every_mount_has_its_volume_and_only_two_can_be_written(self) -> None:
+    def test_every_mount_has_its_volume_and_few_can_be_written(self) -> None:
         for name, spec in self.specs():
             with self.subTest(name):
                 mounts = spec["containers"][0]["volumeMounts"]
@@ -185,7 +185,7 @@ class Pods(unittest.TestCase):
                     }
                 self.assertEqual(volumes, {each["name"] for each in mounts})
                 writable = {each["mountPath"] for each in mounts if not each.get("readOnly")}
-                self.assertLessEqual(writable, {"/tmp", "/var/lib/etcd-warden"})
+                self.assertLessEqual(writable, {"/tmp", "/var/lib/etcd-warden", "/var/lib/scratch"})
 
     def test_commands_can_write_into_the_working_directory(self) -> None:
         for name, spec in self.specs():

@@ -18,6 +18,9 @@
 {{- if and $backups.ageRecipients $backups.drillsDecrypt (hasKey . "drill") (dig "drill" "copies" true .) }}
 {{- $_ := set . "drill" (mergeOverwrite (dict "age_identity_file" $key) .drill) }}
 {{- end }}
+{{- if and (hasKey . "drill") (include "etcd-warden.hasScratch" $) }}
+{{- $_ := set . "drill" (mergeOverwrite (dict "scratch" "/var/lib/scratch") .drill) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -38,6 +41,25 @@ put_only: true
 retention:
   rules: {{ toJson .retention }}
 {{- end }}
+{{- end }}
+
+{{- /* Many provisioners make volumes that every user can change, and a drill refuses to work below
+such a directory. So an init container makes a directory of our own, which gets a separate mount.
+Only rclone can do that in the image, and only a destination proves that the image has rclone. */}}
+{{- define "etcd-warden.hasScratch" -}}
+{{- if and (.Values.backups).destination (eq (include "etcd-warden.storageType" .) "pvc") }}true{{ end }}
+{{- end }}
+
+{{- define "etcd-warden.scratchContainer" -}}
+- name: make-scratch
+  image: {{ include "etcd-warden.image" . | quote }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  command: [rclone, mkdir, --config=/dev/null, /var/lib/etcd-warden/.scratch]
+  resources: {{- toYaml .Values.resources | nindent 4 }}
+  securityContext:
+    {{- include "etcd-warden.securityContext" . | nindent 4 }}
+  volumeMounts:
+    - {name: warden-backups, mountPath: /var/lib/etcd-warden}
 {{- end }}
 
 {{- /* The port of a URL. */}}

@@ -48,7 +48,8 @@ metadata:
     # A changed configuration starts new pods.
     checksum/config: {{ include "etcd-warden.config" . | sha256sum }}
     {{- $default := "kubectl.kubernetes.io/default-container" }}
-    {{- if and (.Values.etcd).image (not (hasKey (default dict .Values.podAnnotations) $default)) }}
+    {{- $several := or (.Values.etcd).image (include "etcd-warden.hasScratch" .) }}
+    {{- if and $several (not (hasKey (default dict .Values.podAnnotations) $default)) }}
     {{ $default }}: etcd-warden
     {{- end }}
     {{- with .Values.podAnnotations }}
@@ -71,6 +72,10 @@ spec:
   {{- end }}
   {{- with .Values.topologySpreadConstraints }}
   topologySpreadConstraints: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- if include "etcd-warden.hasScratch" . }}
+  initContainers:
+    {{- include "etcd-warden.scratchContainer" . | nindent 4 }}
   {{- end }}
   containers:
     {{- include "etcd-warden.container" . | nindent 4 }}

@@ -20,6 +20,9 @@
 {{- if ne .Values.storage.type "none" }}
 - {name: warden-backups, mountPath: /var/lib/etcd-warden}
 {{- end }}
+{{- if include "etcd-warden.hasScratch" . }}
+- {name: warden-backups, mountPath: /var/lib/scratch, subPath: .scratch}
+{{- end }}
 {{- if include "etcd-warden.etcdSecrets" . }}
 - {name: warden-etcd, mountPath: /run/secrets/etcd, readOnly: true}
 {{- end }}
