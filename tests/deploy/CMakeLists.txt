@@ -1,7 +1,8 @@
 # The Helm chart, the plain manifests and their walk-through in deploy/, by helm, kubeconform and
 # kubectl, which tests/deploy/tools/build makes.
 
-foreach(subject chart config dependencies files install manifests monitoring node)
+foreach(subject application chart config dependencies files install manifests monitoring
+                node pod)
   add_test(NAME deploy.${subject}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
                    --verbose)
@@ -14,7 +15,8 @@ endforeach()
 # This test takes half a minute, so it must not start last.
 set_tests_properties(deploy.install PROPERTIES COST 50)
 # Starts real servers.
-set_tests_properties(deploy.node PROPERTIES LABELS slow)
+set_tests_properties(deploy.node deploy.pod PROPERTIES LABELS slow)
+warden_skips(deploy.pod "deploy tools are not here" "no S3 server is here")
 
 # The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.

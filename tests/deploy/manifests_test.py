@@ -169,7 +169,7 @@ class WalkThrough(unittest.TestCase):
 
     def test_helm_renders_what_it_would_install(self) -> None:
         found = [words for words in commands() if words[0] == "helm"]
-        self.assertEqual(4, len(found))
+        self.assertEqual(5, len(found))
         for words in found:
             command = [tool("helm"), "template", *words[2:], f"--kube-version={VERSIONS[-1]}"]
             command = [f"{ROOT}/{each}" if each.startswith("deploy/") else each for each in command]
@@ -186,13 +186,13 @@ class WalkThrough(unittest.TestCase):
 
     def test_kubectl_understands_what_creates(self) -> None:
         found = [words for words in commands() if words[0] == "kubectl" and "create" in words]
-        self.assertEqual(4, len(found))
+        self.assertEqual(6, len(found))
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("web.yaml", "scraper-password"):
+        for name in ("web.yaml", "scraper-password", "recovery.key"):
             (directory / name).write_text("{}\n")
         for words in found:
             words = [
-                re.sub(r"=(web.yaml|scraper-password)$", rf"={directory}/\1", each)
+                re.sub(r"=(web.yaml|scraper-password|recovery.key)$", rf"={directory}/\1", each)
                 for each in words
             ]
             done = run(tool("kubectl"), *words[1:], "--dry-run=client", "-o", "yaml")
