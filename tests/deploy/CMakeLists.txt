@@ -1,7 +1,7 @@
 # The Helm chart, the plain manifests and their walk-through in deploy/, by helm, kubeconform and
 # kubectl, which tests/deploy/tools/build makes.
 
-foreach(subject application chart config dependencies files install manifests monitoring
+foreach(subject application chart compose config dependencies files install manifests monitoring
                 node pod)
   add_test(NAME deploy.${subject}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py

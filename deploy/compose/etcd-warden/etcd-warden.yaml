@@ -1,0 +1,25 @@
+# `etcd-warden help configuration` describes every key. Relative paths are relative to this file.
+clusters:
+  - name: etcd
+    # Each member, by the name of its service. `discover` stays off, because the etcd of a container often advertises
+    # 127.0.0.1, which is not its address for other containers.
+    endpoints: ["http://etcd:2379"]
+    # With etcd's authentication or TLS, mount the files as recovery.key is mounted, and name them:
+    # auth: {username: root, password_file: password}
+    # tls: {ca_file: ca.crt, cert_file: client.crt, key_file: client.key}
+    member_metrics: {proxy: true}
+    backup:
+      directory: /var/lib/etcd-warden/etcd
+      manifest_key_file: recovery.key
+      objective: 6h
+      schedules: [{every: 1h}]
+      archive: {keep_within: 24h}
+      drill: {every: 24h}
+      retention:
+        rules: [{keep_last: 24, daily: 7, weekly: 4}]
+      destinations:
+        - name: offsite
+          remote: s3://BUCKET/PATH
+          compression: zstd
+          retention:
+            rules: [{keep_last: 24, daily: 30, monthly: 12}]
