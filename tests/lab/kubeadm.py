@@ -21,7 +21,6 @@ from lab.sandbox import UNSHARE, run
 from lab.waiting import LabError, wait_until
 
 CGROUPS = Path("/sys/fs/cgroup")
-BRIDGE = "warden-kube"
 NETWORK = "172.30.98"
 ENVIRONMENT = {
     "KUBECONFIG": "/etc/kubernetes/admin.conf",
@@ -40,6 +39,8 @@ CONTAINERD = """\
 version = 3
 [plugins.'io.containerd.cri.v1.runtime']
   restrict_oom_score_adj = true
+[plugins.'io.containerd.cri.v1.runtime'.cni]
+  bin_dirs = ['/usr/lib/cni']
 [plugins.'io.containerd.cri.v1.images'.pinned_images]
   sandbox = '{pause}'
 """
@@ -84,10 +85,10 @@ done
 """
 
 
-def boot(number: int, state: Path, path: str, pause: str) -> Machine:
+def boot(site: str, number: int, state: Path, path: str, pause: str) -> Machine:
     """A node with a running containerd. Its `logs` also has the directories of OWN."""
-    name, address = _name_and_address(number)
-    files, link = state / name, f"warden-cp{number}"
+    name, address = _name_and_address(site, number)
+    files = state / name
     for place in OWN:
         (files / place[1:]).mkdir(parents=True)
     (files / "containerd.toml").write_text(CONTAINERD.format(pause=pause))
@@ -112,21 +113,31 @@ exec env --ignore-signal=CHLD sleep infinity"""
         holder.start()
         cleanup.callback(holder.kill)
         pid = wait_until(lambda: child_of(holder.pid, "sleep"), 20, f"{name} is up", [holder])
-        remove_link(link)
-        run("ip", "link", "add", link, "type", "veth", "peer", "eth0", "netns", str(pid))
-        cleanup.callback(remove_link, link)
-        run("ip", "link", "set", link, "master", BRIDGE, "up")
         machine = Machine(name, address, pid, files, ENVIRONMENT | {"PATH": path})
-        machine.must("ip", "address", "add", f"{address}/24", "dev", "eth0")
-        machine.set_online(True)
+        cleanup.callback(remove_link, connect(machine, site))
         machine.spawn(files / "containerd.log", "containerd", f"--config={files}/containerd.toml")
         wait_until(lambda: machine.must("ctr", "version"), 30, "containerd answers")
         machine.cleanup.push(cleanup.pop_all())
     return machine
 
 
-def _name_and_address(number: int) -> tuple[str, str]:
-    return f"warden-cp-{number}", f"{NETWORK}.{10 + number}"
+def connect(machine: Machine, site: str) -> str:
+    """Puts it on the bridge of the nodes. Returns the name of the link."""
+    link = f"warden-{site}{machine.address.rpartition('.')[2]}"
+    remove_link(link)
+    run("ip", "link", "add", link, "up", "master", _bridge(site),
+        "type", "veth", "peer", "eth0", "netns", str(machine.pid))  # fmt: skip
+    machine.must("ip", "address", "add", f"{machine.address}/24", "dev", "eth0")
+    machine.set_online(True)
+    return link
+
+
+def _bridge(site: str) -> str:
+    return f"warden-{site}"
+
+
+def _name_and_address(site: str, number: int) -> tuple[str, str]:
+    return f"warden-{site}-{number}", f"{NETWORK}.{10 + number}"
 
 
 def name_flags_as_etcd_3_5(machine: Machine, has_joined: bool) -> None:
@@ -152,13 +163,20 @@ def remove_link(name: str) -> None:
 
 
 class Cluster:
-    """As a context manager it is there; only its files stay, and empty directories in /etc."""
+    """As a context manager it is there; only its files stay, and empty directories in /etc.
+
+    `size` nodes have a control plane, and the `workers` follow them. Clusters with different
+    `site`s, of at most five letters, can run at the same time.
+    """
 
     def __init__(
-        self, size: int, state: Path, programs: Path, images: Sequence[Path], path: str, etcd: str
-    ) -> None:
+        self, size: int, state: Path, programs: Path, images: Sequence[Path], path: str, etcd: str,
+        *, workers: int = 0, site: str = "cp",
+    ) -> None:  # fmt: skip
         self.machines: list[Machine] = []
-        self._numbers = range(1, size + 1)
+        self._size = size
+        self._site = site
+        self._numbers = range(1, size + workers + 1)
         self._state = state
         self._path = path
         self._programs = programs
@@ -182,18 +200,18 @@ class Cluster:
             raise LabError("control groups of version 1 are needed: no /sys/fs/cgroup/cpuset")
         for tunable in TUNABLES:
             self._cleanup.callback(tunable.write_text, tunable.read_text())
-        remove_link(BRIDGE)
-        run("ip", "link", "add", BRIDGE, "type", "bridge")
-        self._cleanup.callback(remove_link, BRIDGE)
-        run("ip", "link", "set", BRIDGE, "up")
+        bridge = _bridge(self._site)
+        remove_link(bridge)
+        run("ip", "link", "add", bridge, "type", "bridge")
+        self._cleanup.callback(remove_link, bridge)
+        run("ip", "link", "set", bridge, "up")
         version = run(self._programs / "kubeadm", "version", "-o", "short").strip()
         [pause] = [name for name in image_names(self._programs) if "/pause:" in name]
-        hosts = "127.0.0.1 localhost\n" + "".join(
-            f"{address} {name}\n" for name, address in map(_name_and_address, self._numbers)
-        )
+        nodes = [_name_and_address(self._site, number) for number in self._numbers]
+        hosts = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in nodes)
         (self._state / "hosts").write_text(hosts)
         for number in self._numbers:
-            machine = boot(number, self._state, self._path, pause)
+            machine = boot(self._site, number, self._state, self._path, pause)
             self._cleanup.callback(machine.close)
             self.machines.append(machine)
             if self._etcd.startswith("3.5."):
@@ -201,7 +219,7 @@ class Cluster:
             for image in self._images:
                 machine.must("ctr", "-n", "k8s.io", "images", "import", image, limit=300)
             start_kubelet(machine)
-        first, *others = self.machines
+        first, *others = self.machines[: self._size]
         config = first.logs / "kubeadm.yaml"
         key = secrets.token_hex(32)
         config.write_text(
@@ -219,6 +237,8 @@ class Cluster:
             machine.must(*join, "--control-plane", f"--certificate-key={key}", careless,
                          f"--apiserver-advertise-address={machine.address}",
                          f"--patches={PATCHES}", limit=300)  # fmt: skip
+        for machine in self.machines[self._size :]:
+            machine.must(*join, careless, limit=300)
         wait_until(self.is_ready, 120, "every node is ready")
 
     def is_alive(self, since: float) -> bool:
