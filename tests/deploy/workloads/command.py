@@ -1,0 +1,126 @@
+"""The command line of both labs: boot and play, keep a lab alive, or play in one that is kept."""
+
+import argparse
+import fcntl
+import json
+import os
+import shlex
+import shutil
+import signal
+import sys
+import time
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, suppress
+from pathlib import Path
+
+from .disasters import DISASTERS, usual_disasters
+from .place import Place
+from .trial import Prepared, Trial
+from lab import ROOT
+from lab.machine import Machine
+from lab.state import MARKER, StateDirectory
+from lab.waiting import LabError
+
+BINARY = Path(os.environ.get("WARDEN_BINARY", ROOT / "build" / "dev" / "etcd-warden"))
+
+# The first machine is the operator's. Its PATH has the folder `bin` of the state.
+Boot = Callable[[argparse.Namespace], AbstractContextManager[list[Machine]]]
+MakePlace = Callable[[Path, list[Machine], str], Place]
+
+
+def parser_for(name: str, description: str, layouts: Sequence[str]) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(f"tests/run --{name}", description=description)
+    add = parser.add_argument
+    add("--layout", nargs="+", choices=layouts, default=layouts, help="default: all")
+    add("--disaster", nargs="+", choices=DISASTERS, help="default: all that suit the layout")
+    add("--binary", type=Path, default=BINARY, help="default: $WARDEN_BINARY, or that of build/dev")
+    add("--state", type=lambda text: Path(text).resolve(), default=ROOT / "build" / name,
+        help="the directory for all files and logs")  # fmt: skip
+    mode = parser.add_mutually_exclusive_group().add_argument
+    mode("--keep", action="store_true", help="only boot the lab, and keep it until it is ended")
+    mode("--replay", action="store_true",
+         help="play in the lab that is kept, and stop at the first failure")  # fmt: skip
+    mode("--prepare", action="store_true",
+         help="like --replay, but only print the first command under test")  # fmt: skip
+    return parser
+
+
+def _keep(state: Path, machines: list[Machine]) -> None:
+    for machine in machines:
+        script = state / f"on-{machine.name}"
+        script.write_text(f'#!/bin/sh\nexec {shlex.join(machine.command())} "$@"\n')
+        script.chmod(0o755)
+        print(f"Run a command on {machine.name}: {script} COMMAND...")
+    facts = [[m.name, m.address, m.pid, str(m.logs), m.environment] for m in machines]
+    (state / "machines.json").write_text(json.dumps(facts))
+    (state / "pid").write_text(f"{os.getpid()}\n")
+    print(f"Play with --replay or --prepare. End the lab with: kill {os.getpid()}", flush=True)
+    try:
+        signal.pause()
+    finally:
+        for file in [*state.glob("on-*"), state / "machines.json", state / "pid"]:
+            file.unlink()
+
+
+def _kept_machines(state: Path) -> list[Machine]:
+    """Only while their owner holds the lock do the ids of the processes mean these machines."""
+    with suppress(FileNotFoundError), (state / MARKER).open() as marker:
+        try:
+            fcntl.flock(marker, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            facts = json.loads((state / "machines.json").read_text())
+            return [Machine(*each[:3], Path(each[3]), each[4]) for each in facts]
+    raise LabError(f"no lab is ready in {state}: start one with --keep")
+
+
+def _install_binary(arguments: argparse.Namespace) -> None:
+    """A copy, so that a build can go on meanwhile."""
+    if not arguments.binary.is_file():
+        raise LabError(f"{arguments.binary} is not built; name another program with --binary")
+    copy = arguments.state / "bin" / "etcd-warden"
+    copy.parent.mkdir(exist_ok=True)
+    copy.unlink(missing_ok=True)
+    shutil.copy(arguments.binary, copy)
+
+
+def _play(arguments: argparse.Namespace, machines: list[Machine], make_place: MakePlace) -> None:
+    failed = []
+    for layout in arguments.layout:
+        place = make_place(arguments.state, machines, layout)
+        for name in arguments.disaster or usual_disasters(has_hook=place.has_hook):
+            title, began = f"{layout} {name}", time.monotonic()
+            print(title, flush=True)
+            try:
+                DISASTERS[name](Trial(place, only_prepares=arguments.prepare))
+                print(f"  passed in {time.monotonic() - began:.0f} s", flush=True)
+            except LabError as error:
+                print(f"  FAILED after {time.monotonic() - began:.0f} s: {error}", flush=True)
+                failed.append(title)
+                if arguments.replay or arguments.prepare:
+                    raise LabError(f"the lab stays as {title} has left it") from error
+    if failed:
+        raise LabError(f"failed: {', '.join(failed)}; see {machines[0].logs}/commands.log")
+
+
+def main(parser: argparse.ArgumentParser, boot: Boot, make_place: MakePlace) -> None:
+    arguments = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(0 if arguments.keep else 1))
+    try:
+        if os.geteuid() != 0:
+            raise LabError("only root can make machines of namespaces")
+        if arguments.replay or arguments.prepare:
+            machines = _kept_machines(arguments.state)
+            _install_binary(arguments)
+            _play(arguments, machines, make_place)
+            return
+        with StateDirectory(arguments.state):
+            _install_binary(arguments)
+            with boot(arguments) as machines:
+                if arguments.keep:
+                    _keep(arguments.state, machines)
+                else:
+                    _play(arguments, machines, make_place)
+    except Prepared as command:
+        print(f"Next: {arguments.state}/on-{machines[0].name} {command}")
+    except LabError as error:
+        sys.exit(f"{parser.prog}: {error}")

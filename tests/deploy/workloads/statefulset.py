@@ -1,0 +1,159 @@
+"""Three members in a StatefulSet on real kubeadm nodes, and etcd-warden from its chart."""
+
+import json
+import secrets
+import shutil
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+from . import command
+from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Object, secret
+from .nodes import REPOSITORY, S3_KEYS, boot, provide_image
+from .place import PATIENCE, Place
+from lab import ROOT, pods
+from lab.machine import Machine
+from lab.programs import etcd_programs
+from lab.waiting import LabError, wait_until
+
+CHART = ROOT / "deploy" / "helm" / "etcd-warden"
+BUCKET = "backups"
+DESTINATION = f"s3://{BUCKET}/{NAMESPACE}"
+TARGET = ("statefulset/etcd", "-n", NAMESPACE)
+KINDS = (
+    "statefulsets,deployments,jobs,pods,persistentvolumeclaims,persistentvolumes,services,"
+    "configmaps,secrets,serviceaccounts,roles,rolebindings,networkpolicies,leases"
+)
+
+
+class StatefulSet(Place):
+    members = MEMBERS
+
+    def __init__(self, state: Path, machines: list[Machine], layout: str) -> None:
+        self.operator, *self._nodes = machines
+        self._state, self._key = state, state / "recovery.key"
+        self._layout = LAYOUTS[layout](state)
+        self.mount, self.data = self._layout.mount, self._layout.data
+        self.has_hook = self._layout.has_hook
+        self._tag = provide_image(state, self._nodes)
+        self._kubectl = partial(self.operator.must, "kubectl", f"--namespace={NAMESPACE}")
+
+    def _create(self, *objects: Object) -> None:
+        listed = {"apiVersion": "v1", "kind": "List", "items": objects}
+        self._kubectl("create", "--filename=-", text=json.dumps(listed))
+
+    def _node_of(self, member: str) -> Machine:
+        return self._nodes[MEMBERS.index(member) % len(self._nodes)]
+
+    def _address(self, *pod: str) -> str:
+        found = self._kubectl("get", "pod", *pod, "--output=jsonpath={..status.podIP}").split()
+        if not found:
+            raise LabError(f"the pod {' '.join(pod)} has no address")
+        return found[0]
+
+    def erase(self) -> None:
+        # The namespace alone would give each pod its whole grace period.
+        self._kubectl("delete", "statefulsets,deployments", "--all")
+        self._kubectl("delete", "pods", "--all", "--now")
+        self._kubectl("delete", "namespace", NAMESPACE, "--ignore-not-found")
+        self._kubectl("delete", "persistentvolumes", "--all")
+        for node in self._nodes:
+            node.must("rm", "-rf", pods.VOLUMES)
+        self.operator.shell("rm -rf /var/lib/etcd-warden* /var/tmp/* ~/* ~/.[!.]*")
+
+    def create_destination(self) -> None:
+        for folder in ("buckets", "metadata"):
+            shutil.rmtree(self._state / folder / BUCKET, ignore_errors=True)
+        (self._state / "buckets" / BUCKET).mkdir()
+        self._key.touch(mode=0o600)
+        self._key.write_text(secrets.token_hex(32) + "\n")
+
+    def install_etcd(self) -> None:
+        self._kubectl("create", "namespace", NAMESPACE)
+        standard = "pod-security.kubernetes.io/enforce=restricted"
+        self._kubectl("label", "namespace", NAMESPACE, standard)
+        self._kubectl("wait", "--for=create", "serviceaccount/default")
+        volumes = [pods.make_volume(self._node_of(m), NAMESPACE, f"data-{m}") for m in MEMBERS]
+        self._create(*volumes, *reversed(self._layout.objects()))
+        self._kubectl("rollout", "status", "statefulset/etcd")
+        for member in MEMBERS:
+            is_well = partial(self.etcdctl, member, "endpoint", "health")
+            wait_until(is_well, PATIENCE, f"{member} works", interval=1)
+        for line in self._layout.setup:
+            self.etcdctl(MEMBERS[0], *line.split())
+        wait_until(self._has_settled, PATIENCE, "the start scripts have ended", interval=1)
+
+    def _has_settled(self) -> bool:
+        """A script runs etcd as its child for a moment. The last etcd is the first process."""
+        found = [self.processes(member) for member in MEMBERS]
+        states = [Path(f"/proc/{pid}/status").read_text() for pids in found for pid in pids]
+        ids = [line for each in states for line in each.splitlines() if line.startswith("NSpid")]
+        return all(found) and all(line.endswith("\t1") for line in ids)
+
+    def install_warden(self) -> None:
+        self._create(
+            pods.make_volume(self._nodes[-1], NAMESPACE, "etcd-warden"),
+            secret("etcd-warden-key", {"recovery.key": self._key.read_text()}),
+            secret("etcd-warden-s3", S3_KEYS),
+        )
+        values = (
+            *(f"image.repository={REPOSITORY}", "web.open=true", *self._layout.values),
+            f"backups.destination={DESTINATION}",
+            f"backups.endpoint={self.operator.environment['AWS_ENDPOINT_URL']}",
+            *("backups.credentialsSecret=etcd-warden-s3", "backups.keySecret.name=etcd-warden-key"),
+        )
+        flags = (f"--set={','.join(values)}", f"--set-string=image.tag={self._tag}")
+        self.operator.must("helm", "install", "etcd-warden", CHART, "-n", NAMESPACE, *flags)
+        self._kubectl("rollout", "status", "deployment/etcd-warden")
+
+    def restart(self, member: str) -> None:
+        self._kubectl("delete", "pod", member)
+
+    def start_again(self, members: Sequence[str]) -> None:
+        """The kubelet does it."""
+
+    def volume(self, member: str) -> Path:
+        return pods.volume_path(self._node_of(member), f"data-{member}")
+
+    def etcdctl(self, member: str, *words: str) -> str:
+        flags = self._layout.client_flags(self._address(member))
+        return self._nodes[0].must(etcd_programs("3.6")["etcdctl"], *flags, *words)
+
+    def metrics(self) -> str:
+        address = self._address("--selector=app.kubernetes.io/name=etcd-warden")
+        return self._nodes[0].must("curl", "-sS", "--max-time", "10", f"{address}:12379/metrics")
+
+    def objects(self) -> dict[str, object]:
+        found: dict[str, object] = {}
+        for each in json.loads(self._kubectl("get", KINDS, "--output=json"))["items"]:
+            metadata = each["metadata"]
+            facts = {key: metadata.get(key) for key in ("labels", "annotations", "finalizers")}
+            if each["kind"] == "Pod":  # which may have been made anew
+                facts["images"] = [container["image"] for container in each["spec"]["containers"]]
+            else:
+                facts |= {key: metadata.get(key) for key in ("uid", "generation")}
+                facts |= {key: each.get(key) for key in ("spec", "data")}
+            for key, value in facts.items():
+                if value:
+                    found[f"{each['kind']}/{metadata['name']} {key}"] = value
+        return found
+
+    def status_arguments(self) -> list[str]:
+        return [*TARGET]
+
+    def replace_arguments(self, member: str) -> list[str]:
+        return [member, *TARGET]
+
+    def recover_arguments(self) -> list[str]:
+        return [*TARGET]
+
+    def destination_arguments(self, *, has_warden: bool) -> list[str]:
+        image = [] if has_warden else ["--image", f"{REPOSITORY}:{self._tag}"]
+        return [*TARGET, "--destination", DESTINATION, "--key-file", str(self._key), *image]
+
+
+if __name__ == "__main__":
+    parser = command.parser_for("statefulset", __doc__, list(LAYOUTS))
+    parser.add_argument("--nodes", type=int, choices=(1, 2, 3), default=1,
+                        help="one control plane, and workers (default: 1)")  # fmt: skip
+    command.main(parser, boot, StatefulSet)
