@@ -9,9 +9,10 @@ import shutil
 import signal
 import sys
 import time
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
+from typing import IO
 
 from .disasters import DISASTERS, usual_disasters
 from .place import Place
@@ -42,6 +43,8 @@ def parser_for(name: str, description: str, layouts: Sequence[str]) -> argparse.
          help="play in the lab that is kept, and stop at the first failure")  # fmt: skip
     mode("--prepare", action="store_true",
          help="like --replay, but only print the first command under test")  # fmt: skip
+    mode("--refresh", action="store_true",
+         help="only give the lab that is kept the program anew, and its image")  # fmt: skip
     return parser
 
 
@@ -62,15 +65,25 @@ def _keep(state: Path, machines: list[Machine]) -> None:
             file.unlink()
 
 
-def _kept_machines(state: Path) -> list[Machine]:
-    """Only while their owner holds the lock do the ids of the processes mean these machines."""
-    with suppress(FileNotFoundError), (state / MARKER).open() as marker:
-        try:
-            fcntl.flock(marker, fcntl.LOCK_SH | fcntl.LOCK_NB)
-        except BlockingIOError:
-            facts = json.loads((state / "machines.json").read_text())
-            return [Machine(*each[:3], Path(each[3]), each[4]) for each in facts]
-    raise LabError(f"no lab is ready in {state}: start one with --keep")
+def _gets_lock(file: IO[str]) -> bool:
+    with suppress(BlockingIOError):
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        return True
+    return False
+
+
+@contextmanager
+def _kept_machines(state: Path) -> Iterator[list[Machine]]:
+    """Only while their owner locks the marker do the ids of the processes mean these machines."""
+    absent = LabError(f"no lab is ready in {state}: start one with --keep")
+    if not (state / "machines.json").exists():
+        raise absent
+    with (state / MARKER).open() as marker, (state / "machines.json").open() as facts:
+        if _gets_lock(marker):
+            raise absent
+        if not _gets_lock(facts):
+            raise LabError(f"another run plays in {state}: wait for it")
+        yield [Machine(*each[:3], Path(each[3]), each[4]) for each in json.load(facts)]
 
 
 def _install_binary(arguments: argparse.Namespace) -> None:
@@ -108,10 +121,13 @@ def main(parser: argparse.ArgumentParser, boot: Boot, make_place: MakePlace) -> 
     try:
         if os.geteuid() != 0:
             raise LabError("only root can make machines of namespaces")
-        if arguments.replay or arguments.prepare:
-            machines = _kept_machines(arguments.state)
-            _install_binary(arguments)
-            _play(arguments, machines, make_place)
+        if arguments.replay or arguments.prepare or arguments.refresh:
+            with _kept_machines(arguments.state) as machines:
+                _install_binary(arguments)
+                if arguments.refresh:
+                    make_place(arguments.state, machines, arguments.layout[0]).update_warden()
+                else:
+                    _play(arguments, machines, make_place)
             return
         with StateDirectory(arguments.state):
             _install_binary(arguments)

@@ -55,7 +55,8 @@ class Containers(Place):
         self._podman("rm", "--all", "--force", "--time=0")
         self._podman("volume", "rm", "--all")
         self._podman("network", "prune", "--force")
-        self.operator.shell(f"rm -rf {self._own} /var/lib/etcd-warden* /var/tmp/* ~/* ~/.[!.]*")
+        shutil.rmtree(self._own, ignore_errors=True)
+        self.clean_operator()
 
     def create_destination(self) -> None:
         self._key.unlink(missing_ok=True)

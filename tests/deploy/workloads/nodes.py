@@ -66,8 +66,8 @@ def provide_image(state: Path, nodes: Sequence[Machine]) -> str:
     name, images = f"{REPOSITORY}:{tag}", ("ctr", "--namespace=k8s.io", "images")
     if lacking := [node for node in nodes if name not in node.must(*images, "list", "--quiet")]:
         run("strip", "-o", stripped, program)
-        files = {"etcd-warden": stripped, "rclone": ROOT / "build" / "rclone" / "rclone"}
-        for each in ("age", "age-keygen", "env", "nice", "ionice", "sync"):
+        files = {"etcd-warden": stripped}
+        for each in ("rclone", "age", "age-keygen", "env", "nice", "ionice", "sync"):
             files[each] = Path("/usr/bin", each)
         files = {f"/usr/bin/{each}": source for each, source in files.items()}
         settings = {

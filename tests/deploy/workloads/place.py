@@ -70,6 +70,15 @@ class Place(ABC):
     def destination_arguments(self, *, has_warden: bool) -> list[str]:
         """Those of `recover` if only the destination and the key file have survived."""
 
+    def update_warden(self) -> None:  # noqa: B027
+        """Gives the installation the current program, if it has its own."""
+
+    def clean_operator(self) -> None:
+        """Deletes the reports and journals of earlier commands."""
+        home = self.operator.logs / "home"
+        self.operator.must("find", home, "/var/tmp", "-mindepth", "1", "-delete")
+        self.operator.shell("rm -rf /var/lib/etcd-warden*")
+
     def processes(self, member: str) -> set[int]:
         """Each etcd that has the volume of this member."""
         volume, found = self.volume(member), set()

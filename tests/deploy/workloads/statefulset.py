@@ -59,7 +59,7 @@ class StatefulSet(Place):
         self._kubectl("delete", "persistentvolumes", "--all")
         for node in self._nodes:
             node.must("rm", "-rf", pods.VOLUMES)
-        self.operator.shell("rm -rf /var/lib/etcd-warden* /var/tmp/* ~/* ~/.[!.]*")
+        self.clean_operator()
 
     def create_destination(self) -> None:
         for folder in ("buckets", "metadata"):
@@ -105,6 +105,13 @@ class StatefulSet(Place):
         flags = (f"--set={','.join(values)}", f"--set-string=image.tag={self._tag}")
         self.operator.must("helm", "install", "etcd-warden", CHART, "-n", NAMESPACE, *flags)
         self._kubectl("rollout", "status", "deployment/etcd-warden")
+
+    def update_warden(self) -> None:
+        if self._kubectl("get", "deployment/etcd-warden", "--ignore-not-found"):
+            image = f"etcd-warden={REPOSITORY}:{self._tag}"
+            self._kubectl("set", "image", "deployment/etcd-warden", image)
+            self._kubectl("rollout", "status", "deployment/etcd-warden")
+        print(f"The image is {REPOSITORY}:{self._tag}")
 
     def restart(self, member: str) -> None:
         self._kubectl("delete", "pod", member)

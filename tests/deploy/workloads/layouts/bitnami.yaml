@@ -1,5 +1,5 @@
 # Stands in for Bitnami's chart 8 with three replicas, made fit for the restricted standard.
-# The readiness probe begins after 5 s instead of 60 s.
+# The readiness probe begins after 5 s instead of 60 s, and a login needs less processor time.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: etcd}
@@ -31,6 +31,7 @@ spec:
             - {name: ETCD_DISASTER_RECOVERY, value: "no"}
             - {name: ETCD_NAME, value: $(MY_POD_NAME)}
             - {name: ETCD_DATA_DIR, value: /bitnami/etcd/data}
+            - {name: ETCD_BCRYPT_COST, value: "4"}
             - {name: ALLOW_NONE_AUTHENTICATION, value: "no"}
             - name: ETCD_ROOT_PASSWORD
               valueFrom: {secretKeyRef: {name: etcd, key: etcd-root-password}}
