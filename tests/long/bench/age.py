@@ -13,7 +13,6 @@ from datetime import datetime, timedelta
 from functools import partial
 from pathlib import Path
 
-import age_scale
 from harness.support import BINARY, cluster_section, write_config
 from laboratory import TOOLS, Laboratory, WarmWarden
 from measure import Row, Times, get, interleave, peak_resident_bytes, processor_seconds, ratio
@@ -161,7 +160,7 @@ def back_up_cluster(lab: Laboratory) -> tuple[EtcdCluster, Path]:
     return cluster, originals
 
 
-def _measure_installations(lab: Laboratory) -> list[Row]:
+def run(lab: Laboratory) -> list[Row]:
     cluster, originals = back_up_cluster(lab)
     both = aged, young = [Installation(lab.state / name, cluster) for name in ("aged", "young")]
     for each in both:
@@ -191,11 +190,3 @@ def _measure_installations(lab: Laboratory) -> list[Row]:
             f"<= {OBJECTS_MAX}", objects <= OBJECTS_MAX),
         *_measure_daemons(lab, both),
     ]  # fmt: skip
-
-
-def run(lab: Laboratory) -> list[Row]:
-    rows = []
-    for part in (_measure_installations, age_scale.measure_keys, age_scale.measure_clusters):
-        with lab.part(part.__name__.strip("_")) as own:
-            rows += part(own)
-    return rows

@@ -70,7 +70,7 @@ def measure_keys(lab: Laboratory) -> list[Row]:
         most = GROWTH_MAX.get(subject)
         bound = (f"<= {most}", growth <= most) if most else ("", None)
         figure = f"{subject}: processor time for {10 * few} and {few} keys"
-        rows.append(Row("age", figure, f"{large:.2f} s", f"{small:.2f} s", f"{growth:.1f}", *bound))
+        rows.append(Row("age-keys", figure, f"{large:.2f} s", f"{small:.2f} s", f"{growth:.1f}", *bound))
     return rows
 
 
@@ -110,9 +110,9 @@ def measure_clusters(lab: Laboratory) -> list[Row]:
     _, few_threads = _idle(lab, cluster, many // 10)
     share, threads = _idle(lab, cluster, many)
     return [
-        Row("age", f"{many} idle clusters: share of a processor", f"{share:.1%}", "", "",
+        Row("age-clusters", f"{many} idle clusters: share of a processor", f"{share:.1%}", "", "",
             f"<= {IDLE_MAX:.0%}", share <= IDLE_MAX),
-        Row("age", f"threads for {many} and {many // 10} idle clusters", f"{threads:.0f}",
+        Row("age-clusters", f"threads for {many} and {many // 10} idle clusters", f"{threads:.0f}",
             f"{few_threads:.0f}", "", f"<= {SPARE_THREADS} more",
             threads <= few_threads + SPARE_THREADS),
     ]  # fmt: skip

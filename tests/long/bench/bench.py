@@ -12,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 
 import age  # noqa: E402
+import age_scale  # noqa: E402
 import archive  # noqa: E402
 import archive_deletion  # noqa: E402
 import burst  # noqa: E402
@@ -51,6 +52,8 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "archive-restore": archive.restore,
     "defragment": upkeep.run,
     "age": age.run,
+    "age-keys": age_scale.measure_keys,
+    "age-clusters": age_scale.measure_clusters,
     "history": history.run,
     "recover": recover.run,
 }
