@@ -196,7 +196,8 @@ int RunStatusInDaemon(Console& console, const StatusFlags& flags,
       workload, ProgramIdentity(), Seconds(60),
       {machine.files(), machine.clock(), machine.log(), progress, interruption.token()});
   const Status failure =
-      daemon ? daemon->failure() : Status(Code::kNotFound, "no etcd-warden there watches it");
+      daemon ? daemon->failure()
+             : Status(Code::kNotFound, "no etcd-warden next to the members watches them");
   if (!failure.ok()) {
     return Fail(console, kFailed,
                 {failure.code(), failure.message() + "; `etcd-warden recover " +

@@ -63,8 +63,7 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
   } else if (given()) {
     WARDEN_ASSIGN_OR_RETURN(resolved.workload, workload::OpenContainer(FilesOfMachine(), name));
   } else if (finds_containers) {
-    resolved.workload = workload::FindContainers(
-        FilesOfMachine(), target.is_named ? urls : std::vector<std::string>());
+    resolved.workload = workload::FindContainers(FilesOfMachine(), urls, !target.is_named);
   }
   const auto is_served = [&](const std::string& url) {
     return resolved.workload->Serves(url, false);
@@ -75,7 +74,14 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
     WARDEN_ASSIGN_OR_RETURN(target, connection.Resolve(SystemClock(), console, false));
   }
   target.cluster.endpoints.clear();
-  target.options.endpoints.clear();
+  const auto daemons = resolved.workload->ListDaemons();
+  const std::optional<machine::ClientAccess> access = resolved.workload->FindAccess();
+  if (access && daemons.ok() && daemons->empty()) {
+    target.cluster.endpoints = access->other_endpoints;
+    target.cluster.endpoints.insert(target.cluster.endpoints.begin(), access->endpoint);
+    if (!target.is_named) target.cluster.tls = access->tls;
+  }
+  target.options = etcd::OptionsOf(target.cluster);
   return resolved;
 }
 

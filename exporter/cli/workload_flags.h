@@ -21,7 +21,8 @@ class WorkloadFlags {
     std::shared_ptr<workload::Workload> workload;  // nullptr: the members run on machines
   };
   // The configuration and the etcd of this machine count only if they belong to the workload. With
-  // `finds_containers`, the containers that serve the target are used without being named.
+  // `finds_containers`, the containers that serve the target are used without being named. The
+  // target has no endpoints if only an etcd-warden next to the members can reach them.
   Result<Resolved> Resolve(const ConnectionFlags& connection, bool finds_containers,
                            Console& console) const;
 

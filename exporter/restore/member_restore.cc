@@ -209,7 +209,8 @@ Status PreviewMember(const RunOptions& run, const RestoreTools& tools) {
   MemberPlace place = *run.plan.PlaceOf(run.member);
   const Files::Path parent = machine::NearestDirectory(tools.files, place.data_dir.parent_path());
   // The run creates a missing parent, on the disk of the next directory.
-  if (parent == place.data_dir.parent_path().parent_path()) {
+  const Files::Path around = place.data_dir.parent_path();
+  if (parent != around && parent == around.parent_path()) {
     place.data_dir = place.data_dir.parent_path();
   }
   WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(tools.files, place));

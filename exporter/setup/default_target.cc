@@ -135,7 +135,11 @@ Result<DefaultTarget> FindDefaultTarget(Files& files, const std::string& config_
   }
   std::vector<ClientAccess> local = machine::FindClientAccess(
       files, machine::FindInstalled(files, machine::ThisMachine()), HostName());
-  if (config_file.empty() && local.empty()) return ChooseContainers(files, clock);
+  const auto is_unused = [](const ClientAccess& each) {
+    return IsPlainDefault(each) && !each.has_data;
+  };
+  if (config_file.empty() && std::ranges::all_of(local, is_unused))
+    return ChooseContainers(files, clock);
   if (config_file.empty() && std::ranges::all_of(local, IsPlainDefault)) return DefaultTarget();
   const PlainEtcd plain = LookForPlainEtcd(local, clock);
   if (!config_file.empty()) return ChooseBetween(config_file, plain);

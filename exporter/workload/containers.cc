@@ -80,6 +80,10 @@ class Containers final : public Workload {
     });
   }
 
+  std::optional<machine::ClientAccess> FindAccess() const override {
+    return cluster_.FindAccess(files_);
+  }
+
   std::string DescribeStop() const override {
     return "containers: " + cluster_.engine + " stops and starts them; their settings stay";
   }
@@ -122,14 +126,15 @@ class Containers final : public Workload {
   }
 
   Result<std::string> Execute(machine::Control control, const std::string& place,
-                              bool /*has_quorum*/, const std::stop_token& /*stop*/) override {
+                              bool /*has_quorum*/, const std::stop_token& stop) override {
     // The id keeps the command from reaching a successor of the container.
     const std::string id = TextAt(MemberAt(place).object, "Id");
     switch (control) {
       case machine::Control::kReadLog:
         return engine_.Run({"logs", "--tail", "100", id}, {.keeps_errors = true});
       case machine::Control::kStop:
-        return engine_.Run({"stop", id});
+        WARDEN_RETURN_IF_ERROR(Stop(id, stop));
+        return std::string();
       case machine::Control::kStart:
         return engine_.Run({"start", id});
       default:
@@ -152,6 +157,20 @@ class Containers final : public Workload {
     return {Code::kFailedPrecondition,
             "the container gets another address at each start; connect "
             "it to a network of its own, or publish its client port"};
+  }
+
+  // Podman ignores a stop between a crash and the restart, so two looks must agree.
+  Status Stop(const std::string& id, const std::stop_token& stop) const {
+    ParsedJson before;
+    return Await(Seconds(120), stop, [&]() -> Result<std::string> {
+      const Status stopped = engine_.Run({"stop", id}).status();
+      WARDEN_ASSIGN_OR_RETURN(const ParsedJson found, engine_.Get({"container", "inspect", id}));
+      const ParsedJson state = found.empty() ? found : At(found.front(), "State");
+      const bool is_over =
+          TextAt(state, "Status") == "exited" || TextAt(state, "Status") == "created";
+      if (std::exchange(before, state) == state && is_over) return std::string();
+      return stopped.ok() ? "the engine starts the container again" : stopped.message();
+    });
   }
 
   // The name is the lock. The agent of a command that was killed first finishes its step.
@@ -205,15 +224,25 @@ Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string&
                                    : "; the containers of etcd are " + Join(names, ", ")));
 }
 
-std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls) {
-  const auto installed = machine::FindInstalled(files, machine::ThisMachine());
-  if (!std::ranges::all_of(installed, &machine::InstalledEtcd::is_process)) return nullptr;
+std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls,
+                                         bool are_default) {
   ContainerListing listing = ListContainerClusters(files);
+  if (listing.clusters.empty()) return nullptr;
+  std::vector<machine::InstalledEtcd> managed =
+      machine::FindInstalled(files, machine::ThisMachine());
+  std::erase_if(managed, [](const machine::InstalledEtcd& each) { return each.is_process; });
   for (ContainerCluster& cluster : listing.clusters) {
+    // systemd would start a container again that the engine has stopped.
+    const auto is_member = [&](const machine::InstalledEtcd& service) {
+      return service.is_in_container && std::ranges::any_of(cluster.members, [&](const auto& each) {
+               return each.etcd.data_dir == service.data_dir;
+             });
+    };
+    if (std::ranges::any_of(managed, is_member)) continue;
     auto found = std::make_unique<Containers>(files, std::move(cluster));
     const auto is_served = [&](const std::string& url) { return found->Serves(url, false); };
-    if (urls.empty() ? listing.clusters.size() == 1 : std::ranges::any_of(urls, is_served))
-      return found;
+    const bool is_only = are_default && managed.empty() && listing.clusters.size() == 1;
+    if (is_only || std::ranges::any_of(urls, is_served)) return found;
   }
   return nullptr;
 }

@@ -14,8 +14,10 @@ namespace warden::workload {
 // The cluster of the container with this name. `files` outlives the result.
 Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string& name);
 
-// The cluster that serves one of the URLs, or the only cluster if there are no URLs. nullptr: no
-// such cluster was found, or this machine also has an etcd outside of containers.
-std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls);
+// The cluster that serves one of the URLs; nullptr if none does, or if a service of systemd
+// starts its container. If the URLs are only a default, and the machine has no service or
+// static pod of etcd, the only cluster also counts without a published port.
+std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls,
+                                         bool are_default);
 
 }  // namespace warden::workload

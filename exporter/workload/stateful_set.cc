@@ -185,9 +185,13 @@ class StatefulSet final : public Workload {
     WARDEN_ASSIGN_OR_RETURN(ParsedJson pod, ReadPod(PodNameOf(place)));
     const ParsedJson& owners = At(pod, "metadata/ownerReferences");
     if (TextAt(FindNamed(owners, options_.name), "uid") != TextAt(object_, "metadata/uid")) {
-      return Status(Code::kNotFound,
-                    "the StatefulSet has no " + place + "; find the cause with `" +
-                        kubectl_.Text({"describe", "statefulset/" + options_.name}) + "`");
+      const std::string remedy =
+          TextAt(object_, "spec/podManagementPolicy") == "Parallel"
+              ? "find the cause with `" +
+                    kubectl_.Text({"describe", "statefulset/" + options_.name}) + "`"
+              : "if it waits for an earlier pod, delete the StatefulSet with --cascade=orphan, and "
+                "create it again with podManagementPolicy: Parallel";
+      return Status(Code::kNotFound, "the StatefulSet has no " + place + "; " + remedy);
     }
     if (At(pod, "metadata").contains("deletionTimestamp"))
       return Status(Code::kUnavailable, place + " is being deleted; wait for its successor");

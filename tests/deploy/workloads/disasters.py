@@ -34,7 +34,7 @@ def member_replace(trial: Trial) -> None:
 
 
 def two_lost(trial: Trial) -> None:
-    trial.lose_volumes(trial.place.members[:2])
+    trial.lose_quorum(trial.place.members[:2])
     trial.recover("rebuild")
     trial.check_recovered()
 
@@ -112,7 +112,7 @@ def undo_rebuild(trial: Trial) -> None:
     """The old cluster has no quorum, so only a second rebuild can show its keys."""
     ledger, (*lost, survivor) = trial.ledger, trial.place.members
     old, database = (dict(ledger.keys), ledger.revision), trial.place.database(survivor)
-    trial.lose_volumes(lost)
+    trial.lose_quorum(lost)
     trial.recover("rebuild")
     ledger.check()
     ledger.write("undone")
@@ -132,7 +132,7 @@ def dry_run(trial: Trial) -> None:
         trial.recover("restore", "--dry-run", *flags)
     trial.ledger.check()
     lost = trial.place.members[:2]
-    trial.lose_volumes(lost)
+    trial.lose_quorum(lost)
     with trial.untouched(lost):
         trial.recover("rebuild", "--dry-run")
 

@@ -4,8 +4,8 @@ import os
 import shutil
 import signal
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from lab.machine import Machine, send
@@ -95,13 +95,25 @@ class Place(ABC):
             return os.stat(self.volume(member) / self.data / "member/snap/db").st_ino
         return None
 
-    def lose_volumes(self, members: Sequence[str]) -> None:
-        """The members crash together, without a hook, and come back with empty volumes."""
+    @contextmanager
+    def _crash(self, members: Sequence[str]) -> Iterator[None]:
+        """The members crash together, without a hook."""
         pids = [pid for member in members for pid in self.processes(member)]
         for pid in pids:
             send(pid, signal.SIGSTOP)
-        for entry in [entry for member in members for entry in self.volume(member).iterdir()]:
-            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+        yield
         for pid in pids:
             send(pid, signal.SIGKILL)
         self.start_again(members)
+
+    def lose_volumes(self, members: Sequence[str]) -> None:
+        with self._crash(members):
+            for entry in [entry for member in members for entry in self.volume(member).iterdir()]:
+                shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+
+    def damage_logs(self, members: Sequence[str]) -> None:
+        with self._crash(members):
+            for log in [log for member in members for log in self.volume(member).rglob("*.wal")]:
+                with log.open("r+b") as file:
+                    file.seek(300)
+                    file.write(b"damage")

@@ -72,6 +72,15 @@ class Trial:
         self.place.lose_volumes(members)
         time.sleep(CRASHES)
 
+    def lose_quorum(self, members: Sequence[str]) -> None:
+        """Founders without data can get it back from the survivor. Then their logs are damaged."""
+        self.lose_volumes(members)
+        with suppress(LabError):
+            self.place.etcdctl(self.place.members[-1], "get", "/last")
+            print("  etcd has healed itself, so the logs are damaged instead", flush=True)
+            self.place.damage_logs(members)
+            time.sleep(CRASHES)
+
     def _command(self, words: Sequence[str]) -> list[str]:
         command = ["etcd-warden", *words]
         if self._only_prepares:

@@ -70,7 +70,9 @@ def measure_keys(lab: Laboratory) -> list[Row]:
         most = GROWTH_MAX.get(subject)
         bound = (f"<= {most}", growth <= most) if most else ("", None)
         figure = f"{subject}: processor time for {10 * few} and {few} keys"
-        rows.append(Row("age-keys", figure, f"{large:.2f} s", f"{small:.2f} s", f"{growth:.1f}", *bound))
+        rows.append(
+            Row("age-keys", figure, f"{large:.2f} s", f"{small:.2f} s", f"{growth:.1f}", *bound)
+        )
     return rows
 
 
