@@ -63,7 +63,10 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
   } else if (given()) {
     WARDEN_ASSIGN_OR_RETURN(resolved.workload, workload::OpenContainer(FilesOfMachine(), name));
   } else if (finds_containers) {
-    resolved.workload = workload::FindContainers(FilesOfMachine(), urls, !target.is_named);
+    auto found = workload::FindContainers(FilesOfMachine(), urls, !target.is_named);
+    if (found.ok()) resolved.workload = *std::move(found);
+    if (!found.ok())
+      Note(console, "the containers of this machine are unknown: " + found.error().message());
   }
   const auto is_served = [&](const std::string& url) {
     return resolved.workload->Serves(url, false);

@@ -103,7 +103,7 @@ class SupervisedNode final : public MemberNode {
   // fail with an old member_id, and delete the data if the log of their hook reports a removal.
   Status CorrectFilesOfScripts() const {
     const std::optional<datadir::WalIds> ids = ReadIdentity();
-    if (!ids || !HasBitnamiScripts(etcd_.settings.environment)) return {};
+    if (!ids) return {};
     Files& files = tools_.files;
     const Files::Path removal = etcd_.data_dir.parent_path() / "member_removal.log";
     if (files.Stat(removal).ok())

@@ -115,7 +115,8 @@ void WorkloadEtcd::ListFields(RecordFields& fields) {
 }
 
 bool HasBitnamiScripts(const ProgramFlags& environment) {
-  return environment.contains("BITNAMI_DEBUG") || environment.contains("BITNAMI_APP_NAME");
+  return environment.contains("BITNAMI_DEBUG") || environment.contains("BITNAMI_APP_NAME") ||
+         environment.contains("ALLOW_NONE_AUTHENTICATION");
 }
 
 Files::Path FindVolume(const WorkloadEtcd& workload, const Files::Path& path) {

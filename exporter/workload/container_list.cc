@@ -14,6 +14,8 @@
 namespace warden::workload {
 namespace {
 
+constexpr int kListTries = 4;
+
 std::string NetworkOf(const ParsedJson& object) {
   const ParsedJson& networks = At(object, "NetworkSettings/Networks");
   std::string mode = TextAt(object, "HostConfig/NetworkMode");
@@ -166,7 +168,11 @@ ContainerListing ListContainerClusters(Files& files) {
   const bool has_docker = files.Stat("/run/docker.sock").ok() && GetVariable("DOCKER_HOST").empty();
   for (const std::string engine : {"podman", "docker"}) {
     if (!FindProgram(engine) || (engine == "docker" && !has_docker)) continue;
-    const Result<ParsedJson> containers = InspectAll(Client({engine}));
+    Result<ParsedJson> containers = InspectAll(Client({engine}));
+    // A container can be removed between the two calls.
+    for (int tries = 1; tries < kListTries && containers.status().code() == Code::kUnavailable;
+         ++tries)
+      containers = InspectAll(Client({engine}));
     if (!containers.ok()) {
       listing.failures.push_back(containers.error().message());
       continue;

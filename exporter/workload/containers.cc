@@ -224,10 +224,10 @@ Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string&
                                    : "; the containers of etcd are " + Join(names, ", ")));
 }
 
-std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls,
-                                         bool are_default) {
+Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector<std::string>& urls,
+                                                 bool are_default) {
   ContainerListing listing = ListContainerClusters(files);
-  if (listing.clusters.empty()) return nullptr;
+  if (listing.clusters.empty() && listing.failures.empty()) return std::unique_ptr<Workload>();
   std::vector<machine::InstalledEtcd> managed =
       machine::FindInstalled(files, machine::ThisMachine());
   std::erase_if(managed, [](const machine::InstalledEtcd& each) { return each.is_process; });
@@ -242,9 +242,11 @@ std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::st
     auto found = std::make_unique<Containers>(files, std::move(cluster));
     const auto is_served = [&](const std::string& url) { return found->Serves(url, false); };
     const bool is_only = are_default && managed.empty() && listing.clusters.size() == 1;
-    if (is_only || std::ranges::any_of(urls, is_served)) return found;
+    if (is_only || std::ranges::any_of(urls, is_served))
+      return std::unique_ptr<Workload>(std::move(found));
   }
-  return nullptr;
+  if (listing.failures.empty() || !managed.empty()) return std::unique_ptr<Workload>();
+  return Status(Code::kUnavailable, Join(listing.failures, "; "));
 }
 
 }  // namespace warden::workload

@@ -16,8 +16,9 @@ Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string&
 
 // The cluster that serves one of the URLs; nullptr if none does, or if a service of systemd
 // starts its container. If the URLs are only a default, and the machine has no service or
-// static pod of etcd, the only cluster also counts without a published port.
-std::unique_ptr<Workload> FindContainers(Files& files, const std::vector<std::string>& urls,
-                                         bool are_default);
+// static pod of etcd, the only cluster also counts without a published port. Fails if such a
+// machine has an engine that cannot be asked.
+Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector<std::string>& urls,
+                                                 bool are_default);
 
 }  // namespace warden::workload

@@ -82,8 +82,10 @@ ParsedJson MakeAgentContainer(const ParsedJson& pod, const ParsedJson& container
   CopyFields(container, {"envFrom"}, agent);
   // The user of etcd's image is not shown. The agent finds out whether this guess is right.
   if (!At(spec, "securityContext").contains("runAsUser")) {
-    const bool is_bitnami = !FindNamed(At(container, "env"), "BITNAMI_DEBUG").is_null();
-    agent["securityContext"].emplace("runAsUser", is_bitnami ? kBitnamiUser : 0);
+    machine::ProgramFlags names;
+    for (const ParsedJson& each : At(container, "env")) names.emplace(TextAt(each, "name"), "");
+    agent["securityContext"].emplace("runAsUser",
+                                     machine::HasBitnamiScripts(names) ? kBitnamiUser : 0);
   }
   ParsedJson& mounts = agent["volumeMounts"];
   mounts.push_back({{"name", kScratchVolume}, {"mountPath", kScratchMount}});

@@ -104,9 +104,7 @@ class NodeInAPod : public ::testing::Test {
   std::unique_ptr<NodeProbes> probes_ = MakeNodeProbes({}, "crictl", clock_);
   std::shared_ptr<RecordedSupervisor> supervisor_ = std::make_shared<RecordedSupervisor>();
   std::unique_ptr<MemberNode> node_ =
-      MakeSupervisedNode({.data_dir = volume_ / "data",
-                          .supervisor = supervisor_,
-                          .settings = {.environment = {{"BITNAMI_DEBUG", "false"}}}},
+      MakeSupervisedNode({.data_dir = volume_ / "data", .supervisor = supervisor_},
                          {files_, clock_, *probes_, resolver_, [](const std::string&) {}, {}});
 };
 
