@@ -91,7 +91,7 @@ def killed(trial: Trial) -> None:
             return any(look(member) != seen for member, seen in before.items())
 
         trial.kill_when(has_come, moment, *trial.recover_words(*flags))
-    trial.recover("restore", *flags)
+    trial.recover("continue", *flags)
     trial.check_recovered()
 
 

@@ -155,8 +155,10 @@ class StatefulSet(Place):
         return [*TARGET]
 
     def destination_arguments(self, *, has_warden: bool) -> list[str]:
-        image = [] if has_warden else ["--image", f"{REPOSITORY}:{self._tag}"]
-        return [*TARGET, "--destination", DESTINATION, "--key-file", str(self._key), *image]
+        if has_warden:
+            return [*TARGET]
+        place = ["--destination", DESTINATION, "--key-file", str(self._key)]
+        return [*TARGET, *place, "--image", f"{REPOSITORY}:{self._tag}"]
 
 
 if __name__ == "__main__":
