@@ -135,7 +135,7 @@ warden_module(machine
   SOURCES addresses.cc api_server.cc client_access.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
-          pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
+          k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
           services.cc settings_files.cc shell_command.cc static_pod.cc supervised_node.cc systemd.cc unit_files.cc
           unit_syntax.cc workload_etcd.cc)
 

@@ -11,10 +11,10 @@ namespace warden::machine {
 namespace {
 
 constexpr std::uint16_t kDefaultClientPort = 2379;
-constexpr std::array<const char*, 4> kUsualAuthorities = {
+constexpr std::array<const char*, 5> kUsualAuthorities = {
     "/etc/kubernetes/pki/etcd/ca.crt", "/etc/ssl/etcd/ssl/ca.pem",
     "/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt",
-    "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt"};
+    "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt", "/system/secrets/etcd/ca.crt"};
 
 bool MayExist(Files& files, const Files::Path& path) {
   const Code code = files.Stat(path).status().code();
@@ -24,10 +24,11 @@ bool MayExist(Files& files, const Files::Path& path) {
 // Adds the client certificate that an installer has put next to the CA. Kubespray names it after
 // the machine.
 void AddInstallersPair(Files& files, const std::string& machine, config::TlsConfig& tls) {
-  const std::array<std::pair<std::string, std::string>, 3> pairs = {
+  const std::array<std::pair<std::string, std::string>, 4> pairs = {
       {{"healthcheck-client.crt", "healthcheck-client.key"},
        {"admin-" + machine + ".pem", "admin-" + machine + "-key.pem"},
-       {"client.crt", "client.key"}}};
+       {"client.crt", "client.key"},
+       {"admin.crt", "admin.key"}}};
   const Files::Path directory = tls.ca_file.parent_path();
   for (const auto& [certificate, key] : pairs) {
     if (!MayExist(files, directory / certificate) || !MayExist(files, directory / key)) continue;

@@ -24,8 +24,8 @@ bool IsDefaultAddress(const config::Endpoint& endpoint);
 bool HasDefaultPort(const config::Endpoint& endpoint);
 
 // Returns an entry for each etcd whose settings are known. If none of them has TLS, adds an entry
-// for the certificates of kubeadm, Kubespray, K3s or RKE2 at their usual paths. Files that the user
-// may not look at count as existing, so that the error for them can advise sudo.
+// for the certificates of kubeadm, Kubespray, K3s, RKE2 or Talos at their usual paths. Files that
+// the user may not look at count as existing, so that the error for them can advise sudo.
 std::vector<ClientAccess> FindClientAccess(Files& files,
                                            const std::vector<InstalledEtcd>& installed,
                                            const std::string& host);

@@ -7,6 +7,7 @@
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/manifests.h"
+#include "exporter/machine/openshift.h"
 #include "exporter/machine/processes.h"
 #include "exporter/machine/services.h"
 
@@ -33,6 +34,14 @@ void CompareWithProcess(InstalledEtcd running, InstalledEtcd& service) {
 
 void AddProcess(EtcdProcess process, std::vector<InstalledEtcd>& found) {
   const InstalledEtcd& etcd = process.etcd;
+  // A distribution computes these settings at each start. The process has its database open.
+  for (InstalledEtcd& managed : found) {
+    if (managed.distribution.empty() || managed.data_dir != etcd.data_dir) continue;
+    managed.name = etcd.name;
+    managed.peer_urls = etcd.peer_urls;
+    managed.client_urls = etcd.client_urls;
+    return;
+  }
   const auto service = std::ranges::find(found, process.unit, &InstalledEtcd::source);
   if (service != found.end() && !etcd.data_dir.empty()) {
     CompareWithProcess(std::move(process.etcd), *service);
@@ -91,6 +100,7 @@ InstalledOptions ThisMachine() {
 std::vector<InstalledEtcd> FindInstalled(Files& files, const InstalledOptions& options) {
   const SettingsFiles settings(files, options.edited);
   std::vector<InstalledEtcd> found = FindStaticPods(settings, options);
+  if (auto etcd = FindOpenShift(settings)) found.push_back(*std::move(etcd));
   for (InstalledEtcd& service : FindServices(settings, options)) {
     const bool is_listed =
         std::ranges::count(found, service.data_dir, &InstalledEtcd::data_dir) > 0;

@@ -1,5 +1,5 @@
 // Finds the etcds of a machine, their data directories and their users. The sources are running
-// processes, systemd, its files, static pods, K3s and RKE2.
+// processes, systemd, its files, static pods, and the distributions of Kubernetes.
 //
 // What was not understood completely is unknown. It is never replaced by a default of etcd, because
 // an etcd that reads another directory would start without the restored data.
@@ -17,6 +17,13 @@
 #include "exporter/machine/systemd.h"
 
 namespace warden::machine {
+
+// The distributions of Kubernetes that write the settings of their etcd, and start it themselves.
+inline constexpr const char* kK3s = "k3s";
+inline constexpr const char* kRke2 = "rke2";
+inline constexpr const char* kK0s = "k0s";
+inline constexpr const char* kOpenShift = "openshift";
+inline constexpr const char* kTalos = "talos";
 
 class Supervisor;
 
@@ -52,7 +59,8 @@ struct InstalledEtcd {
   // For clients. The lists are empty if they are unknown, and the files are on the machine.
   std::vector<std::string> client_urls;  // advertised
   std::vector<std::string> listen_client_urls;
-  config::TlsConfig server_tls;  // the server's own certificate, and the CA of its clients
+  config::TlsConfig server_tls;   // the server's own certificate, and the CA of its clients
+  std::string distribution = {};  // one of the names above; empty: none
 };
 
 // Properties of the machine.

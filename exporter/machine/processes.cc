@@ -86,15 +86,32 @@ Result<EtcdProcess> DescribeProcess(const SettingsFiles& files, const Files::Pat
 
 }  // namespace
 
-std::vector<EtcdProcess> FindProcesses(const SettingsFiles& files) {
-  std::vector<EtcdProcess> found;
+std::vector<Files::Path> ListEtcdProcesses(const SettingsFiles& files) {
+  std::vector<Files::Path> found;
   const auto ids = files.List("/proc");
   if (!ids.ok()) return found;
   for (const std::string& id : *ids) {
     if (id.find_first_not_of("0123456789") != std::string::npos) continue;
     const Files::Path process = Files::Path("/proc") / id;
     const Result<std::string> name = files.files().ReadAll(process / "comm", 64);
-    if (!name.ok() || Trim(*name) != "etcd") continue;
+    if (name.ok() && Trim(*name) == "etcd") found.push_back(process);
+  }
+  return found;
+}
+
+Files::Path FindRunningProgram(const SettingsFiles& files, const Files::Path& data_dir) {
+  const FileIdentity database = IdentityOfFile(files.files(), datadir::DatabaseIn(data_dir));
+  if (!database) return {};
+  for (const Files::Path& process : ListEtcdProcesses(files)) {
+    if (IdentityOfFile(files.files(), FindOpenDatabase(files, process)) == database)
+      return process / "exe";
+  }
+  return {};
+}
+
+std::vector<EtcdProcess> FindProcesses(const SettingsFiles& files) {
+  std::vector<EtcdProcess> found;
+  for (const Files::Path& process : ListEtcdProcesses(files)) {
     Result<EtcdProcess> described = DescribeProcess(files, process);
     if (described.ok()) found.push_back(*std::move(described));
   }

@@ -14,7 +14,14 @@ struct EtcdProcess {
   std::string unit;    // the service whose control group has the process; can be empty
 };
 
+// The directories in /proc of the processes that call themselves etcd.
+std::vector<Files::Path> ListEtcdProcesses(const SettingsFiles& files);
+
 // Leaves out processes whose settings cannot be read.
 std::vector<EtcdProcess> FindProcesses(const SettingsFiles& files);
+
+// Returns "/proc/PID/exe" of the etcd that has the database of this data directory open. The path
+// also leads into a container. Empty: there is no such process, or it cannot be seen.
+Files::Path FindRunningProgram(const SettingsFiles& files, const Files::Path& data_dir);
 
 }  // namespace warden::machine

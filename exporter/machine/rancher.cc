@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/machine/describe.h"
 
 namespace warden::machine {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 Result<ProgramFlags> ReadRancherSettings(const SettingsFiles& files, const Launch& launch) {
   ProgramFlags flags = ReadFlags(launch.command);
   if (flags.contains("d")) flags["data-dir"] = flags["d"];
-  const std::string prefix = launch.Program() == "k3s" ? "K3S_" : "RKE2_";
+  const std::string prefix = launch.Program() == kK3s ? "K3S_" : "RKE2_";
   std::string main = "/etc/rancher/" + launch.Program() + "/config.yaml";
   if (flags.contains("config") || flags.contains("c")) main = flags["config"] + flags["c"];
   WARDEN_ASSIGN_OR_RETURN(const std::string named, launch.Variable(prefix + "CONFIG_FILE"));
@@ -35,10 +36,25 @@ Result<ProgramFlags> ReadRancherSettings(const SettingsFiles& files, const Launc
   return flags;
 }
 
+// The server writes this file at each start. Older servers that have joined a cluster name their
+// peer URL only in the list of members.
+void AddAddresses(const SettingsFiles& files, InstalledEtcd& etcd) {
+  const Result<InstalledEtcd> written = DescribeLaunch(
+      files, {.command = {"etcd", "--config-file=" + (etcd.data_dir / "config").string()}});
+  if (!written.ok()) return;
+  etcd.client_urls = written->client_urls;
+  etcd.peer_urls = written->peer_urls;
+  if (!etcd.peer_urls.empty()) return;
+  for (const std::string_view entry : Split(written->initial_cluster, ',')) {
+    if (entry.starts_with(etcd.name + "="))
+      etcd.peer_urls.emplace_back(entry.substr(etcd.name.size() + 1));
+  }
+}
+
 }  // namespace
 
 bool IsRancherServer(const Launch& launch) {
-  return (launch.Program() == "k3s" || launch.Program() == "rke2") &&
+  return (launch.Program() == kK3s || launch.Program() == kRke2) &&
          std::ranges::count(launch.command, "server") > 0;
 }
 
@@ -48,11 +64,14 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   if (!flags.ok()) return flags.error();
   InstalledEtcd etcd;
   etcd.data_dir = datadir::Shortest(launch.directory / flags->at("data-dir") / "server/db/etcd");
-  const bool has_etcd = launch.Program() == "rke2" || flags->contains("cluster-init") ||
-                        flags->contains("server") || files.files().Stat(etcd.data_dir).ok();
+  const bool has_etcd = launch.Program() == kRke2 || flags->contains("cluster-init") ||
+                        flags->contains("server") || launch.environment.contains("K3S_URL") ||
+                        files.files().Stat(etcd.data_dir).ok();
   if (!has_etcd) return std::nullopt;
   const Result<std::string> name = files.Read(etcd.data_dir / "name");
   if (name.ok()) etcd.name = Trim(*name);
+  etcd.distribution = launch.Program();
+  AddAddresses(files, etcd);
   const Files::Path tls = etcd.data_dir.parent_path().parent_path() / "tls/etcd";
   etcd.listen_client_urls = {"https://127.0.0.1:2379"};
   etcd.server_tls.ca_file = tls / "server-ca.crt";

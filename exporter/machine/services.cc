@@ -11,6 +11,7 @@
 #include "exporter/base/text.h"
 #include "exporter/machine/container.h"
 #include "exporter/machine/describe.h"
+#include "exporter/machine/k0s.h"
 #include "exporter/machine/rancher.h"
 #include "exporter/machine/service_unit.h"
 #include "exporter/machine/static_pod.h"
@@ -59,7 +60,8 @@ Result<InstalledEtcd> DescribeDirect(const SettingsFiles& files, const ServiceUn
 // nullopt: the service starts no member.
 std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
                                                      const std::string& name,
-                                                     const ServiceUnit& unit) {
+                                                     const ServiceUnit& unit,
+                                                     const std::string& host) {
   const Result<Launch> launch = Unwrap(unit.launch);
   const std::string program = launch.ok() && !launch->command.empty() ? launch->command[0] : "";
   const std::string script = files.ReadScript(program);
@@ -68,6 +70,7 @@ std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
     if (launch->Program() == "etcd" && IsProxy(words)) return std::nullopt;
     if (launch->Program() == "etcd") return DescribeDirect(files, unit, *launch);
     if (IsRancherServer(*launch)) return DescribeRancher(files, *launch);
+    if (IsK0sController(*launch)) return DescribeK0s(files.files(), *launch, host);
     if (StartsContainer(words) && FindInContainer(words, "etcd") != words.end()) {
       return DescribeContainer(files, *launch);
     }
@@ -79,8 +82,8 @@ std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
 }
 
 std::optional<InstalledEtcd> DescribeService(const SettingsFiles& files, const std::string& name,
-                                             const ServiceUnit& unit) {
-  std::optional<Result<InstalledEtcd>> described = DescribeCommand(files, name, unit);
+                                             const ServiceUnit& unit, const std::string& host) {
+  std::optional<Result<InstalledEtcd>> described = DescribeCommand(files, name, unit, host);
   if (!described) return std::nullopt;
   if (name == TemplateOf(name)) {
     return UnknownEtcd(name, NotUnderstood("it is a template, and no instance runs or is enabled"));
@@ -90,7 +93,7 @@ std::optional<InstalledEtcd> DescribeService(const SettingsFiles& files, const s
   InstalledEtcd etcd = **std::move(described);
   etcd.source = name;
   if (etcd.is_in_container) return etcd;
-  etcd.user = unit.user.empty() ? "root" : unit.user;
+  if (etcd.user.empty()) etcd.user = unit.user.empty() ? "root" : unit.user;
   etcd.owner = FindAccount(files.files(), etcd.user, unit.group);
   return etcd;
 }
@@ -107,7 +110,8 @@ std::vector<InstalledEtcd> FindServices(const SettingsFiles& files,
     ServiceUnit unit = paths.ok() ? ReadServiceUnit(files, *paths, specifiers, loaded)
                                   : ServiceUnit{.understood = paths.error()};
     found.erase(name);
-    if (auto etcd = DescribeService(files, name, unit)) found.emplace(name, *std::move(etcd));
+    if (auto etcd = DescribeService(files, name, unit, options.host))
+      found.emplace(name, *std::move(etcd));
   };
   for (const auto& [name, paths] : FindUnitFiles(files)) add(name, paths, nullptr);
   if (options.ask_systemd) {

@@ -1,4 +1,4 @@
-// Finds the systemd services that start an etcd: directly, in a container, or inside K3s or RKE2.
+// Finds the systemd services that start an etcd: directly, in a container, or by a distribution.
 #pragma once
 
 #include <vector>

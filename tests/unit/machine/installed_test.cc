@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/machine/client_access.h"
 #include "tests/unit/restore/kubeadm/manifests.h"
 #include "tests/unit/restore/run/planned.h"
 
@@ -114,6 +115,33 @@ TEST_F(InstalledTest, IsWithinK3sAndRke2) {
   EXPECT_EQ(FindOne().data_dir, "/var/lib/rancher/rke2/server/db/etcd");
   Put(disk_, "/etc/rancher/rke2/config.yaml", "token: x\ndata-dir: /srv/rke2\n");
   EXPECT_EQ(FindOne().data_dir, "/srv/rke2/server/db/etcd");
+}
+
+TEST_F(InstalledTest, HasThePeerUrlOfAK3sThatHasJoined) {
+  Put(disk_, "/etc/systemd/system/k3s.service", "[Service]\nExecStart=/bin/k3s server\n");
+  Put(disk_, "/var/lib/rancher/k3s/server/db/etcd/name", "b-1");
+  Put(disk_, "/var/lib/rancher/k3s/server/db/etcd/config",
+      "initial-cluster: b-12=https://10.0.0.1:2380,b-1=https://10.0.0.2:2380\n");
+  EXPECT_EQ(FindOne().peer_urls, std::vector<std::string>{"https://10.0.0.2:2380"});
+}
+
+TEST_F(InstalledTest, IsWithinAK0sThatHasItsCertificate) {
+  Put(disk_, "/etc/systemd/system/k0scontroller.service",
+      "[Service]\nExecStart=/usr/local/bin/k0s controller --data-dir=/srv/k0s\n");
+  EXPECT_TRUE(Find().empty()) << "it has another database";
+  Put(disk_, "/srv/k0s/pki/etcd/server.crt", "");
+  const InstalledEtcd etcd = FindOne();
+  EXPECT_EQ(etcd.data_dir, "/srv/k0s/etcd");
+  EXPECT_EQ(etcd.user, "etcd");
+  EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit or start it";
+}
+
+TEST_F(InstalledTest, IsAskedWithTheCertificatesOfTalos) {
+  for (const char* name : {"ca.crt", "admin.crt", "admin.key"})
+    Put(disk_, Path("/system/secrets/etcd") / name, "");
+  const std::vector<ClientAccess> found = FindClientAccess(disk_, Find(), "db-1");
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found.front().tls.key_file, "/system/secrets/etcd/admin.key");
 }
 
 // The package of Debian has an alias, which systemd makes a link in the first directory.
