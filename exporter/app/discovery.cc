@@ -140,7 +140,7 @@ std::optional<http::Response> VisitMemberLists(Runtime& runtime, const ClusterFi
   std::vector<std::pair<ClusterRuntime*, collector::Observed>> asked;
   for (const auto& cluster : runtime.clusters()) {
     if (!is_wanted(cluster->config)) continue;
-    asked.emplace_back(cluster.get(), cluster->observer->Observe(deadline));
+    asked.emplace_back(cluster.get(), cluster->Observe(deadline));
   }
   std::vector<std::string> unknown;
   for (const auto& [cluster, observed] : asked) {

@@ -9,6 +9,19 @@
 #include "exporter/etcd/membership.h"
 
 namespace warden::app {
+namespace {
+
+// Whether the page was asked for and is closed, and the verdict has no alert for that.
+bool HasClosedPage(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict,
+                   const diagnosis::History& history) {
+  return history.readings.contains(member.endpoint) &&
+         std::ranges::any_of(verdict.findings, [&](const Finding& each) {
+           return each.cause == Cause::kMetricsUnreadable && each.member_id == member.id &&
+                  each.alert.empty();
+         });
+}
+
+}  // namespace
 
 http::Response PassMemberPage(Runtime& runtime, const http::Request& request) {
   const auto cluster = runtime.FindCluster(http::QueryValue(request, "cluster"));
@@ -49,8 +62,10 @@ http::Response DiscoverMemberPages(Runtime& runtime, const PublicAddress& addres
   const auto is_wanted = [&](const config::ClusterConfig& each) {
     return each.member_metrics.proxy && (only.empty() || each.name == only);
   };
+  const SteadyTime patience = runtime.env().clock.Steady() + Seconds(1);
   const auto add = [&](const ClusterRuntime& cluster, const collector::KnownMembers& known,
                        const etcd::ClusterView& view) {
+    cluster.monitor->AwaitFirstReadings(patience);
     // The readings tell which member is behind an endpoint that does not answer now.
     const diagnosis::History history = cluster.monitor->history();
     const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view,
@@ -62,6 +77,7 @@ http::Response DiscoverMemberPages(Runtime& runtime, const PublicAddress& addres
         return each.endpoint.url == member.endpoint;
       };
       if (!member.listed || std::ranges::none_of(view.endpoints, is_asked)) continue;
+      if (HasClosedPage(member, verdict, history)) continue;
       Json labels = {{"job", "etcd"},
                      {"instance", etcd::AddressOf(member.endpoint)},
                      {"etcd_cluster", cluster.config.name},

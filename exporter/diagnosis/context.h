@@ -48,6 +48,9 @@ struct Context {
 
 // members.cc: fills in the members of the verdict with their states, and the subjects.
 void FindMembers(Context& context);
+// Whether the page of the member is open only on its own machine, as far as the member of this
+// machine shows it. The checks of that member then stand in for it, and no alert is needed.
+bool HasLocalPage(const Context& context, const Subject& subject);
 // failures.cc: the cause for each member that does not work.
 void ExplainFailures(const Context& context);
 // links.cc: the links between members. Returns nullopt if no link of the member is cut.

@@ -25,6 +25,9 @@ bool IsKine(const etcd::ClusterView& view) {
   return has_answer;
 }
 
+constexpr const char* kOpenPages =
+    "on K3s and RKE2, set `etcd-expose-metrics: true` on each server";
+
 // Says why the figures of the member are unknown, or returns an empty text.
 std::string ExplainUnreadPage(const Subject& subject) {
   if (subject.readings == nullptr) return "its metrics page has not been read";
@@ -44,6 +47,15 @@ void AddUnreadPages(const Context& context) {
       continue;
     }
     Finding finding{.cause = Cause::kMetricsUnreadable, .severity = Severity::kNotChecked};
+    if (HasLocalPage(context, subject)) {
+      finding.found =
+          "is not checked for its disk, links, load and clock: its metrics page is open only on "
+          "its "
+          "own machine";
+      finding.advice = kOpenPages;
+      context.Add(subject, std::move(finding));
+      continue;
+    }
     if (const std::string reason = ExplainUnreadPage(subject); !reason.empty()) {
       finding.found = "is not checked for its disk, links, load and clock: " + reason;
     } else if (!subject.metrics()->missing.empty()) {
@@ -56,7 +68,8 @@ void AddUnreadPages(const Context& context) {
     if (subject.readings != nullptr && !subject.readings->attempt().url.empty()) {
       finding.advice =
           "if etcd has --listen-metrics-urls or --listen-client-http-urls, name this port in "
-          "member_metrics of the cluster's configuration";
+          "member_metrics of the cluster's configuration; " +
+          std::string(kOpenPages);
       finding.alert = "EtcdCheckDisabled";
     }
     context.Add(subject, std::move(finding));

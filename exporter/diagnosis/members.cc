@@ -205,6 +205,17 @@ MemberState AskPeers(const Context& context, const MemberVerdict& member) {
 
 }  // namespace
 
+bool HasLocalPage(const Context& context, const Subject& subject) {
+  if (subject.readings == nullptr) return false;
+  const etcd::MetricsReading& attempt = subject.readings->attempt();
+  if (attempt.metrics.ok() || !attempt.is_at_client_port || !attempt.was_connected) return false;
+  return std::ranges::any_of(context.subjects, [](const Subject& own) {
+    if (own.metrics() == nullptr || own.readings->attempt().is_at_client_port) return false;
+    const std::string& page = own.readings->attempt().url;
+    return IsLoopbackUrl(page.substr(0, page.rfind('/')));
+  });
+}
+
 void FindMembers(Context& context) {
   const Evidence& evidence = context.evidence;
   etcd::MemberList agreed;

@@ -126,7 +126,7 @@ void CheckQuota(const Context& context, const Subject& subject) {
                  .found = "has an unknown quota, so no alert can warn before its database is full",
                  .advice = "make its metrics page readable, or set `quota_backend_bytes` of "
                            "the cluster to the value of etcd's flag --quota-backend-bytes",
-                 .alert = "EtcdCheckDisabled"});
+                 .alert = HasLocalPage(context, subject) ? "" : "EtcdCheckDisabled"});
   }
   if (!member.quota.bytes) return;
   const double used =

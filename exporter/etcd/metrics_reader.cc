@@ -4,11 +4,15 @@
 #include <thread>
 #include <utility>
 
+#include "exporter/base/socket.h"
+
 namespace warden::etcd {
 namespace {
 
 constexpr std::uint16_t kUsualClientPort = 2379;
 constexpr std::uint16_t kUsualMetricsPort = 2381;  // kubeadm, K3s and RKE2
+constexpr std::uint16_t kOpenShiftHttpPort = 2381;
+constexpr std::uint16_t kTalosHttpPort = 2383;
 constexpr Seconds kQuotaPatience{1};
 
 std::vector<config::Endpoint> AtPort(const std::string& scheme, const std::string& host,
@@ -44,11 +48,19 @@ std::vector<config::Endpoint> FindMetricsServers(const ClusterOptions& options,
   if (index < std::min(pages.urls.size(), options.endpoints.size())) return {pages.urls[index]};
   const std::optional<config::HostAndPort> address = config::AddressOf(endpoint);
   if (pages.port) return AtPort(pages.scheme, address ? address->host : "localhost", *pages.port);
-  std::vector<config::Endpoint> servers;
-  if (address && address->port == kUsualClientPort) {
-    servers = AtPort("http", address->host, kUsualMetricsPort);
-  }
-  servers.insert(servers.begin(), endpoint);
+  std::vector<config::Endpoint> servers = {endpoint};
+  if (!address || address->port != kUsualClientPort) return servers;
+  const auto add = [&](const char* scheme, const std::string& host, std::uint16_t port) {
+    for (config::Endpoint& each : AtPort(scheme, host, port)) {
+      if (std::ranges::count(servers, each) == 0) servers.push_back(std::move(each));
+    }
+  };
+  add("http", address->host, kUsualMetricsPort);
+  if (const Result<IpAddress> ip = ParseIpAddress(address->host); ip.ok() && !IsForeignAddress(*ip))
+    add("http", IsIpv4(*ip) ? "127.0.0.1" : "::1", kUsualMetricsPort);
+  if (!endpoint.tls) return servers;
+  add("https", address->host, kOpenShiftHttpPort);
+  add("https", address->host, kTalosHttpPort);
   return servers;
 }
 
@@ -61,8 +73,8 @@ MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& opti
     MetricsPage fetched = FetchFrom(client, server, options.limits, deadline);
     fetched.reading.is_at_client_port = server == endpoint;
     const Code code = fetched.reading.metrics.status().code();
-    const bool is_last =
-        code == Code::kOk || code == Code::kDeadlineExceeded || !fetched.reading.was_connected;
+    const bool is_down = fetched.reading.is_at_client_port && !fetched.reading.was_connected;
+    const bool is_last = code == Code::kOk || code == Code::kDeadlineExceeded || is_down;
     // If all attempts fail, the first failure is the most telling.
     if (page.reading.url.empty() || code == Code::kOk) page = std::move(fetched);
     if (is_last) break;

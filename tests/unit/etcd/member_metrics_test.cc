@@ -75,7 +75,12 @@ TEST(MetricsServers, AreTheEndpointOrWhatIsConfigured) {
     for (const auto& server : FindMetricsServers(options, endpoint)) text += server.url + " ";
     return text;
   };
-  EXPECT_EQ(urls(usual), "https://m1.example:2379 http://m1.example:2381 ");
+  EXPECT_EQ(urls(usual),
+            "https://m1.example:2379 http://m1.example:2381 https://m1.example:2381 "
+            "https://m1.example:2383 ");
+  EXPECT_EQ(urls(*config::ParseEndpoint("http://127.0.0.2:2379")),
+            "http://127.0.0.2:2379 http://127.0.0.2:2381 http://127.0.0.1:2381 ")
+      << "it is an address of this machine";
   EXPECT_EQ(urls(other), "https://m2.example:4001 ");
   options.member_metrics.port = 9000;
   options.member_metrics.urls = {*config::ParseEndpoint("http://proxy.example:1")};
