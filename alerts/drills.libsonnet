@@ -26,13 +26,16 @@ function(c, w)
       // The last success comes from the receipts, which survive a restart. Without a success, the time
       // counts from the last reload of the configuration, because this reload may have added the
       // schedule. The intervals of a cron expression differ, so the longest recent interval counts.
+      // A drill that finds no etcd to start has done all that it can, so it is not overdue.
       expr: |||
         time() - (
-          %(newest)s > 0
+          %(filesOnly)s > %(newest)s
+          or %(newest)s > 0
           or %(started)s
         )
         > %(intervals)d * %(longest)s
       ||| % {
+        filesOnly: cluster('files_only_timestamp_seconds'),
         newest: cluster('last_success_timestamp_seconds'),
         started: w.min(
           'cluster',

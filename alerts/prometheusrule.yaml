@@ -541,7 +541,8 @@ spec:
           expr: |-
             (
             time() - (
-              max by (etcd_cluster) (etcdwarden_drill_last_success_timestamp_seconds) > 0
+              max by (etcd_cluster) (etcdwarden_drill_files_only_timestamp_seconds) > max by (etcd_cluster) (etcdwarden_drill_last_success_timestamp_seconds)
+              or max by (etcd_cluster) (etcdwarden_drill_last_success_timestamp_seconds) > 0
               or min by (etcd_cluster) (0 * etcdwarden_drill_interval_seconds + on (job, instance) group_left () etcdwarden_exporter_config_last_reload_success_timestamp_seconds)
             )
             > 2 * max by (etcd_cluster) (max_over_time(etcdwarden_drill_interval_seconds[7d]) and etcdwarden_drill_interval_seconds)

@@ -215,7 +215,7 @@ warden_module(restore
 
 warden_module(drill
   LAYER procedures
-  USES archive backup base config datadir etcd metrics mvcc offsite recovery_point snapshot
+  USES archive backup base config datadir etcd machine metrics mvcc offsite recovery_point snapshot
   SOURCES archive_step.cc choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc
           scratch.cc steps.cc worker.cc)
 

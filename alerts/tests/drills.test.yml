@@ -146,6 +146,29 @@ tests:
                 until etcd answered. The objective is shorter.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreTooSlow.md
 
+  - name: drills without an etcd verify the files, and then they end
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_drill_last_success_timestamp_seconds{job="warden", instance="a",
+          etcd_cluster="prod"}
+        values: '0x180'
+      - series: >-
+          etcdwarden_drill_files_only_timestamp_seconds{job="warden", instance="a",
+          etcd_cluster="prod"}
+        values: '1+60x90 5401x89'
+      - series: 'etcdwarden_drill_interval_seconds{job="warden",instance="a",etcd_cluster="prod"}'
+        values: '600x180'
+      - series: >-
+          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
+          instance="a"}
+        values: '1x180'
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname=~"EtcdRestoreDrill.*"})', eval_time: 90m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertname=~"EtcdRestoreDrill.*", alertstate="firing"})'
+        eval_time: 170m
+        exp_samples: [{labels: '{alertname="EtcdRestoreDrillOverdue"}', value: 1}]
+
   - name: a drill each hour that succeeds, and then the clock is set back
     interval: 1m
     input_series:

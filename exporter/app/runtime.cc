@@ -194,7 +194,10 @@ std::shared_ptr<drill::DrillWorker> Runtime::TakeOrMakeDrills(const config::Clus
                     request,
                     {.files = env.files, .clock = env.clock, .log = env.log, .on_step = {}}, stop);
               },
-          .find = drill::FindEtcdPrograms});
+          .find =
+              [](const auto& named, const Deadline& deadline) {
+                return drill::FindEtcdPrograms(named, deadline);
+              }});
 }
 
 void Runtime::StartDrills(const Runtime* previous) {

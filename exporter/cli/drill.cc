@@ -40,6 +40,11 @@ std::string DescribeHash(const std::optional<bool>& compared) {
   return *compared ? "compared" : "not compared";
 }
 
+std::string DescribeDrillResult(const drill::DrillReceipt& receipt) {
+  if (receipt.is_files_only()) return "files only";
+  return receipt.succeeded ? "ok" : receipt.failed_step + ": " + receipt.error;
+}
+
 Row ToRow(const drill::DrillReceipt& receipt) {
   return {receipt.id,
           receipt.backup_id.empty() ? "-" : receipt.backup_id,
@@ -49,7 +54,7 @@ Row ToRow(const drill::DrillReceipt& receipt) {
           receipt.restore_duration ? drill::FormatTook(*receipt.restore_duration) : "-",
           receipt.keys ? std::to_string(*receipt.keys) : "-",
           DescribeHash(receipt.hash_compared),
-          receipt.succeeded ? "ok" : receipt.failed_step + ": " + receipt.error};
+          DescribeDrillResult(receipt)};
 }
 
 void PrintReceipts(Console& console, const DrillFlags& flags,
@@ -133,7 +138,7 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
   for (const std::string& note : receipt->notes) {
     console.err << "etcd-warden: " << Visible(note) << "\n";
   }
-  if (receipt->succeeded) return kSuccess;
+  if (!receipt->failed()) return kSuccess;
   return Fail(console, kFailed,
               Status(Code::kUnknown, receipt->failed_step + ": " + receipt->error));
 }

@@ -267,13 +267,17 @@ Findings CheckDrills(const config::ClusterConfig& cluster, const std::string& ve
                      const Deadline& deadline) {
   if (!cluster.backup || !cluster.backup->drill) return {};
   Finding check{.subject = "drills"};
-  const drill::EtcdPrograms programs =
-      drill::FindEtcdPrograms(cluster.backup->drill->etcd, deadline);
-  const Result<datadir::Target> minimum = datadir::ParseTarget(version);
+  const std::vector<Files::Path>& named = cluster.backup->drill->etcd;
+  const Result<datadir::Target> known = datadir::ParseTarget(version);
+  const datadir::Target minimum = known.ok() ? *known : datadir::Target::k34;
   const Result<drill::EtcdProgram> etcd =
-      drill::ChooseEtcd(programs, minimum.ok() ? *minimum : datadir::Target::k34);
+      drill::ChooseEtcd(drill::FindEtcdPrograms(named, deadline, minimum), minimum);
   if (etcd.ok()) {
     check.found = etcd->path.string() + " " + etcd->version + " will run the drills";
+  } else if (named.empty()) {
+    check.severity = Severity::kNotChecked;
+    check.found = etcd.error().message() + ", so drills verify everything except the start";
+    check.advice = drill::kGetEtcd;
   } else {
     check.severity = Severity::kWarning;
     check.found =

@@ -13,6 +13,9 @@ namespace {
 
 std::string DescribeLastDrill(const drill::DrillReceipt* last, WallTime now) {
   if (last == nullptr) return "no restore has been rehearsed yet";
+  if (last->is_files_only())
+    return "the last drill verified the files " + Relative(last->finished, now) +
+           ", but had no etcd to start";
   return std::string("the last drill ") + (last->succeeded ? "succeeded " : "failed ") +
          Relative(last->finished, now);
 }

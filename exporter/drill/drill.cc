@@ -53,7 +53,7 @@ Status GoThrough(DrillSteps& steps, const DrillTools& tools, DrillReceipt& recei
     receipt.damaged = each.proves_backup && found.error().code() == Code::kDataLoss;
     return found.error();
   }
-  receipt.succeeded = true;
+  receipt.succeeded = !receipt.offline;
   return {};
 }
 

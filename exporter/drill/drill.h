@@ -17,7 +17,8 @@
 //   probe             the user's own program (only if there is one)
 //   stop              the etcd
 //   remove            what was made
-// Without an etcd that could run it, `start` to `stop` are left out, and the drill did not succeed.
+// Without an etcd that could run it, `start` to `stop` are left out, and the drill has neither
+// succeeded nor failed. It fails only if the programs that the user has named cannot be used.
 //
 // It never asks or changes the live cluster. The restored etcd listens on sockets in a directory
 // that only its owner may enter, has no user names (authentication is turned off in the copy), one

@@ -49,7 +49,7 @@ Command CommandOf(const EtcdStart& start) {
   std::vector<std::string>& argv = command.argv;
   if (!start.is_copy_of_member) argv = LowPriority();
   const std::uint64_t quota = EtcdQuotaBytes(start.database_bytes);
-  argv.insert(argv.end(), {start.program.path.string(), "--name=" + start.name,
+  argv.insert(argv.end(), {start.program.Executable().string(), "--name=" + start.name,
                            "--data-dir=" + start.data_directory.string(),
                            "--listen-client-urls=" + client, "--advertise-client-urls=" + client,
                            "--listen-peer-urls=unix://" + std::string(kPeerSocket),

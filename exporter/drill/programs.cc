@@ -7,6 +7,7 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/process.h"
 #include "exporter/base/text.h"
+#include "exporter/machine/processes.h"
 
 namespace warden::drill {
 namespace {
@@ -32,13 +33,42 @@ Result<std::string> AskForVersion(const std::filesystem::path& path, const Deadl
   return ParseEtcdVersion(output);
 }
 
+Result<EtcdProgram> WithVersion(EtcdProgram program, const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(program.version, AskForVersion(program.Executable(), deadline));
+  WARDEN_ASSIGN_OR_RETURN(program.target, datadir::ParseTarget(program.version));
+  return program;
+}
+
 Result<EtcdProgram> Ask(const std::filesystem::path& candidate, const Deadline& deadline) {
   const std::optional<std::filesystem::path> path = FindProgram(candidate.string());
   if (!path) return Status(Code::kNotFound, "is not installed, or not in PATH");
-  EtcdProgram program{.path = std::filesystem::absolute(*path), .version = {}};
-  WARDEN_ASSIGN_OR_RETURN(program.version, AskForVersion(program.path, deadline));
-  WARDEN_ASSIGN_OR_RETURN(program.target, datadir::ParseTarget(program.version));
-  return program;
+  return WithVersion({.path = std::filesystem::absolute(*path), .version = {}}, deadline);
+}
+
+// Anybody who may start a container can be root in it, but not in the network of the machine.
+bool MayBeRun(Files& files, const Files::Path& process) {
+  const Result<FileOwner> owner = files.Owner(process);
+  const Result<FileOwner> self = files.Owner("/proc/self");
+  const Result<Files::Path> network = files.ReadLink(process / "ns/net");
+  const Result<Files::Path> own_network = files.ReadLink("/proc/self/ns/net");
+  const Result<Files::Path> program = files.ReadLink(process / "exe");
+  if (!owner.ok() || !self.ok() || !network.ok() || !own_network.ok() || !program.ok())
+    return false;
+  return (owner->user == 0 || owner->user == self->user) && *network == *own_network &&
+         program->filename().string().starts_with(kDefaultProgram);
+}
+
+std::vector<EtcdProgram> ListRunning(Files& files) {
+  std::vector<EtcdProgram> running;
+  const machine::EditedTexts none;
+  for (const Files::Path& path : machine::ListEtcdProcesses({files, none})) {
+    Result<OpenDirectory> process = OpenDirectory::Open(path);
+    if (!process.ok() || !MayBeRun(files, process->ShortPath())) continue;
+    running.push_back({.path = path / "exe",
+                       .version = {},
+                       .process = std::make_shared<OpenDirectory>(*std::move(process))});
+  }
+  return running;
 }
 
 }  // namespace
@@ -62,17 +92,26 @@ Result<std::string> ParseEtcdVersion(std::string_view output) {
 }
 
 EtcdPrograms FindEtcdPrograms(const std::vector<std::filesystem::path>& candidates,
-                              const Deadline& deadline) {
-  const std::vector<std::filesystem::path> usual = {kDefaultProgram};
+                              const Deadline& deadline, datadir::Target wanted) {
   EtcdPrograms programs;
-  for (const std::filesystem::path& candidate : candidates.empty() ? usual : candidates) {
-    Result<EtcdProgram> program = Ask(candidate, deadline);
+  const auto add = [&programs](const std::filesystem::path& name, Result<EtcdProgram> program) {
     if (program.ok()) {
       programs.found.push_back(*std::move(program));
     } else {
-      programs.complaints.push_back(candidate.string() + ": " + program.error().message());
+      programs.complaints.push_back(name.string() + ": " + program.error().message());
     }
+  };
+  for (const std::filesystem::path& each : candidates) add(each, Ask(each, deadline));
+  if (!candidates.empty()) return programs;
+  PosixFiles files;
+  const bool has_copy = files.Stat(kCopiedEtcd).ok();
+  if (has_copy) add(kCopiedEtcd, Ask(kCopiedEtcd, deadline));
+  add(kDefaultProgram, Ask(kDefaultProgram, deadline));
+  if (!ChooseEtcd(programs, wanted).ok()) {
+    for (const EtcdProgram& each : ListRunning(files)) add(each.path, WithVersion(each, deadline));
   }
+  // Nobody has asked for these programs, so one that is missing matters only if none is left.
+  if (ChooseEtcd(programs, wanted).ok()) programs.complaints.clear();
   return programs;
 }
 

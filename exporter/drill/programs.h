@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "exporter/base/clock.h"
+#include "exporter/base/open_directory.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/target.h"
 
@@ -19,10 +21,21 @@ namespace warden::drill {
 std::function<Status(std::span<const std::byte>)> KeepBeginning(std::string& text,
                                                                 std::size_t bytes_max);
 
+// `init` copies the program of the member to this place, where the service can run it.
+inline constexpr const char* kCopiedEtcd = "/usr/local/libexec/etcd-warden/etcd";
+// The remedy for drills without an etcd.
+inline constexpr const char* kGetEtcd =
+    "to prove the start too, put such an etcd into /usr/local/bin, or name it in `drill.etcd`";
+
 struct EtcdProgram {
   std::filesystem::path path;  // absolute
   std::string version;         // "3.5.16"
   datadir::Target target = datadir::Target::k37;
+  // The directory in /proc of a running etcd. It is held open, because the id of a process can pass
+  // to another one.
+  std::shared_ptr<const OpenDirectory> process = {};
+
+  std::filesystem::path Executable() const { return process ? process->ShortPath() / "exe" : path; }
 };
 
 struct EtcdPrograms {
@@ -30,10 +43,12 @@ struct EtcdPrograms {
   std::vector<std::string> complaints;  // about those that cannot be used, one line each
 };
 
-// Asks each for its version: a path, or a name that is looked up in PATH. Without candidates,
-// `etcd`.
+// Asks each for its version: a path, or a name that is looked up in PATH. Without candidates, asks
+// `etcd` and kCopiedEtcd. If neither has the version `wanted` or a newer one, also asks the running
+// etcds that belong to root or to this user and share the network of this process.
 EtcdPrograms FindEtcdPrograms(const std::vector<std::filesystem::path>& candidates,
-                              const Deadline& deadline);
+                              const Deadline& deadline,
+                              datadir::Target wanted = datadir::Target::k34);
 
 // "3.5.16" of what `etcd --version` prints; kInvalidArgument if that is something else.
 Result<std::string> ParseEtcdVersion(std::string_view output);

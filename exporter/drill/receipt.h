@@ -78,6 +78,9 @@ struct DrillReceipt {
   std::optional<std::uint64_t> samples;  // keys that were read and compared
   std::vector<std::string> notes;        // what else there is to know
 
+  // The files are right, and it is unknown whether an etcd starts on them.
+  bool is_files_only() const { return offline && failed_step.empty(); }
+  bool failed() const { return !succeeded && !is_files_only(); }
   std::string Source() const;  // "catalogue", "copy s3"
   void ListFields(RecordFields& fields);
   friend bool operator==(const DrillReceipt&, const DrillReceipt&) = default;

@@ -49,9 +49,17 @@ void RenderReceipts(Page& page, const DrillSubject& subject,
                "Time at which the last drill ended, whether it succeeded or not. Absent before the "
                "first drill.",
                ToUnixSeconds(last->finished), {cluster});
+  }
+  if (last != nullptr && last->is_files_only()) {
+    page.Gauge("drill_files_only_timestamp_seconds",
+               "Time at which the last drill ended, if it verified the files and found no etcd to "
+               "start on them. Absent otherwise.",
+               ToUnixSeconds(last->finished), {cluster});
+  } else if (last != nullptr) {
     page.Gauge("drill_last_result",
                "1 if the last drill succeeded: a real etcd ran on the restored data, and its "
-               "answers matched the backup. Absent before the first drill.",
+               "answers matched the backup. Absent before the first drill, and if the last one "
+               "found no etcd.",
                last->succeeded ? 1 : 0, {cluster});
   }
   if (good != nullptr && good->restore_duration) {

@@ -264,7 +264,7 @@ Status DrillSteps::ChooseProgram() {
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target minimum,
                           MinimumOf(contents(), chosen_.backup.etcd_version));
   options_.database.target = minimum;
-  program_ = ChooseEtcd(FindEtcdPrograms(request_.drill.etcd, deadline_), minimum);
+  program_ = ChooseEtcd(FindEtcdPrograms(request_.drill.etcd, deadline_, minimum), minimum);
   if (!program_.ok()) return {};
   options_.database.target = program_->target;
   receipt_.etcd_version = program_->version;
@@ -299,7 +299,10 @@ Result<DrillSteps::Found> DrillSteps::VerifyWritten() {
 Result<DrillSteps::Found> DrillSteps::Start() {
   if (!program_.ok()) {
     receipt_.offline = true;
-    return program_.error();
+    if (!request_.drill.etcd.empty()) return program_.error();
+    receipt_.notes.push_back("the files are verified, but no etcd was started on them: " +
+                             program_.error().message() + "; " + kGetEtcd);
+    return Found();
   }
   etcd_started_ = tools_.clock.Steady();
   WARDEN_ASSIGN_OR_RETURN(etcd_, tools_.start({.program = *program_,
@@ -316,6 +319,7 @@ Result<DrillSteps::Found> DrillSteps::Start() {
 }
 
 Result<DrillSteps::Found> DrillSteps::CompareHash() {
+  if (!etcd_) return Found();
   const std::int64_t revision = *receipt_.revision;
   const auto not_compared = [this](const Status& reason) {
     receipt_.hash_compared = false;
@@ -342,6 +346,7 @@ Result<DrillSteps::Found> DrillSteps::CompareHash() {
 }
 
 Result<DrillSteps::Found> DrillSteps::CompareCounts() {
+  if (!etcd_) return Found();
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t keys,
                           etcd_->CountKeys(*receipt_.revision, deadline_));
   receipt_.keys = keys;
@@ -357,6 +362,7 @@ Result<DrillSteps::Found> DrillSteps::CompareCounts() {
 }
 
 Result<DrillSteps::Found> DrillSteps::CompareSamples() {
+  if (!etcd_) return Found();
   WARDEN_ASSIGN_OR_RETURN(const std::vector<etcd::KeyEntry> samples,
                           SampleKeys(*keys_, *receipt_.revision, deadline_.stop));
   std::vector<std::string> names;
@@ -369,7 +375,7 @@ Result<DrillSteps::Found> DrillSteps::CompareSamples() {
 }
 
 Result<DrillSteps::Found> DrillSteps::Probe() {
-  if (request_.drill.probe.empty()) return Found();
+  if (!etcd_ || request_.drill.probe.empty()) return Found();
   Command command;
   command.argv = request_.drill.probe;
   const std::string endpoint = etcd_->endpoint().url;
@@ -394,6 +400,7 @@ Result<DrillSteps::Found> DrillSteps::Probe() {
 }
 
 Result<DrillSteps::Found> DrillSteps::Stop() {
+  if (!etcd_) return Found();
   etcd_->Stop();
   return Found("etcd has stopped");
 }

@@ -61,8 +61,8 @@ void DrillWorker::SayWhatThereIs(const std::stop_token& stop) {
   const std::string complaints = ToSingleLine(Join(programs.complaints, "; "), 2048);
   if (versions.empty()) {
     tools_.log.Log(LogLevel::kInfo,
-                   "no etcd is installed for the drills, so they can only verify the files, and "
-                   "then they fail; install an etcd or set drill.etcd",
+                   "no etcd is installed for the drills, so they can only verify the files; "
+                   "install an etcd or set drill.etcd",
                    {{"etcd_cluster", cluster_}, {"reason", complaints}});
     return;
   }
@@ -149,6 +149,14 @@ void DrillWorker::Report(const DrillReceipt& receipt) const {
                     {"etcd_version", receipt.etcd_version},
                     {"hash_compared", receipt.hash_compared.value_or(false) ? "true" : "false"},
                     {"time_to_restore", receipt.restore_duration.value_or(Nanoseconds(0))}});
+    return;
+  }
+  if (receipt.is_files_only()) {
+    tools_.log.Log(LogLevel::kInfo, "drill verified the files, and found no etcd to start on them",
+                   {{"etcd_cluster", cluster_},
+                    {"drill", receipt.id},
+                    {"backup", receipt.backup_id},
+                    {"source", receipt.Source()}});
     return;
   }
   tools_.log.Log(LogLevel::kError, "drill failed",

@@ -195,8 +195,8 @@ void AddDrills(Cluster& cluster, const BackupFacts& facts) {
     return;
   }
   backups.drills = drill::NewestFirst(**facts.drills, now);
-  const auto good = std::ranges::find(backups.drills, true, &drill::DrillReceipt::succeeded);
-  if (const drill::DrillReceipt* last = backups.LastDrill(); last && !last->succeeded) {
+  const auto good = std::ranges::find(backups.drills, false, &drill::DrillReceipt::failed);
+  if (const drill::DrillReceipt* last = backups.LastDrill(); last && last->failed()) {
     AddFinding(cluster, Severity::kWarning,
                "the last restore drill failed (" + last->failed_step + "): " + last->error,
                "EtcdRestoreDrillFailed");

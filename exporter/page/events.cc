@@ -83,7 +83,7 @@ Html DrillOutcome(const drill::DrillReceipt& drill) {
   if (drill.restore_duration) {
     text += "restored in " + drill::FormatTook(*drill.restore_duration);
   }
-  if (!drill.succeeded) {
+  if (drill.failed()) {
     text += (text.empty() ? "" : ", then ") + Html("failed in step " + drill.failed_step + ": ") +
             drill.error;
   }
@@ -101,7 +101,7 @@ Html DrillTable(const Cluster& cluster, WallTime now) {
                                 {"etcd version"}}};
   Html rows;
   for (const drill::DrillReceipt& drill : cluster.backups->drills) {
-    const Html mark = drill.succeeded ? Mark("ok", "passed") : Mark("bad", "failed");
+    const Html mark = DrillMark(drill);
     rows += Tag("tr", {{"id", "drill-" + cluster.name + "-" + drill.id}, {"role", "row"}},
                 HeadCell(FullTime(drill.finished, now)) + Cell(table.columns[1], mark) +
                     Cell(table.columns[2], Source(drill)) +
@@ -116,8 +116,7 @@ Html DrillSummary(const Backups& backups, WallTime now) {
   const drill::DrillReceipt* last = backups.LastDrill();
   Html text = "none yet";
   if (last != nullptr) {
-    text = (last->succeeded ? Mark("ok", "passed") : Mark("bad", "failed")) + " " +
-           RelativeTime(last->finished, now);
+    text = DrillMark(*last) + " " + RelativeTime(last->finished, now);
     if (last->restore_duration) {
       text += "; a restore takes " + drill::FormatTook(*last->restore_duration);
     }

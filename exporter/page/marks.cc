@@ -35,6 +35,11 @@ Html Mark(std::string_view kind, std::string_view word) {
   return Tag("span", {{"class", "mark " + std::string(kind)}}, word);
 }
 
+Html DrillMark(const drill::DrillReceipt& drill) {
+  if (drill.is_files_only()) return Mark("unknown", "files only");
+  return drill.succeeded ? Mark("ok", "passed") : Mark("bad", "failed");
+}
+
 Html StateMark(State state) {
   constexpr std::array<std::string_view, 4> kKinds = {"bad", "warn", "unknown", "ok"};
   return Mark(kKinds.at(static_cast<std::size_t>(state)), StateName(state));

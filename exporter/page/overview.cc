@@ -52,7 +52,7 @@ Html LastDrill(const Model& model, WallTime now) {
     if (drill && (!last || drill->finished > last->finished)) last = drill;
   }
   if (last == nullptr) return configured ? Tag("li", "no restore drill yet") : Html();
-  const Html mark = last->succeeded ? Mark("ok", "passed") : Mark("bad", "failed");
+  const Html mark = DrillMark(*last);
   return Tag("li", {{"class", "some"}},
              "last restore drill " + mark + " " + RelativeTime(last->finished, now));
 }

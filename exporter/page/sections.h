@@ -24,6 +24,7 @@ std::string FrameDocument(const Frame& frame, const Html& main);
 
 // marks.cc: small things that say how something is: by a word, with a shape beside it.
 Html Mark(std::string_view kind, std::string_view word);
+Html DrillMark(const drill::DrillReceipt& drill);
 Html StateMark(State state);
 Html StateMark(const Cluster& cluster);  // not green while the cluster has notes
 Html SeverityMark(Severity severity);

@@ -136,6 +136,7 @@ constexpr std::string_view kCatalogue[] = {
     "cluster_voters_reachable",
     "cluster_voters_working",
     "destination_restorable_timestamp_seconds",
+    "drill_files_only_timestamp_seconds",
     "drill_interval_seconds",
     "drill_last_duration_seconds",
     "drill_last_result",

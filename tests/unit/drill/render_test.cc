@@ -56,6 +56,11 @@ TEST(DrillPage, SuccessAndFailureOfTwoClusters) {
   subject.plan.reset();
   RenderDrills(page, subject,
                Receipts{Receipt(Seconds(300), false), Receipt(Seconds(100), true, Seconds(4))});
+  // It has verified the files, which is neither a result nor a success.
+  subject.cluster = "k3s";
+  DrillReceipt files_only = Receipt(Seconds(300), false);
+  files_only.offline = true;
+  RenderDrills(page, subject, Receipts{files_only});
   testing::ExpectGoldenPage("drills", page.Text());
 }
 
