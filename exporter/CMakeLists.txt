@@ -320,9 +320,9 @@ warden_module(doctor
 
 warden_module(setup
   LAYER faces
-  USES backup base config datadir doctor etcd machine manual offsite workload
+  USES backup base config datadir doctor drill etcd machine manual offsite workload
   SOURCES config_text.cc copies_plan.cc default_target.cc installation.cc installation_plan.cc key_file.cc
-          place.cc rclone_settings.cc)
+          place.cc rclone_settings.cc service_plan.cc)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              ${service_files}/etcd-warden.service ${service_files}/sysusers.conf)

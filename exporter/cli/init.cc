@@ -227,6 +227,41 @@ Json ReportFiles(Console& console, const InitFlags& flags, const setup::Installa
   return json;
 }
 
+// Other flags or other rights must cure these errors. A cluster with a fault needs its backups all
+// the more, so the installation stays in spite of its errors.
+bool IsErrorOfInstallation(const Finding& check) {
+  return check.severity == Severity::kError &&
+         (check.subject.starts_with("destination ") || check.subject == "backup directory" ||
+          check.subject == "login" || check.subject == "users");
+}
+
+Result<Findings> InstallAndCheck(Console& console, const InitFlags& flags,
+                                 const setup::InitOptions& options, const setup::Installation& plan,
+                                 const std::stop_token& stop, Json& listed) {
+  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  std::vector<Files::Path> made;
+  const auto take_back = [&](const Status& failure) {
+    const Status removed = setup::Uninstall(files, plan, made, InTime({}));
+    return Status(failure.code(),
+                  failure.message() +
+                      (removed.ok() ? ". `init` has removed its files, so it can run again"
+                                    : ". Not all new files were removed: " + removed.message()));
+  };
+  Status installed = setup::Install(files, plan, InTime(stop), made);
+  PosixFiles shared;  // new files at the destination belong to the owner of their directory
+  if (installed.ok()) installed = setup::AdoptDestination(shared, options, plan, InTime(stop));
+  if (!installed.ok()) return take_back(installed);
+  listed = ReportFiles(console, flags, plan);
+  Result<Findings> checks = CheckNewInstallation(
+      console, flags.format.format(), plan.config_file.string(), flags.listen_address, stop);
+  // After an adoption, the destination has records that only the new key proves.
+  if (options.adopts) return checks;
+  if (!checks.ok()) return take_back(checks.error());
+  const auto error = std::ranges::find_if(*checks, IsErrorOfInstallation);
+  if (error == checks->end()) return checks;
+  return take_back({Code::kFailedPrecondition, error->subject + ": " + error->found});
+}
+
 int RunInit(Console& console, const InitFlags& flags) {
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
@@ -244,15 +279,9 @@ int RunInit(Console& console, const InitFlags& flags) {
               {{"dry_run", true}, {"files", listed}, {"configuration", text}});
     return kSuccess;
   }
-  Status installed = setup::Install(files, *plan, InTime(interruption.token()));
-  PosixFiles shared;  // new files at the destination belong to the owner of their directory
-  if (installed.ok())
-    installed = setup::AdoptDestination(shared, *options, *plan, InTime(interruption.token()));
-  if (!installed.ok()) return Fail(console, kFailed, installed);
-  const Json listed = ReportFiles(console, flags, *plan);
+  Json listed;
   const auto checks =
-      CheckNewInstallation(console, flags.format.format(), plan->config_file.string(),
-                           flags.listen_address, interruption.token());
+      InstallAndCheck(console, flags, *options, *plan, interruption.token(), listed);
   if (!checks.ok()) return Fail(console, kFailed, checks.error());
   const std::vector<std::string> steps = ListNextSteps(flags, *plan, *checks);
   std::string text = "\nLeft to do:";

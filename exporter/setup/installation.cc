@@ -5,7 +5,10 @@
 #include <system_error>
 #include <utility>
 
+#include "exporter/base/act_as_owner.h"
 #include "exporter/base/process.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/temporary_directory.h"
 #include "exporter/machine/installed.h"
 #include "exporter/setup/shipped.h"
 
@@ -38,19 +41,23 @@ Result<FileOwner> AddServiceUser(Files& files, const Deadline& deadline) {
 
 // A directory that exists keeps its owner and its permissions.
 Status MakeDirectory(Files& files, const Files::Path& path, unsigned mode,
-                     const std::optional<FileOwner>& owner) {
-  if (files.Stat(path).ok()) return {};
+                     const std::optional<FileOwner>& owner, std::vector<Files::Path>& made) {
+  if (files.Stat(path).ok() || !path.has_relative_path()) return {};
+  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, path.parent_path(), 0755, std::nullopt, made));
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
+  made.push_back(path);
   WARDEN_RETURN_IF_ERROR(SetMode(path, mode));
   return owner ? files.ChangeOwner(path, *owner) : Status();
 }
 
 // `readers` has the group of the service, if there is a service.
-Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileOwner>& readers) {
+Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileOwner>& readers,
+                    std::vector<Files::Path>& made) {
   using Kind = NewFile::Kind;
   const bool is_private = file.kind == Kind::kPrivate || file.kind == Kind::kSecret;
   const Files::Path partial = file.path.string() + std::string(kPartialSuffix);
-  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, file.path.parent_path(), 0755, std::nullopt));
+  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, file.path.parent_path(), 0755, std::nullopt, made));
+  made.push_back(partial);
   WARDEN_RETURN_IF_ERROR(WriteAtomically(files, partial, file.content));
   if (is_private && readers) WARDEN_RETURN_IF_ERROR(files.ChangeOwner(partial, *readers));
   const unsigned private_mode = readers ? 0640 : 0600;
@@ -58,12 +65,42 @@ Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileO
   if (file.kind != Kind::kKept)
     WARDEN_RETURN_IF_ERROR(SetMode(partial, is_private ? private_mode : public_mode));
   WARDEN_RETURN_IF_ERROR(files.RenameNew(partial, file.path));
+  made.back() = file.path;
   return files.SyncDirectory(file.path.parent_path());
+}
+
+// A file or a directory that existed before can be closed to the service.
+Status CheckServiceReads(Files& files, const Installation& installation, const FileOwner& service) {
+  WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                          TemporaryDirectory::Create(files, ScratchDirectory()));
+  WARDEN_RETURN_IF_ERROR(files.ChangeOwner(scratch->path(), service));
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(scratch->path()));
+  for (const NewFile& file : installation.files) {
+    if (file.kind != NewFile::Kind::kPrivate && file.kind != NewFile::Kind::kSecret) continue;
+    const Status opened = files.Open(file.path).status();
+    if (opened.ok()) continue;
+    return {opened.code(), "the service cannot read its files (" + opened.message() +
+                               "); let the group " + kServiceUser + " read " +
+                               file.path.parent_path().string() + " and the files in it"};
+  }
+  return {};
+}
+
+Status ReloadSystemd(const Deadline& deadline) {
+  Command reload;
+  reload.argv = {"systemctl", "daemon-reload"};
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended, RunProgram(reload, deadline));
+  return ended.ToStatus();
+}
+
+Files::Path SampleOf(const Installation& installation) {
+  return installation.config_file.string() + ".sample";
 }
 
 }  // namespace
 
-Status Install(Files& files, const Installation& installation, const Deadline& deadline) {
+Status Install(Files& files, const Installation& installation, const Deadline& deadline,
+               std::vector<Files::Path>& made) {
   const Files::Path& config_file = installation.config_file;
   std::optional<FileOwner> service;
   std::optional<FileOwner> readers;
@@ -71,21 +108,41 @@ Status Install(Files& files, const Installation& installation, const Deadline& d
     WARDEN_ASSIGN_OR_RETURN(service, AddServiceUser(files, deadline));
     readers = FileOwner{.user = 0, .group = service->group};
   }
-  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, config_file.parent_path(), 0750, readers));
+  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, config_file.parent_path(), 0750, readers, made));
   for (const Files::Path& directory : installation.data_directories) {
-    WARDEN_RETURN_IF_ERROR(MakeDirectory(files, directory, 0700, service));
+    WARDEN_RETURN_IF_ERROR(MakeDirectory(files, directory, 0700, service, made));
   }
   for (const NewFile& file : installation.files) {
     if (file.path == config_file && installation.replaces_sample) {
-      WARDEN_RETURN_IF_ERROR(files.RenameNew(config_file, config_file.string() + ".sample"));
+      WARDEN_RETURN_IF_ERROR(files.RenameNew(config_file, SampleOf(installation)));
+      made.push_back(SampleOf(installation));
     }
-    if (!file.exists) WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, readers));
+    if (!file.exists) WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, readers, made));
   }
-  if (!installation.has_service) return {};
-  Command reload;
-  reload.argv = {"systemctl", "daemon-reload"};
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended, RunProgram(reload, deadline));
-  return ended.ToStatus();
+  if (!service) return {};
+  WARDEN_RETURN_IF_ERROR(CheckServiceReads(files, installation, *service));
+  return ReloadSystemd(deadline);
+}
+
+Status Uninstall(Files& files, const Installation& installation,
+                 const std::vector<Files::Path>& made, const Deadline& deadline) {
+  Status first;
+  for (auto path = made.rbegin(); path != made.rend(); ++path) {
+    const Result<DirectoryEntry> entry = files.Stat(*path);
+    if (entry.status().code() == Code::kNotFound) continue;
+    Status removed;
+    if (*path == SampleOf(installation)) {
+      removed = files.RenameNew(*path, installation.config_file);
+    } else {
+      // A directory into which somebody has put files stays.
+      removed =
+          entry.ok() && entry->is_directory ? files.RemoveDirectory(*path) : files.Remove(*path);
+    }
+    if (first.ok()) first = removed;
+  }
+  // systemd only warns about a unit whose files are gone.
+  if (installation.has_service) ReloadSystemd(deadline).ok();
+  return first;
 }
 
 }  // namespace warden::setup

@@ -63,7 +63,13 @@ Status CheckIsNew(Files& files, const InitOptions& options);
 // Changes nothing. kAlreadyExists: there is a configuration. kInvalidArgument is about the options.
 Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
 
-// Adds the user, makes the directories and writes the files. Can run again after a failure.
-Status Install(Files& files, const Installation& installation, const Deadline& deadline);
+// Adds the user, makes the directories, writes the files, and checks that the service can read
+// them. Adds each new path to `made`, also if it fails. Can run again after it was killed.
+Status Install(Files& files, const Installation& installation, const Deadline& deadline,
+               std::vector<Files::Path>& made);
+
+// Removes what Install has made, except the user, and puts the sample of a package back.
+Status Uninstall(Files& files, const Installation& installation,
+                 const std::vector<Files::Path>& made, const Deadline& deadline);
 
 }  // namespace warden::setup

@@ -1,11 +1,6 @@
-#include <algorithm>
-#include <array>
-#include <set>
 #include <utility>
 
 #include "exporter/base/keyed_digest.h"
-#include "exporter/base/service_manager.h"
-#include "exporter/base/text.h"
 #include "exporter/config/loader.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/doctor/setup.h"
@@ -14,7 +9,7 @@
 #include "exporter/setup/copies_plan.h"
 #include "exporter/setup/default_target.h"
 #include "exporter/setup/installation.h"
-#include "exporter/setup/shipped.h"
+#include "exporter/setup/service_plan.h"
 
 namespace warden::setup {
 namespace {
@@ -23,10 +18,6 @@ using Kind = NewFile::Kind;
 using Path = Files::Path;
 
 constexpr std::size_t kTextBytesMax = 1 << 20;
-constexpr std::size_t kProgramBytesMax = 1 << 30;
-constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
-constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
-constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
 
 Status PlanSecrets(const InitOptions& options, Installation& plan) {
   const Path directory = plan.config_file.parent_path();
@@ -51,66 +42,6 @@ Status PlanMonitoring(const InitOptions& options, Installation& plan) {
   }
   plan.files.push_back({directory / "alertmanager.yml",
                         doctor::AlertmanagerSnippet(daemon.served, {options.cluster})});
-  return {};
-}
-
-// Gives the service what its sandbox keeps from it. Empty if it needs nothing.
-std::string FormatDropIn(const config::TlsConfig& tls, const Installation& plan) {
-  std::string text;
-  for (const Path& file : std::set{tls.ca_file, tls.cert_file, tls.key_file}) {
-    if (file.empty()) continue;
-    const Path path = datadir::Shortest(std::filesystem::absolute(file));
-    text += "LoadCredential=" + CredentialName(path) + ":" + path.string() + "\n";
-  }
-  if (!text.empty()) {
-    text =
-        "# systemd copies these files at each start: restart the service after they are "
-        "renewed.\n" +
-        text +
-        "# systemd 252 hides the copies from `check-config`, so only the daemon checks a reload.\n"
-        "ExecReload=\n"
-        "ExecReload=/bin/sh -c 'kill -HUP \"$MAINPID\"'\n";
-  }
-  for (const Path& directory : plan.data_directories) {
-    if (datadir::IsWithin(directory, kStateDirectory)) continue;
-    // With the dash, the service also starts while the disk is not mounted.
-    text += "ReadWritePaths=-" + directory.string() + "\n";
-  }
-  return text.empty() ? text : "[Service]\n" + text;
-}
-
-Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
-  const bool has_unit =
-      std::ranges::any_of(std::array{kUnitFile, "/usr/lib/systemd/system/etcd-warden.service",
-                                     "/lib/systemd/system/etcd-warden.service"},
-                          [&](const char* unit) { return files.Stat(unit).ok(); });
-  if (!has_unit) {
-    WARDEN_ASSIGN_OR_RETURN(Path program, files.ReadLink("/proc/self/exe"));
-    if (!datadir::IsWithin(program, "/usr") && !datadir::IsWithin(program, "/opt")) {
-      WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
-      program = kProgramCopy;
-      plan.files.push_back({program, std::move(bytes), Kind::kProgram});
-    }
-    constexpr std::string_view kPackaged = "=/usr/bin/etcd-warden";
-    std::string unit(ServiceUnit());
-    for (std::size_t at = unit.find(kPackaged); at != unit.npos;
-         at = unit.find(kPackaged, at + 1)) {
-      unit.replace(at, kPackaged.size(), "=" + program.string());
-    }
-    plan.files.push_back({kUnitFile, std::move(unit)});
-  }
-  plan.files.push_back({"/etc/default/etcd-warden",
-                        "ARGS=\"--web.listen-address=" + options.listen_address + "\"\n"});
-  const config::TlsConfig& tls = options.cluster.tls;
-  std::vector<Path> named = plan.data_directories;
-  named.insert(named.end(), {tls.ca_file, tls.cert_file, tls.key_file});
-  for (const Path& path : named) {
-    if (HasOnly(path.string(), "/._-:@+")) continue;
-    return {Code::kInvalidArgument, "a unit of systemd cannot have the path " + path.string() +
-                                        "; use a path without spaces and special characters"};
-  }
-  const std::string drop_in = FormatDropIn(tls, plan);
-  if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
   return {};
 }
 

@@ -1,0 +1,162 @@
+#include "exporter/setup/service_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "exporter/base/number.h"
+#include "exporter/base/service_manager.h"
+#include "exporter/base/text.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/drill/programs.h"
+#include "exporter/machine/installed.h"
+#include "exporter/machine/processes.h"
+#include "exporter/setup/shipped.h"
+
+namespace warden::setup {
+namespace {
+
+using Path = Files::Path;
+
+constexpr std::size_t kProgramBytesMax = 1 << 30;
+constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
+constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
+// The first versions of systemd with LoadCredential=, and with the prefix "+" for a command of
+// root.
+constexpr int kSystemdWithCredentials = 247;
+constexpr int kSystemdWithRootCommands = 231;
+
+// Reads "systemd 239 (239-82.el8)".
+std::optional<int> FindSystemdVersion() {
+  const Result<std::string> output = machine::ReadOutput({"systemctl", "--version"}, Seconds(20));
+  constexpr std::string_view kLabel = "systemd ";
+  if (!output.ok() || !output->starts_with(kLabel)) return std::nullopt;
+  const std::string rest = output->substr(kLabel.size());
+  return ParseNumber<int>(rest.substr(0, rest.find_first_not_of("0123456789")));
+}
+
+std::string FormatCredentials(const std::set<Path>& paths) {
+  std::string text;
+  for (const Path& path : paths)
+    text += "LoadCredential=" + CredentialName(path) + ":" + path.string() + "\n";
+  return text;
+}
+
+// Does the same as LoadCredential=, which an older systemd ignores.
+std::string FormatCopyCommands(const std::set<Path>& paths) {
+  const std::string directory = "/run/etcd-warden";
+  std::string text = "RuntimeDirectory=etcd-warden\nRuntimeDirectoryMode=0700\n";
+  text += "Environment=CREDENTIALS_DIRECTORY=" + directory + "\n";
+  for (const Path& path : paths) {
+    text += Join({"ExecStartPre=+/usr/bin/install -T -m 0400 -o", kServiceUser, path.string(),
+                  (Path(directory) / CredentialName(path)).string() + "\n"},
+                 " ");
+  }
+  return text;
+}
+
+// The settings that give the service copies of the TLS files. Empty if there are none.
+Result<std::string> FormatKeySettings(const config::TlsConfig& tls) {
+  std::set<Path> paths;
+  for (const Path& file : {tls.ca_file, tls.cert_file, tls.key_file}) {
+    if (!file.empty()) paths.insert(datadir::Shortest(std::filesystem::absolute(file)));
+  }
+  if (paths.empty()) return std::string();
+  const std::optional<int> version = FindSystemdVersion();
+  if (version && *version < kSystemdWithRootCommands) {
+    return Status(Code::kFailedPrecondition,
+                  "systemd " + std::to_string(*version) +
+                      " is too old to give the service the keys of etcd; run `init` with "
+                      "--directory, and start `etcd-warden serve` as a user who can read them");
+  }
+  const bool has_credentials = version && *version >= kSystemdWithCredentials;
+  return "# systemd copies these files at each start: restart the service after they are "
+         "renewed.\n" +
+         (has_credentials ? FormatCredentials(paths) : FormatCopyCommands(paths)) +
+         "# systemd 252 hides the copies from `check-config`, so only the daemon checks a reload.\n"
+         "ExecReload=\n"
+         "ExecReload=/bin/sh -c 'kill -HUP \"$MAINPID\"'\n";
+}
+
+// Gives the service what its sandbox keeps from it. Empty if it needs nothing.
+std::string FormatDropIn(std::string text, const Installation& plan) {
+  for (const Path& directory : plan.data_directories) {
+    if (datadir::IsWithin(directory, kStateDirectory)) continue;
+    // With the dash, the service also starts while the disk is not mounted.
+    text += "ReadWritePaths=-" + directory.string() + "\n";
+  }
+  return text.empty() ? text : "[Service]\n" + text;
+}
+
+bool IsInPathOfServices(const Path& program) {
+  return std::ranges::any_of(
+      std::array{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"},
+      [&](const char* directory) {
+        std::error_code missing;
+        return std::filesystem::equivalent(program, Path(directory) / "etcd", missing);
+      });
+}
+
+// The service sees neither the processes of other users nor the images of containers, so its drills
+// get a copy of the program of the member.
+Status PlanEtcdCopy(Files& files, const config::ClusterConfig& cluster, Installation& plan) {
+  const auto is_endpoint = [&](const std::string& url) {
+    return std::ranges::count(cluster.endpoints, url, &config::Endpoint::url) > 0;
+  };
+  const machine::EditedTexts none;
+  for (const machine::InstalledEtcd& etcd : machine::FindInstalled(files, machine::ThisMachine())) {
+    const bool is_member = std::ranges::any_of(etcd.client_urls, is_endpoint) ||
+                           std::ranges::any_of(etcd.listen_client_urls, is_endpoint);
+    if (etcd.is_hint || !is_member) continue;
+    const Path program = machine::FindRunningProgram({files, none}, etcd.data_dir);
+    if (program.empty() || IsInPathOfServices(program)) continue;
+    WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
+    plan.files.push_back({drill::kCopiedEtcd, std::move(bytes), NewFile::Kind::kProgram});
+    break;
+  }
+  return {};
+}
+
+}  // namespace
+
+Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
+  const bool has_unit =
+      std::ranges::any_of(std::array{kUnitFile, "/usr/lib/systemd/system/etcd-warden.service",
+                                     "/lib/systemd/system/etcd-warden.service"},
+                          [&](const char* unit) { return files.Stat(unit).ok(); });
+  if (!has_unit) {
+    WARDEN_ASSIGN_OR_RETURN(Path program, files.ReadLink("/proc/self/exe"));
+    if (!datadir::IsWithin(program, "/usr") && !datadir::IsWithin(program, "/opt")) {
+      WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
+      program = kProgramCopy;
+      plan.files.push_back({program, std::move(bytes), NewFile::Kind::kProgram});
+    }
+    constexpr std::string_view kPackaged = "=/usr/bin/etcd-warden";
+    std::string unit(ServiceUnit());
+    for (std::size_t at = unit.find(kPackaged); at != unit.npos;
+         at = unit.find(kPackaged, at + 1)) {
+      unit.replace(at, kPackaged.size(), "=" + program.string());
+    }
+    plan.files.push_back({kUnitFile, std::move(unit)});
+  }
+  plan.files.push_back({"/etc/default/etcd-warden",
+                        "ARGS=\"--web.listen-address=" + options.listen_address + "\"\n"});
+  const config::TlsConfig& tls = options.cluster.tls;
+  std::vector<Path> named = plan.data_directories;
+  named.insert(named.end(), {tls.ca_file, tls.cert_file, tls.key_file});
+  for (const Path& path : named) {
+    if (HasOnly(path.string(), "/._-:@+")) continue;
+    return {Code::kInvalidArgument, "a unit of systemd cannot have the path " + path.string() +
+                                        "; use a path without spaces and special characters"};
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string keys, FormatKeySettings(tls));
+  const std::string drop_in = FormatDropIn(keys, plan);
+  if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
+  return PlanEtcdCopy(files, options.cluster, plan);
+}
+
+}  // namespace warden::setup
