@@ -250,6 +250,7 @@ warden_module(recover
           look.cc member_data.cc member_steps.cc planning.cc proposal.cc readiness.cc
           recovery.cc rehearsal.cc repair.cc request.cc salvage.cc sampler.cc situation.cc stages.cc
           stored.cc survey.cc
+          distribution_steps.cc handover.cc local_backups.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health

@@ -15,6 +15,7 @@
 #include "exporter/recover/agent.h"
 #include "exporter/recover/daemon_agent.h"
 #include "exporter/recover/daemon_store.h"
+#include "exporter/recover/local_backups.h"
 #include "exporter/recover/recovery.h"
 #include "exporter/restore/run/preflight.h"
 
@@ -34,6 +35,7 @@ struct RecoverFlags {
   std::string bump = "auto";
   std::string timeout = "10m";
   std::string report;
+  std::string distribution;
   std::vector<std::string> gone;
   std::vector<std::string> ignored;
   bool unproven = false;
@@ -93,7 +95,7 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
                        const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
   Status done = recovery.Execute();
   std::vector<std::string> outcome = {dialogue.is_undo ? "The restore is undone."
-                                                       : "The cluster works."};
+                                                       : recovery.proposal().outcome};
   for (const std::string& step : recovery.proposal().next_steps)
     outcome.push_back("NEXT   " + step);
   if (!done.ok()) outcome = {"FAILED: " + done.message()};
@@ -124,6 +126,7 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
   options->bump = wishes.bump;
   options->bump_by = wishes.bump_by;
   options->gone = flags.gone;
+  options->distribution = flags.distribution;
   options->source = {.source = flags.from,
                      .target = flags.moment.target(),
                      .destination = flags.destination,
@@ -154,6 +157,10 @@ void DeclareRecoverSource(CLI::App& app, RecoverFlags& flags) {
       ->capture_default_str();
   DeclareDestination(app, flags.destination, flags.unproven);
   flags.identity.Declare(app);
+  app.add_option("--distribution", flags.distribution,
+                 "Write the state for this distribution, also if ssh does not reach its machines")
+      ->check(CLI::IsMember({"k3s", "rke2", "k0s", "openshift", "talos"}).description(""))
+      ->type_name("k3s|rke2|k0s|openshift|talos");
   app.add_flag("--undo", flags.undo, "Put the old data back on all machines")
       ->excludes(from, member, "--at-time", "--at-revision");
 }
@@ -226,6 +233,7 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
                                      options.timeout, interruption.token());
     };
   }
+  recover::UseLocalBackups(options, tools);
   const auto opened = recover::Recovery::Open(options, ProgramIdentity(), tools);
   if (!opened.ok()) return FailOnFlags(console, opened.error());
   recover::Recovery& recovery = **opened;

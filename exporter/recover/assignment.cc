@@ -4,6 +4,7 @@
 
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
+#include "exporter/recover/distribution_steps.h"
 
 namespace warden::recover {
 namespace {
@@ -46,6 +47,7 @@ class Assigner {
       const MemberFacts& member = all_[i];
       if (condition == Condition::kGone) RefuseIfListening(member);
       if (condition == Condition::kOutside || condition == Condition::kGone) continue;
+      if (wishes_.needs_no_machines && !member.machine) continue;
       const bool is_known = condition != Condition::kUnknown || wishes_.names_state;
       if (member.machine && member.machine->missing_mount.empty() && is_known) {
         decision_.to_restore.push_back(i);
@@ -55,7 +57,7 @@ class Assigner {
       RefuseUnknown(
           i, "add --gone " + ShellWord(member.Label()) + " if the machine is lost and stays off");
     }
-    if (decision_.to_restore.empty() && decision_.obstacles.empty()) {
+    if (decision_.to_restore.empty() && decision_.obstacles.empty() && !wishes_.needs_no_machines) {
       Refuse("no machine is left for the cluster; name the machines with --host NAME=SSH-TARGET");
     }
   }
@@ -109,8 +111,9 @@ class Assigner {
 
   bool RefuseStart(std::size_t i) {
     const MemberFacts& member = all_[i];
-    if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
     const MachineFacts& machine = member.machine.value();
+    if (!machine.distribution.empty()) return RefuseAll(i, {DescribeOwnStart(machine)});
+    if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
     // Without the leader that has known the member, a member that was set back can start.
     const bool is_set_back = machine.end && machine.end->cause == machine::EndCause::kSetBack;
     if (!machine.has_failed_start || is_set_back) return false;
@@ -123,6 +126,8 @@ class Assigner {
   }
 
   bool RefuseReplacement(std::size_t i) {
+    if (const MachineFacts& machine = all_[i].machine.value(); !machine.distribution.empty())
+      return RefuseAll(i, {DescribeOwnReplacement(machine)});
     for (const std::size_t other :
          decision_.With({Condition::kWorks, Condition::kRuns, Condition::kStopped})) {
       const std::optional<Readiness>& readiness = all_[other].readiness;

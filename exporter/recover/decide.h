@@ -27,6 +27,7 @@ struct Wishes {
   bool names_state = false;      // the operator has chosen what to restore
   std::string from_member = {};  // the operator has chosen the data of this member
   bool ignores_network = false;
+  bool needs_no_machines = false;  // a distribution will restore the state, with its own access
 
   bool has_chosen() const { return names_state || !from_member.empty(); }
 };

@@ -116,6 +116,7 @@ void MachineFacts::ListFields(RecordFields& fields) {
   fields("data", data);
   fields("journal", journal);
   fields("awaited", awaited);
+  fields("distribution", distribution);
 }
 
 void LiveMember::ListFields(RecordFields& fields) {

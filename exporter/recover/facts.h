@@ -119,6 +119,7 @@ struct MachineFacts {
   MemberData data;
   std::optional<Journal> journal;
   Members awaited;
+  std::string distribution;  // as machine::InstalledEtcd
 
   void ListFields(RecordFields& fields);
 };

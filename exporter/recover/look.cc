@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "exporter/base/socket.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/machine/listens.h"
@@ -57,6 +58,13 @@ LiveView AskOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_tok
   return view;
 }
 
+// A distribution that is stopped may not tell its member. Its peer URLs always have an IP address.
+bool IsAtThisMachine(const std::string& peer_url) {
+  const auto address = machine::ParseHostAndPort(peer_url);
+  const Result<IpAddress> ip = ParseIpAddress(address.ok() ? address->host : "");
+  return ip.ok() && !machine::IsLoopbackUrl(peer_url) && !IsForeignAddress(*ip);
+}
+
 }  // namespace
 
 Member MemberOf(const machine::InstalledEtcd& etcd) {
@@ -86,6 +94,14 @@ bool ServesAt(const machine::InstalledEtcd& etcd, const std::vector<std::string>
 
 Result<machine::InstalledEtcd> FindOwnEtcd(const Member& member,
                                            const std::vector<machine::InstalledEtcd>& installed) {
+  for (machine::InstalledEtcd etcd : installed) {
+    if (etcd.distribution.empty() || !etcd.peer_urls.empty() ||
+        std::ranges::none_of(member.peer_urls, IsAtThisMachine))
+      continue;
+    etcd.name = member.name;
+    etcd.peer_urls = member.peer_urls;
+    return etcd;
+  }
   const auto rank = [&](const machine::InstalledEtcd& etcd) {
     const Member own = MemberOf(etcd);
     if (etcd.is_hint || etcd.data_dir.empty()) return 0;
@@ -164,6 +180,7 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
                      .data_dir = etcd.data_dir,
                      .wal_dir = etcd.wal_dir,
                      .missing_mount = FindMissingMount(files, etcd)};
+  facts.distribution = etcd.distribution;
   if (const auto version = machine::FindProgramVersion(etcd, tools); version.ok()) {
     facts.version = *version;
   }

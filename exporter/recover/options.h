@@ -26,6 +26,7 @@ struct Options {
   std::map<std::string, std::string> hosts = {};  // the targets of ssh, by the names of members
   std::vector<std::string> gone = {};
   std::string ssh_config = {};
+  std::string distribution = {};  // of the machines that cannot be reached; empty: unknown
   // The pods or containers of the members, and the etcd-warden next to them. Both can be null.
   std::shared_ptr<workload::Workload> workload = {};
   std::shared_ptr<DaemonStore> daemon = {};
@@ -50,7 +51,8 @@ struct Options {
 
   bool names_state() const { return plan || !source.source.empty() || source.target.given(); }
   Wishes wishes() const {
-    return {names_state(), from_member, std::ranges::count(ignored, "address") > 0};
+    return {names_state(), from_member, std::ranges::count(ignored, "address") > 0,
+            !distribution.empty()};
   }
   // The file of the snapshot on this machine.
   Files::Path SnapshotOf(const restore::Plan& planned) const {

@@ -110,7 +110,8 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
 
 std::string DescribeAction(const Situation& situation, const Decision& decision,
                            const std::optional<restore::Plan>& plan) {
-  const std::string all = situation.LabelsOf(decision.to_restore);
+  const std::string all =
+      decision.to_restore.empty() ? "the cluster" : situation.LabelsOf(decision.to_restore);
   if (decision.way == Way::kRebuild) {
     return "Rebuild " + all + " from the data of " + situation.members[decision.source].Label() +
            ".";
@@ -190,7 +191,7 @@ void ApplyGuard(const Situation& situation, const Decision& decision, const Wish
     if (loss.needs_choice && !wishes.has_chosen()) newer.push_back(loss.copy);
     goes_back = goes_back || loss.needs_choice;
   }
-  if (goes_back && decision.to_restore.empty()) {
+  if (goes_back && decision.way < Way::kRebuild) {
     proposal.risks.emplace_back(
         "revision: only a restore can raise it, so restart all clients that have seen the lost "
         "writes, or their watches and caches miss changes");

@@ -15,7 +15,7 @@ using Row = std::vector<std::string>;
 struct Proposal {
   std::vector<Row> table;  // the header first, then the members, then the places of the backups
   std::vector<std::string> findings;
-  std::string way;     // as WayName, or "continue" or "undo"
+  std::string way;     // as WayName, or "continue", "undo" or "handover"
   std::string action;  // one sentence
   std::vector<std::string> reasons;
   std::vector<std::string> losses;
@@ -23,6 +23,7 @@ struct Proposal {
   std::vector<std::string> notes;
   std::vector<std::string> rehearsal;  // a line for each machine of a healthy cluster
   std::vector<std::string> obstacles;
+  std::string outcome = "The cluster works.";
   std::vector<std::string> next_steps;  // after the work has succeeded
   // The cluster will have all changes up to this revision. nullopt: it keeps all that it has.
   std::optional<std::int64_t> kept_revision;

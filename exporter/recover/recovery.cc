@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/daemon_store.h"
+#include "exporter/recover/handover.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recover/repair.h"
 #include "exporter/recover/stages.h"
@@ -246,7 +247,8 @@ Status Recovery::PreviewRestore() {
 
 Status Recovery::Rehearse() {
   WARDEN_ASSIGN_OR_RETURN(const Indexes members, RehearseAll(*fleet_, decision_, options_));
-  AddRehearsal(fleet_->situation(), members, proposal_);
+  const bool is_ours = FindDistribution(fleet_->situation(), options_).empty();
+  (is_ours ? AddRehearsal : AddHandoverRehearsal)(fleet_->situation(), members, proposal_);
   return {};
 }
 
@@ -258,6 +260,8 @@ Status Recovery::ProposeNewWay() {
   proposal_ = Propose(fleet_->situation(), decision_, options_.wishes(), plan_);
   if (!planned.ok()) proposal_.way = WayName(Way::kNone);
   WARDEN_RETURN_IF_ERROR(planned);
+  if (plan_ && proposal_.changes() && !FindDistribution(fleet_->situation(), options_).empty())
+    return ProposeHandover(fleet_->situation(), decision_, *plan_, options_, tools_, proposal_);
   if (plan_ && proposal_.changes()) return PreviewRestore();
   const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
   return is_healthy && options_.is_preview ? Rehearse() : Status();
@@ -402,6 +406,9 @@ Status Recovery::Undo() {
 Status Recovery::Execute() {
   if (!proposal_.changes()) return Remaining();
   if (proposal_.way == kUndoWay) return Undo();
+  if (proposal_.way == kHandoverWay)
+    return WriteHandover(plan_.value(), FindDistribution(fleet_->situation(), options_), options_,
+                         tools_);
   std::size_t working = 0;
   if (participants_.empty()) {
     WARDEN_ASSIGN_OR_RETURN(working, ExecuteRepair(*fleet_, decision_, options_, tools_));

@@ -89,11 +89,23 @@ class MountedImage {
   Status status_;
 };
 
-// Prefers the program of the member, then that of its image, then one in PATH.
+// The settings of most distributions do not show the version, and their data does.
+Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd,
+                                      const machine::PreflightTools& tools) {
+  if (etcd.distribution.empty() || !etcd.program.empty())
+    return machine::FindProgramVersion(etcd, tools);
+  WARDEN_ASSIGN_OR_RETURN(const Database database,
+                          Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir)));
+  WARDEN_ASSIGN_OR_RETURN(const datadir::Target target,
+                          datadir::ParseTarget(database.keys().contents().cluster_version));
+  return std::string(datadir::TargetName(target));
+}
+
+// Prefers the program of the member, then that of its image, then one that a drill would use.
 Result<drill::EtcdProgram> FindEtcd(const machine::InstalledEtcd& etcd, const Path& scratch,
                                     const Deadline& deadline,
                                     const machine::PreflightTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const std::string version, machine::FindProgramVersion(etcd, tools));
+  WARDEN_ASSIGN_OR_RETURN(const std::string version, FindVersionForLog(etcd, tools));
   std::vector<Path> candidates;
   if (!etcd.program.empty()) candidates.push_back(etcd.program);
   std::string remark;
@@ -106,10 +118,11 @@ Result<drill::EtcdProgram> FindEtcd(const machine::InstalledEtcd& etcd, const Pa
       candidates.push_back(scratch / "etcd");
     }
   }
-  candidates.emplace_back("etcd");
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target target, datadir::ParseTarget(version));
-  for (drill::EtcdProgram& each : drill::FindEtcdPrograms(candidates, deadline).found) {
-    if (each.target == target) return std::move(each);
+  for (const std::vector<Path>& named : {candidates, std::vector<Path>()}) {
+    for (drill::EtcdProgram& each : drill::FindEtcdPrograms(named, deadline, target).found) {
+      if (each.target == target) return std::move(each);
+    }
   }
   return Status(Code::kFailedPrecondition, "the log needs etcd " + version +
                                                ", which was not found" + remark +
@@ -193,6 +206,10 @@ Result<Path> KeepVersions(const machine::InstalledEtcd& etcd, const Path& applie
 
 }  // namespace
 
+Status CopyAsSnapshot(Files& files, const Path& database, const Path& snapshot) {
+  return CopyFile(files, database, snapshot, kWholeFile, &Sha256::Digest);
+}
+
 Status CheckSalvage(const machine::InstalledEtcd& etcd, const Path& scratch, Milliseconds timeout,
                     const machine::PreflightTools& tools) {
   WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(tools.files, etcd, scratch));
@@ -212,7 +229,7 @@ Result<Path> Salvage(const machine::InstalledEtcd& etcd, bool uses_log, const Pa
                             KeepVersions(etcd, datadir::DatabaseIn(copy.data_dir), scratch, tools));
   }
   Path snapshot = scratch / "salvaged.db";
-  WARDEN_RETURN_IF_ERROR(CopyFile(tools.files, database, snapshot, kWholeFile, &Sha256::Digest));
+  WARDEN_RETURN_IF_ERROR(CopyAsSnapshot(tools.files, database, snapshot));
   return snapshot;
 }
 

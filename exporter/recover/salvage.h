@@ -7,6 +7,9 @@
 
 namespace warden::recover {
 
+// Copies a database into a new file, and appends the digest with which a snapshot ends.
+Status CopyAsSnapshot(Files& files, const Files::Path& database, const Files::Path& snapshot);
+
 // Checks that the machine has the room and the etcd to apply the log. Uses the empty directory.
 Status CheckSalvage(const machine::InstalledEtcd& etcd, const Files::Path& scratch,
                     Milliseconds timeout, const machine::PreflightTools& tools);

@@ -1,0 +1,194 @@
+#include "exporter/recover/distribution_steps.h"
+
+#include <utility>
+
+#include "exporter/base/shell_word.h"
+#include "exporter/machine/installed.h"
+#include "exporter/machine/listens.h"
+
+namespace warden::recover {
+namespace {
+
+// The host of the peer URL, which is also the address of the node.
+std::string NodeAddressOf(const MemberFacts& member) {
+  const std::vector<std::string>& urls = member.member.peer_urls;
+  const auto address = machine::ParseHostAndPort(urls.empty() ? "" : urls.front());
+  return address.ok() ? address->host : member.Label();
+}
+
+class RestoreSteps {
+ public:
+  RestoreSteps(std::string distribution, const std::vector<MemberFacts>& members,
+               Files::Path snapshot, const std::string& id)
+      : name_(std::move(distribution)),
+        all_(members),
+        first_(members.front()),
+        others_(members.begin() + 1, members.end()),
+        snapshot_(std::move(snapshot)),
+        directory_(ShellWord(snapshot_.parent_path().string())),
+        aside_(".pre-restore-" + id) {}
+
+  std::vector<std::string> List() && {
+    const bool is_here = first_.machine && first_.host.empty();
+    if (!is_here && name_ != machine::kTalos)
+      steps_.push_back("Copy the directory " + directory_ + " to the same path on " +
+                       first_.Label() + ".");
+    if (name_ == machine::kK3s || name_ == machine::kRke2) AddRancher();
+    if (name_ == machine::kK0s) AddK0s();
+    if (name_ == machine::kOpenShift) AddOpenShift();
+    if (name_ == machine::kTalos) AddTalos();
+    return std::move(steps_);
+  }
+
+ private:
+  void On(const MemberFacts& member, const std::string& command) {
+    steps_.push_back("On " + member.Label() + ": " + command);
+  }
+  void Do(const MemberFacts& member, const std::string& task) {
+    steps_.push_back("For " + member.Label() + ", " + task);
+  }
+  std::string MoveAside(const Files::Path& from, const Files::Path& beside) const {
+    const std::string path = ShellWord(from.string());
+    return "test ! -e " + path + " || mv " + path + " " + ShellWord(beside.string() + aside_);
+  }
+
+  Files::Path DataDirOf(const MemberFacts& member) const {
+    if (member.machine) return member.machine->data_dir;
+    return name_ == machine::kK0s ? "/var/lib/k0s/etcd"
+                                  : "/var/lib/rancher/" + name_ + "/server/db/etcd";
+  }
+  std::string UnitOf(const MemberFacts& member) const {
+    if (member.machine) return ShellWord(member.machine->source);
+    if (name_ == machine::kK0s) return "k0scontroller.service";
+    return name_ == machine::kRke2 ? "rke2-server.service" : "k3s.service";
+  }
+
+  // The server refuses a reset while it has the address of another server, and looks for the file
+  // in its own bucket if it has one.
+  void AddRancher() {
+    const bool is_rke2 = name_ == machine::kRke2;
+    for (const MemberFacts& each : all_)
+      On(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
+    const Files::Path top = DataDirOf(first_).parent_path().parent_path().parent_path();
+    Do(first_, "add the flags and variables of " + UnitOf(first_) +
+                   " to the next command, if it has any. A new machine also needs --token with "
+                   "the token of the old cluster.");
+    On(first_, name_ + " server --cluster-reset --cluster-reset-restore-path=" +
+                   ShellWord(snapshot_.string()) + " --data-dir=" + ShellWord(top.string()) +
+                   " --etcd-s3=false --server=");
+    On(first_, "systemctl start " + UnitOf(first_));
+    for (const MemberFacts& each : others_) {
+      Do(each, "check that its settings have the token and `server: https://" +
+                   config::Format({NodeAddressOf(first_), is_rke2 ? kRke2Port : kK3sPort}) +
+                   "` or a load balancer. Without a server, it founds an empty cluster.");
+      const Files::Path database = DataDirOf(each).parent_path();
+      On(each, MoveAside(database, database));
+      On(each, "systemctl start " + UnitOf(each));
+    }
+  }
+
+  // `k0s restore` reads an archive with the snapshot and the configuration. It leaves the
+  // certificates of the machine as they are if the archive has none.
+  void AddK0s() {
+    const auto top = [&](const MemberFacts& each) { return DataDirOf(each).parent_path(); };
+    const auto flag = [&](const MemberFacts& each) {
+      return " --data-dir=" + ShellWord(top(each).string());
+    };
+    for (const MemberFacts& each : all_) On(each, "systemctl stop " + UnitOf(each));
+    Do(first_, "copy its configuration, usually /etc/k0s/k0s.yaml, to k0s.yaml in " + directory_ +
+                   ". If it has none, write the output of `k0s config create` there.");
+    On(first_,
+       "cd " + directory_ + " && tar -czf k0s.tar.gz k0s.yaml " + snapshot_.filename().string());
+    On(first_, MoveAside(DataDirOf(first_), top(first_)));
+    On(first_, "cd " + directory_ + " && k0s restore" + flag(first_) +
+                   " --config-out=restored.yaml k0s.tar.gz");
+    On(first_, "systemctl start " + UnitOf(first_));
+    for (const MemberFacts& each : others_) {
+      On(each, MoveAside(DataDirOf(each), top(each)));
+      On(each, "k0s reset" + flag(each));
+      Do(each, "make a token on " + first_.Label() + " with `k0s token create --role=controller" +
+                   flag(first_) +
+                   "`. Then install the controller as before, with this token in --token-file.");
+    }
+  }
+
+  void AddOpenShift() {
+    Do(first_, "put the file static_kuberesources_*.tar.gz of a run of cluster-backup.sh into " +
+                   directory_ + ". It must be of the same release of OpenShift as the state.");
+    for (const MemberFacts& each : all_) On(each, "/usr/local/bin/disable-etcd.sh");
+    On(first_, "/usr/local/bin/cluster-restore.sh " + directory_);
+    const std::string patch =
+        R"(oc patch etcd/cluster --type=merge -p '{"spec":{"unsupportedConfigOverrides":)";
+    steps_.push_back("When the API answers: " + patch +
+                     R"({"useUnsupportedUnsafeNonHANonProductionUnstableEtcd":true}}}')");
+    steps_.emplace_back("Then: oc adm wait-for-stable-cluster");
+    steps_.push_back("Then: " + patch + "null}}'");
+  }
+
+  void AddTalos() {
+    const auto talosctl = [](const MemberFacts& each) {
+      return "talosctl --nodes " + ShellWord(NodeAddressOf(each));
+    };
+    steps_.emplace_back(
+        "The reset deletes the old data and all else on the partition EPHEMERAL, also backups that "
+        "a pod keeps there. Leave it out for a new node.");
+    for (const MemberFacts& each : all_) {
+      steps_.push_back("Here, to keep its old database: " + talosctl(each) +
+                       " cp /var/lib/etcd/member/snap/db " + ShellWord(each.Label() + aside_));
+      steps_.push_back("Here: " + talosctl(each) +
+                       " reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL");
+    }
+    steps_.push_back("Wait until each node shows the state Preparing, as in: " + talosctl(first_) +
+                     " service etcd");
+    steps_.push_back("Here: " + talosctl(first_) +
+                     " bootstrap --recover-from=" + ShellWord(snapshot_.string()));
+  }
+
+  static constexpr std::uint16_t kK3sPort = 6443;
+  static constexpr std::uint16_t kRke2Port = 9345;
+
+  const std::string name_;
+  const std::vector<MemberFacts>& all_;
+  const MemberFacts& first_;
+  const std::vector<MemberFacts> others_;
+  const Files::Path snapshot_;
+  const std::string directory_;
+  const std::string aside_;
+  std::vector<std::string> steps_;
+};
+
+}  // namespace
+
+std::string DistributionTitle(const std::string& distribution) {
+  if (distribution == machine::kK3s) return "K3s";
+  if (distribution == machine::kRke2) return "RKE2";
+  if (distribution == machine::kOpenShift) return "OpenShift";
+  return distribution == machine::kTalos ? "Talos" : distribution;
+}
+
+std::string DescribeOwnStart(const MachineFacts& machine) {
+  return "its data is whole, but only " + DistributionTitle(machine.distribution) +
+         " starts this etcd; " +
+         (machine.distribution == machine::kOpenShift
+              ? "check there that the kubelet runs and that /etc/kubernetes/manifests has "
+                "etcd-pod.yaml"
+              : "run `systemctl restart " + ShellWord(machine.source) + "` there");
+}
+
+std::string DescribeOwnReplacement(const MachineFacts& machine) {
+  return "it needs new data from the cluster, but only " + DistributionTitle(machine.distribution) +
+         " replaces this etcd; follow \"Replace a member\" in `etcd-warden help " +
+         machine.distribution + "`";
+}
+
+std::string SnapshotNameFor(const std::string& distribution) {
+  return distribution == machine::kK0s ? "etcd-snapshot.db" : "snapshot.db";
+}
+
+std::vector<std::string> ListRestoreSteps(const std::string& distribution,
+                                          const std::vector<MemberFacts>& members,
+                                          const Files::Path& snapshot, const std::string& id) {
+  return RestoreSteps(distribution, members, snapshot, id).List();
+}
+
+}  // namespace warden::recover

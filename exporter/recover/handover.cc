@@ -1,0 +1,152 @@
+#include "exporter/recover/handover.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/shell_word.h"
+#include "exporter/base/writable.h"
+#include "exporter/datadir/verify_directory.h"
+#include "exporter/datadir/wal.h"
+#include "exporter/recover/distribution_steps.h"
+#include "exporter/recover/salvage.h"
+#include "exporter/restore/run/snapshot_source.h"
+
+namespace warden::recover {
+namespace {
+
+Files::Path HandoverFile(const restore::Plan& plan, const std::string& distribution) {
+  return ScratchDirectory() / ("etcd-restore-" + plan.id) / SnapshotNameFor(distribution);
+}
+
+// A member on this machine comes first, because it needs no copy of the file.
+std::vector<MemberFacts> ListStayingMembers(const Situation& situation, const Decision& decision) {
+  std::vector<MemberFacts> members;
+  for (std::size_t i = 0; i < situation.members.size(); ++i) {
+    const Condition condition = decision.members[i].condition;
+    if (condition != Condition::kGone && condition != Condition::kOutside)
+      members.push_back(situation.members[i]);
+  }
+  std::ranges::stable_sort(members, {}, [](const MemberFacts& each) {
+    return std::pair(!each.machine, !each.host.empty());
+  });
+  return members;
+}
+
+Result<std::unique_ptr<restore::SnapshotSource>> OpenPlanned(
+    const restore::Plan& plan, const Options& options, const Tools& tools,
+    std::optional<offsite::UnpackedFile>& unpacked) {
+  const Files::Path file = options.SnapshotOf(plan);
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
+  WARDEN_ASSIGN_OR_RETURN(
+      unpacked, recovery_point::Unpack(tools.files, file, options.source.fetch.identity_file,
+                                       tools.progress, tools.stop));
+  return restore::SnapshotSource::Open(tools.files, unpacked.value().path(), plan, tools.stop);
+}
+
+// The database is written and proven as for any restore, in a directory that is then removed.
+Status WriteProvenSnapshot(const restore::Plan& plan, const Files::Path& file,
+                           const Options& options, const Tools& tools) {
+  std::optional<offsite::UnpackedFile> unpacked;
+  WARDEN_ASSIGN_OR_RETURN(const auto source, OpenPlanned(plan, options, tools, unpacked));
+  WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                          TemporaryDirectory::Create(tools.files, file.parent_path()));
+  const std::string& name = plan.cluster.members.front().name;
+  const datadir::DirectoryOptions data =
+      restore::OptionsOf(plan, name, {name, scratch->path() / "data", std::nullopt});
+  WARDEN_RETURN_IF_ERROR(
+      datadir::WriteDataDirectory(tools.files, source->file(), data, tools.stop, nullptr).status);
+  WARDEN_RETURN_IF_ERROR(source->CheckDigest());
+  WARDEN_ASSIGN_OR_RETURN(
+      const datadir::DirectoryVerification verified,
+      datadir::VerifyDirectory(tools.files, source->file(), data,
+                               {.stop = tools.stop, .known_hash = plan.RestoredFacts().hash}));
+  if (!verified.ok()) return {Code::kDataLoss, FirstProblem(verified.checks)};
+  return CopyAsSnapshot(tools.files, datadir::DatabaseIn(data.path), file);
+}
+
+}  // namespace
+
+std::string FindDistribution(const Situation& situation, const Options& options) {
+  for (const MemberFacts& each : situation.members) {
+    if (each.machine && !each.machine->distribution.empty()) return each.machine->distribution;
+  }
+  return options.distribution;
+}
+
+Status ProposeHandover(const Situation& situation, const Decision& decision,
+                       const restore::Plan& plan, const Options& options, const Tools& tools,
+                       Proposal& proposal) {
+  const std::string distribution = FindDistribution(situation, options);
+  const std::string title = DistributionTitle(distribution);
+  const Files::Path file = HandoverFile(plan, distribution);
+  const std::vector<MemberFacts> members = ListStayingMembers(situation, decision);
+  proposal.way = kHandoverWay;
+  proposal.reasons.push_back(title + " manages this etcd, so only its own commands restore it.");
+  proposal.action = "Write the state to " + file.string() + ", and print the commands of " + title +
+                    ". No member is changed.";
+  proposal.outcome = "The state is in " + file.string() +
+                     ". The cluster is NOT restored until you have taken these steps, as root:";
+  proposal.next_steps.clear();
+  // Only the distribution can add a machine that comes back.
+  for (std::string& risk : proposal.risks)
+    risk.resize(std::min(risk.size(), risk.find(" To add the machine")));
+  if (members.empty()) {
+    return {Code::kFailedPrecondition,
+            "no machine is left for the cluster; name the machines with --host NAME=SSH-TARGET"};
+  }
+  if (std::ranges::any_of(members, [](const MemberFacts& each) { return !each.machine; })) {
+    proposal.risks.push_back(
+        "Not all machines were looked at, so the cluster may work or need only a start. Check this "
+        "with the tools of " +
+        title + " before you restore it.");
+  }
+  WARDEN_RETURN_IF_ERROR(CheckWritable(file.parent_path()));
+  const std::uint64_t needed = 2 * plan.snapshot.size_bytes + datadir::kWalFileBytes;
+  WARDEN_RETURN_IF_ERROR(machine::CheckRoom(tools.files, file.parent_path(), needed).status());
+  proposal.next_steps = ListRestoreSteps(distribution, members, file, plan.id);
+  proposal.next_steps.insert(
+      proposal.next_steps.end(),
+      {"When the cluster works, let the backups continue: restart the daemon of etcd-warden, and "
+       "run `etcd-warden backup take`. Its error has the new id of the cluster, for `etcd-warden "
+       "backup adopt --cluster-id ID`.",
+       "Delete " + ShellWord(file.parent_path().string()) +
+           " on each machine, because it has all secrets of the cluster."});
+  return {};
+}
+
+void AddHandoverRehearsal(const Situation& situation, const Indexes& members, Proposal& proposal) {
+  for (const std::size_t i : members) {
+    const MemberFacts& member = situation.members[i];
+    if (!member.readiness) {
+      proposal.obstacles.push_back(member.Label() +
+                                   ": its machine was not reached: " + member.failure +
+                                   "; repair the access, or correct it with --host " +
+                                   ShellWord(member.Label()) + "=SSH-TARGET");
+      proposal.action = "The cluster works, but a recovery could not read all members.";
+      continue;
+    }
+    const std::vector<std::string>& faults = member.readiness->rebuild;
+    proposal.rehearsal.push_back(
+        member.Label() + (faults.empty()
+                              ? ": all its data could be written as a snapshot."
+                              : ": a snapshot could lack its last writes: " + faults.front()));
+  }
+  std::ranges::sort(proposal.rehearsal);
+}
+
+Status WriteHandover(const restore::Plan& plan, const std::string& distribution,
+                     const Options& options, const Tools& tools) {
+  const Files::Path file = HandoverFile(plan, distribution);
+  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(file.parent_path()));
+  // The plan has shown the name, so another user can have made the directory.
+  WARDEN_RETURN_IF_ERROR(CheckIsOurs(file.parent_path()));
+  const Status written = WriteProvenSnapshot(plan, file, options, tools);
+  if (!written.ok()) tools.files.RemoveTree(file.parent_path()).ok();
+  return written.WithContext("write " + file.string());
+}
+
+}  // namespace warden::recover

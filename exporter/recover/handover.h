@@ -1,0 +1,30 @@
+// Hands the chosen state to a distribution that manages its etcd itself. The recovery changes no
+// member there: it writes the state as a snapshot, and prints the commands of the distribution.
+#pragma once
+
+#include <string>
+
+#include "exporter/recover/options.h"
+#include "exporter/recover/proposal.h"
+
+namespace warden::recover {
+
+inline constexpr const char* kHandoverWay = "handover";
+
+// The distribution of the machines, or else the one that the operator has named; empty: none.
+std::string FindDistribution(const Situation& situation, const Options& options);
+
+// Turns the proposal of a rebuild or a restore into a handover. Changes nothing.
+Status ProposeHandover(const Situation& situation, const Decision& decision,
+                       const restore::Plan& plan, const Options& options, const Tools& tools,
+                       Proposal& proposal);
+
+// Says for the members of a healthy cluster what a handover could read.
+void AddHandoverRehearsal(const Situation& situation, const Indexes& members, Proposal& proposal);
+
+// Writes the snapshot. It has the moment, the raised revision and the keys of the plan, because the
+// distribution restores a file as it is.
+Status WriteHandover(const restore::Plan& plan, const std::string& distribution,
+                     const Options& options, const Tools& tools);
+
+}  // namespace warden::recover
