@@ -48,6 +48,7 @@ class Member:
         return Node(
             *(self.machine, self.name, installation.version, installation.tls, self.peer_url),
             *(initial_cluster, state, TOKEN, self._cluster.flags | self.flags),
+            exposes_metrics=installation.runs_as != "service",
         )
 
     def install(self, initial_cluster: str, state: str) -> None:

@@ -22,6 +22,7 @@ class Node:
     token: str
     # Flags of etcd without dashes, which the lab adds to those of the installer or overrides.
     flags: Mapping[str, str]
+    exposes_metrics: bool = False  # as the manual asks if etcd-warden runs on another machine
 
 
 class Installer:
@@ -36,6 +37,8 @@ class Installer:
     allows_auth = False  # its clients can log in with a password
     is_distribution = False  # it manages etcd itself, so etcd-warden must not edit or start it
     is_local_only = False  # etcd takes clients only on 127.0.0.1
+    hides_metrics = False  # by default, only its own machine can read the page of a member
+    has_program = True  # etcd is a program of its own, which a drill can start
 
     def client_url(self, machine: Machine, tls: bool) -> str:
         """The advertised URL."""

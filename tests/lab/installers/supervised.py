@@ -57,11 +57,13 @@ class Supervised(Tabular):
     is_distribution = True
     names_defaults = False
 
-    def write_program(self, machine: Machine, arguments: str, script: str) -> None:
+    def write_program(self, machine: Machine, command: str, script: str) -> None:
+        """The real program is no script. So this one is bash, and its argument is the script."""
         program = f"/usr/local/bin/{self.name}"
-        machine.write(BUILT_IN / "main", script)
-        machine.write(program, f"#!/bin/bash\n. {BUILT_IN}/main\n", 0o755)
-        service = f"ExecStart={program} {arguments}\nRestart=always\n"
+        machine.write(BUILT_IN / command, script)
+        if not machine.path(program).is_symlink():
+            machine.path(program).symlink_to("/bin/bash")
+        service = f"ExecStart={program} {command}\nWorkingDirectory={BUILT_IN}\nRestart=always\n"
         write_unit(machine, f"/etc/systemd/system/{self.unit}.service", service)
 
 
@@ -71,7 +73,7 @@ class K0s(Supervised):
     name = "k0s"
     unit = "k0scontroller"
     user = pki_owner = "etcd"
-    is_local_only = True
+    is_local_only = hides_metrics = True
     data_dir = Path("/var/lib/k0s/etcd")
     server = "/var/lib/k0s/bin/etcd"
     pki = "/var/lib/k0s/pki/etcd"
@@ -113,12 +115,12 @@ class Rancher(Supervised):
         ("peer-server-client.crt", "peer-server-client.key"): SERVER,
         ("client.crt", "client.key"): CLIENT,
     }
+    hides_metrics = True
     pki_mode = 0o700
     client_tls = ("server-ca.crt", "server-client.crt", "server-client.key")
     peer_tls = ("peer-ca.crt", "peer-server-client.crt", "peer-server-client.key")
     fixed_flags = {
         "listen-client-http-urls": "https://127.0.0.1:2382",
-        "listen-metrics-urls": METRICS_URL,
         "snapshot-count": "10000",
         "election-timeout": "5000",
         "heartbeat-interval": "500",
@@ -132,7 +134,11 @@ class Rancher(Supervised):
         return "127.0.0.1", 2382
 
     def own_flags(self, node: Node) -> Flags:
-        return {"listen-peer-urls": f"https://127.0.0.1:2380,{node.peer_url}"}
+        exposed = [f"http://{node.machine.address}:2381"] * node.exposes_metrics
+        return {
+            "listen-peer-urls": f"https://127.0.0.1:2380,{node.peer_url}",
+            "listen-metrics-urls": ",".join([METRICS_URL, *exposed]),
+        }
 
     def write_settings(self, node: Node) -> None:
         node.machine.write(BUILT_IN / "config", as_config(self.flags(node)), 0o600)
@@ -148,6 +154,7 @@ class K3s(Rancher):
     """K3s has etcd in its own process. Here a plain etcd has the name and the title of K3s."""
 
     name = unit = "k3s"
+    has_program = False
     data_dir = Path("/var/lib/rancher/k3s/server/db/etcd")
     server = "/var/lib/rancher/k3s/data/current/bin/k3s-server"
     pki = "/var/lib/rancher/k3s/server/tls/etcd"
@@ -159,7 +166,7 @@ class K3s(Rancher):
 
     def configure(self, node: Node) -> None:
         self.write_settings(node)
-        server = f'ETCD_CONFIG_FILE={self.data_dir}/config exec -a "$0 server" {self.server}'
+        server = f'ETCD_CONFIG_FILE={self.data_dir}/config exec -a "k3s server" {self.server}'
         self.write_program(node.machine, "server", f"{self.copy_settings()}\n{server}\n")
 
     def pid(self, machine: Machine) -> int | None:

@@ -16,15 +16,16 @@ warden_campaign_test(disasters)
 warden_campaign_test(undo)
 warden_campaign_test(evidence)
 warden_campaign_test(repository)
+warden_campaign_test(places)
 set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters campaign.undo
-  campaign.evidence campaign.repository PROPERTIES
+  campaign.evidence campaign.repository campaign.places PROPERTIES
   LABELS slow
   TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
   ENVIRONMENT WARDEN_BINARY=${warden_program})
 # The checks allow the program a few seconds of delay, which other tests could use up.
 set_tests_properties(campaign.installers campaign.seeds campaign.disasters PROPERTIES RUN_SERIAL TRUE)
 warden_skips(campaign.liar "only root can make namespaces")
-foreach(name installers disasters undo evidence)
+foreach(name installers disasters undo evidence places)
   warden_skips(campaign.${name} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
 endforeach()
 warden_skips(campaign.repository

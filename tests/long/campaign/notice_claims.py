@@ -35,8 +35,20 @@ def _has_settled(world: World, warden: Warden) -> bool:
     """Whether the daemon has done each of its first jobs."""
     metrics = warden.metrics()
     copies = metrics.value("backup_copy_stored") and metrics.value("archive_copy_up")
-    has_drilled = metrics.select("drill_last_result")
+    has_drilled = metrics.select("drill_last_timestamp_seconds")
     return bool(has_drilled and (copies or world.installation.destination == "none"))
+
+
+def _check_drill(world: World, warden: Warden) -> None:
+    """The first drill has started an etcd, or it claims nothing if the machine has none."""
+    is_in_k3s = warden.member and not world.cluster.installer.has_program
+    has_etcd = world.installation.runs_as != "image" and not is_in_k3s
+    metrics = warden.metrics()
+    has_started = bool(metrics.select("drill_last_result") and metrics.value("drill_last_result"))
+    is_files_only = bool(metrics.select("drill_files_only_timestamp_seconds"))
+    is_right = (has_started, is_files_only) == (has_etcd, not has_etcd)
+    wrong = f"the first drill has {has_started=} and {is_files_only=}"
+    world.report.judge("silent", None if is_right else wrong, world.tags())
 
 
 def check_silence(world: World) -> set[str]:
@@ -63,7 +75,9 @@ def check_silence(world: World) -> set[str]:
         names &= {each["alertname"] for each in world.monitoring.alerts()}
     for name in sorted(names):
         judge("silent", f"the alert {name} is pending or firing", tags)
-    members = len(world.cluster.members)
+    _check_drill(world, warden)
+    is_hidden = world.cluster.installer.hides_metrics and warden.member
+    members = 1 if is_hidden else len(world.cluster.members)
     found = len(world.monitoring.query('etcd_server_has_leader{job="etcd"}'))
     missing = f"Prometheus has etcd's own metrics of {found} of {members} members"
     judge("scraped", None if found == members else missing, tags)
