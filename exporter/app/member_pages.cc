@@ -77,7 +77,8 @@ http::Response DiscoverMemberPages(Runtime& runtime, const PublicAddress& addres
         return each.endpoint.url == member.endpoint;
       };
       if (!member.listed || std::ranges::none_of(view.endpoints, is_asked)) continue;
-      if (HasClosedPage(member, verdict, history)) continue;
+      // The URL of a hidden member leads to the member of this machine.
+      if (member.is_hidden || HasClosedPage(member, verdict, history)) continue;
       Json labels = {{"job", "etcd"},
                      {"instance", etcd::AddressOf(member.endpoint)},
                      {"etcd_cluster", cluster.config.name},
