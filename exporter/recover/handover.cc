@@ -111,7 +111,7 @@ Status ProposeHandover(const Situation& situation, const Decision& decision,
   proposal.next_steps.insert(
       proposal.next_steps.end(),
       {"When the cluster works, let the backups continue: restart the daemon of etcd-warden, and "
-       "run `etcd-warden backup take`. Its error has the new id of the cluster, for `etcd-warden "
+       "run `etcd-warden backup take`. If it names a new id of the cluster, run `etcd-warden "
        "backup adopt --cluster-id ID`.",
        "Delete " + ShellWord(file.parent_path().string()) +
            " on each machine, because it has all secrets of the cluster."});
