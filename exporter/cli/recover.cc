@@ -233,7 +233,7 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
                                      options.timeout, interruption.token());
     };
   }
-  recover::UseLocalBackups(options, tools);
+  if (!options.workload) recover::UseLocalBackups(options, tools);
   const auto opened = recover::Recovery::Open(options, ProgramIdentity(), tools);
   if (!opened.ok()) return FailOnFlags(console, opened.error());
   recover::Recovery& recovery = **opened;

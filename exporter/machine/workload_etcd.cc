@@ -8,6 +8,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/machine/listens.h"
 #include "exporter/machine/peer_checks.h"
+#include "exporter/machine/processes.h"
 #include "exporter/machine/unit_syntax.h"
 
 namespace warden::machine {
@@ -77,12 +78,9 @@ Result<Launch> FindEtcdLaunch(Files& files, const WorkloadEtcd& workload,
 
 // The other container of the pod runs etcd as an idle gateway. Only the same user can open it.
 Result<Files::Path> FindEtcdOfPod(Files& files) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.ListNames("/proc"));
-  for (const DirectoryEntry& entry : entries) {
-    const Files::Path process = Files::Path("/proc") / entry.name;
-    const Result<std::string> name = files.ReadAll(process / "comm", 64);
-    if (name.ok() && Trim(*name) == "etcd" && files.Open(process / "exe").ok())
-      return process / "exe";
+  const EditedTexts none;
+  for (const Files::Path& process : ListEtcdProcesses({files, none})) {
+    if (files.Open(process / "exe").ok()) return process / "exe";
   }
   return NotUnderstood(
       "the user of etcd comes from its image; set securityContext.runAsUser in the StatefulSet");
