@@ -20,7 +20,7 @@ from measure import Row, Times, get, interleave, peak_resident_bytes, processor_
 from lab import ports
 from lab.keys import Gateway, fill
 from lab.loopback import EtcdCluster, Ports
-from lab.waiting import LabError
+from lab.waiting import LabError, wait_until
 
 DAY = 24 * 3600
 COST_MAX = 1.5
@@ -114,6 +114,12 @@ def _time_page(warden: WarmWarden) -> float:
     return warden.time_scrape("/")
 
 
+def _is_idle(warden: WarmWarden) -> bool:
+    before = processor_seconds(warden.pid)
+    time.sleep(5)
+    return processor_seconds(warden.pid) - before < 0.2
+
+
 def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
     wardens = [lab.enter_context(WarmWarden(i.config, i.directory / "warden.log")) for i in both]
     ended = threading.Event()
@@ -126,7 +132,9 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
 
     # After its start, a daemon reads all segments, and a minute later it checks its destination.
     first = [processor_seconds(warden.pid) for warden in wardens]
-    time.sleep(0 if lab.short else 90)
+    if not lab.short:
+        time.sleep(90)
+        wait_until(partial(_is_idle, wardens[0]), 900, "the first checks have ended")
     checks = [processor_seconds(w.pid) - b for w, b in zip(wardens, first, strict=True)]
     window = 2 if lab.short else 62
     before = [processor_seconds(warden.pid) for warden in wardens]
