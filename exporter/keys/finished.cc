@@ -6,7 +6,9 @@
 #include "exporter/base/text.h"
 #include "exporter/keys/forecast.h"
 #include "exporter/keys/living.h"
+#include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
 
 namespace warden::keys {
 namespace {
@@ -54,16 +56,34 @@ Status CheckReleases(const Past& past, const std::vector<Difference>& difference
   return living.status();
 }
 
+// The deletion of a namespace removes the pods first, and their Job counts them.
+bool HasFailedPods(std::string_view job) {
+  const Result<kubernetes::Decoded> decoded = kubernetes::Decode(job);
+  const std::string count = decoded.ok() ? kubernetes::TextAt(decoded->json, "status.failed") : "";
+  return !count.empty() && count != "0";
+}
+
 }  // namespace
 
 std::vector<std::string> Work::RemarkOn(const std::vector<Difference>& differences) const {
   std::vector<std::string> jobs;
+  std::vector<std::string> failed;
   for (const Difference& each : differences) {
     if (unfinished_jobs.contains(each.key)) jobs.push_back(mvcc::PrintableKey(each.key));
+    if (failed_jobs.contains(each.key)) failed.push_back(mvcc::PrintableKey(each.key));
   }
-  if (jobs.empty()) return {};
-  return {"Kubernetes may run " + Count(jobs.size(), "Job") +
-          " again, because the end of the work is not known: " + ListNames(jobs)};
+  std::vector<std::string> remarks;
+  if (!jobs.empty()) {
+    remarks.push_back("Kubernetes may run " + Count(jobs.size(), "Job") +
+                      " again, because the end of the work is not known: " + ListNames(jobs));
+  }
+  if (!failed.empty()) {
+    remarks.push_back("the status of " + Count(failed.size(), "Job") +
+                      " counts failed pods, which the deletion itself can have caused; create a "
+                      "Job again if it has given up: " +
+                      ListNames(failed));
+  }
+  return remarks;
 }
 
 Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differences,
@@ -82,6 +102,8 @@ Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differen
     }
     std::string buffer;
     const std::string_view value = tools.encryption.Open(record.key, record.value, buffer);
+    if (key->Is("jobs") && own->is_missing() && HasFailedPods(value))
+      work.failed_jobs.insert(own->key);
     if (kubernetes::IsFinished(*key, value)) return;
     running.insert(own->key);
     if (key->Is("jobs") && own->is_missing()) work.unfinished_jobs.insert(own->key);

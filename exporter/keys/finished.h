@@ -16,8 +16,9 @@ using FindFinished = std::function<Result<std::set<std::string>>(const std::set<
 struct Work {
   std::vector<Loss> left_out;
   std::set<std::string> unfinished_jobs;  // missing, and not known to have finished
+  std::set<std::string> failed_jobs;      // missing, and their status counts failed pods
 
-  // Warns of the unfinished Jobs that are still among the differences.
+  // Warns of the unfinished and the failed Jobs that are still among the differences.
   std::vector<std::string> RemarkOn(const std::vector<Difference>& differences) const;
 };
 

@@ -1,5 +1,6 @@
 #include "exporter/keys/volumes.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -27,6 +28,35 @@ std::string ReadField(std::string_view value, std::string_view path) {
 
 bool IsDeletedWithClaim(std::string_view volume) {
   return ReadField(volume, "spec.persistentVolumeReclaimPolicy") == "Delete";
+}
+
+// The uid of another claim that has the living volume of this claim; empty if there is none.
+std::string FindOtherHolder(const ObjectKey& key, std::string_view claim, LivingObjects& living) {
+  const std::string name = ReadField(claim, "spec.volumeName");
+  if (name.empty()) return "";
+  const std::string volume = living.Read(key.KeyOf(kubernetes::kVolumes, name)).value_or("");
+  const std::string holder = ReadField(volume, "spec.claimRef.uid");
+  return holder == ReadField(claim, "metadata.uid") ? "" : holder;
+}
+
+std::string FormatVolumePatch(const std::string& volume, const std::string& spec) {
+  return "`kubectl patch pv " + ShellWord(ToSingleLine(volume)) + R"( -p '{"spec":)" + spec + "}'`";
+}
+
+// The volume then waits for the next claim with the name of its last claim.
+std::string FormatRelease(const std::string& volume) {
+  return FormatVolumePatch(volume, R"({"claimRef":{"uid":null,"resourceVersion":null}})");
+}
+
+// The garbage collector would delete the claim at once.
+bool HasLostItsOwners(const ObjectKey& key, const Object& claim, LivingObjects& living) {
+  const auto is_replaced = [&](const kubernetes::Owner& owner) {
+    return std::ranges::any_of(owner.KeysFor(key), [&](const std::string& name) {
+      const auto found = kubernetes::ParseObject(living.Read(name).value_or(""));
+      return found && found->uid != owner.uid;
+    });
+  };
+  return !claim.owners.empty() && std::ranges::all_of(claim.owners, is_replaced);
 }
 
 bool ScalesClaimsAway(std::string_view old, std::string_view now) {
@@ -68,6 +98,12 @@ class VolumeGuard {
     }
     if (key->is_claim() && write.is_other && !MayReplaceClaim(write.key, *key, write.old, now))
       return;
+    if (key->is_claim() && !write.now && !FindOtherHolder(*key, write.old, living_).empty()) {
+      return Refuse(
+          write.key, "the volume has had another claim since, so the old claim would be Lost",
+          "if no claim uses the volume, run " +
+              FormatRelease(ReadField(write.old, "spec.volumeName")) + ", and restore again");
+    }
     if (write.now && key->Is("statefulsets") && ScalesClaimsAway(write.old, now)) {
       return Refuse(
           write.key,
@@ -116,7 +152,9 @@ class VolumeGuard {
                         [&](const ObjectKey& key, const std::string& name, std::string_view value) {
                           if (displaced_.contains(name)) return;
                           const auto object = kubernetes::ParseObject(value);
-                          if (!object) return RefuseUnseenOwners(key, keys);
+                          if (!kubernetes::EncryptionMark(value).empty())
+                            RefuseUnseenOwners(key, keys);
+                          if (!object) return;
                           for (const kubernetes::Owner& owner : object->owners) {
                             std::vector<std::string> names = owner.KeysFor(key);
                             names.push_back(owner.uid);
@@ -217,21 +255,34 @@ std::string AdviseOnNewClaim(const ObjectKey& key, std::string_view old, std::st
                              LivingObjects& living) {
   if (!kubernetes::ParseObject(old) || !kubernetes::ParseObject(claim)) return kGiveKeys;
   const std::string old_volume = ReadField(old, "spec.volumeName");
-  if (old_volume.empty() || !living.Read(key.KeyOf(kubernetes::kVolumes, old_volume))) {
-    return "the old claim has no volume any longer, so keep the new claim, and fill its volume "
-           "from a backup of the storage";
-  }
-  const auto retain = [](const std::string& volume) {
-    return "`kubectl patch pv " + ShellWord(ToSingleLine(volume)) +
-           R"( -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`)";
-  };
   const std::string new_volume = FindLivingVolume(key, claim, living);
-  return std::string("to keep both volumes and use the old volume: ") +
-         (new_volume.empty() ? "" : "run " + retain(new_volume) + ", then ") +
-         "pause the tool that creates the claim, scale its workload to zero, run `kubectl delete "
-         "pvc " +
-         ShellWord(ToSingleLine(key.name)) + " -n " + ShellWord(ToSingleLine(key.name_space)) +
-         "`, and restore the incident again with --incident";
+  const auto kept =
+      old_volume.empty() ? std::nullopt : living.Read(key.KeyOf(kubernetes::kVolumes, old_volume));
+  if (!kept) {
+    return "the volume of the old claim is missing; if this command restores it, run the command "
+           "again for the next steps, and otherwise keep the new claim and fill its volume from a "
+           "backup of the storage";
+  }
+  if (old_volume == new_volume) return "the new claim already has the old volume, so keep it";
+  if (!FindOtherHolder(key, old, living).empty())
+    return "the old volume has had another claim since, so keep the new claim";
+  std::vector<std::string> steps;
+  const std::string retain = R"({"persistentVolumeReclaimPolicy":"Retain"})";
+  if (IsDeletedWithClaim(*kept))
+    steps.push_back("run " + FormatVolumePatch(old_volume, retain) + " at once");
+  if (!new_volume.empty()) steps.push_back("run " + FormatVolumePatch(new_volume, retain));
+  steps.emplace_back("pause the tool that creates the claim");
+  steps.emplace_back("scale its workload to zero");
+  steps.push_back("run `kubectl delete pvc " + ShellWord(ToSingleLine(key.name)) + " -n " +
+                  ShellWord(ToSingleLine(key.name_space)) + "`");
+  if (HasLostItsOwners(key, kubernetes::ParseObject(old).value_or(Object()), living)) {
+    steps.push_back("run " + FormatRelease(old_volume) +
+                    " so that the next claim gets this volume");
+  } else {
+    steps.emplace_back("restore the claim with --incident");
+  }
+  return "to keep both volumes and use the old volume: " + Join(steps, ", ") +
+         ", and then scale up and resume the tool";
 }
 
 Result<std::vector<Loss>> GuardWrites(const std::vector<ObjectWrite>& writes, bool is_incident,

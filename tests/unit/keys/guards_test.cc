@@ -91,6 +91,43 @@ TEST_F(GuardsTest, AClaimWithALivingVolumeIsNeverReplaced) {
   }
 }
 
+TEST_F(GuardsTest, NoStepTakesAClaimFromTheOldVolume) {
+  SetSnapshot({{claim_, Claim("old")}});
+  edits_.Put(claim_, Make("new", R"("spec":{"volumeName":"old"})"));
+  edits_.Put(volumes_ + "old", Volume("new", "Retain"));
+  const Status restored = Restore({claim_});
+  EXPECT_TRUE(Has(restored.message(), "already has the old volume")) << restored.message();
+}
+
+TEST_F(GuardsTest, AClaimThatWouldBeLostIsNotWritten) {
+  SetSnapshot({{claim_, Claim("old")}});
+  edits_.Put(volumes_ + "old", Volume("later", "Retain"));
+  EXPECT_TRUE(Has(Restore({claim_}).message(), "would be Lost"));
+  EXPECT_TRUE(edits_.transactions.empty());
+}
+
+TEST_F(GuardsTest, TheStepsRetainTheOldVolumeAndKnowThatItsOwnerIsNew) {
+  const std::string owner =
+      R"(,"ownerReferences":[{"apiVersion":"apps/v1","kind":"StatefulSet","name":"db","uid":"a"}])";
+  SetSnapshot({{claim_, Claim("old", owner)}});
+  edits_.Put(set_, Make("b"));
+  edits_.Put(claim_, Claim("new"));
+  edits_.Put(volumes_ + "new", Volume("new", "Delete"));
+  edits_.Put(volumes_ + "old", Volume("old", "Delete"));
+  const std::string steps = Restore({claim_}).message();
+  EXPECT_TRUE(Has(steps, R"(pv old -p '{"spec":{"persistentVolumeReclaimPolicy")")) << steps;
+  EXPECT_TRUE(Has(steps, R"(pv old -p '{"spec":{"claimRef":{"uid":null)")) << steps;
+}
+
+TEST_F(GuardsTest, TheRecordsOfTheApiServerDoNotCountAsEncrypted) {
+  const std::string role = "/a/clusterrolebindings/admins";
+  SetSnapshot({{role, Make("old", R"("subjects":["a"])")}});
+  edits_.Put(role, Make("new"));
+  edits_.Put("/a/ranges/servicenodeports", R"({"apiVersion":"v1","metadata":{}})");
+  options_.with_changed = true;
+  EXPECT_EQ(Restore().message(), "");
+}
+
 TEST_F(GuardsTest, TheOwnerOfALivingNamespaceIsNeverReplaced) {
   const std::string profile = "/a/example.com/profiles/alice";
   SetSnapshot({{profile, Make("old", R"("group":"example.com/v1")")}});
