@@ -151,6 +151,7 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   const Status loaded =
       choice.ok() ? LoadPatient(*choice, flags.connection.cluster(), patient) : choice.error();
   if (!loaded.ok()) return Fail(console, kUsage, loaded);
+  if (choice->config_file.empty()) NoteUnusedConfig(console);
   const Result<Milliseconds> timeout = flags.connection.Timeout();
   if (!timeout.ok()) return Fail(console, kUsage, timeout.error());
   const auto daemon = ChooseDaemon(flags, choice->config_file, patient);
@@ -174,6 +175,14 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
 std::optional<doctor::DaemonFlags> FindDaemonOf(const std::string& config_file) {
   PosixFiles files;
   return doctor::FindDaemon(files, config_file, config_file == setup::kInstalledConfig);
+}
+
+void NoteUnusedConfig(Console& console) {
+  PosixFiles files;
+  const std::string file = setup::FindConfigFile(files);
+  if (file.empty()) return;
+  Note(console, file + " is not used, so lost data, the findings of the daemon and the backups " +
+                    "are not checked; to check them, add --config.file " + file);
 }
 
 Json ChecksToJson(const Findings& checks) {

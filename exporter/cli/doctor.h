@@ -21,4 +21,8 @@ Json ChecksToJson(const Findings& checks);
 // The daemon of this machine that has the configuration; nullopt: none was found.
 std::optional<doctor::DaemonFlags> FindDaemonOf(const std::string& config_file);
 
+// Call it if a command has no configuration. If this machine has a configuration, prints what
+// the command cannot see without it.
+void NoteUnusedConfig(Console& console);
+
 }  // namespace warden::cli

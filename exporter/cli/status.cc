@@ -227,6 +227,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
   const ConnectionFlags::Target& target = resolved->target;
   if (resolved->workload && target.cluster.endpoints.empty())
     return RunStatusInDaemon(console, flags, *resolved->workload);
+  if (target.is_named && target.config_file.empty()) NoteUnusedConfig(console);
   const SystemClock clock;
   constexpr Seconds kWatchPause{2};
   constexpr std::string_view kClearScreen = "\x1b[H\x1b[2J";

@@ -63,7 +63,7 @@ constexpr auto kAlertTable = std::to_array<AlertKind>({
     Failure("EtcdMemberUnreachable", kMembers, Urgency::kRises, kMemberAway,
             "check whether the machine and etcd run, and read the log of this member"),
     Failure("EtcdMemberUnstarted", kMembers, Urgency::kRises,
-            "The member counts towards the quorum, but serves no client.",
+            "The member serves no client. Unless it is a learner, it counts towards the quorum.",
             "start the member, or remove it with `etcd-warden member remove`"),
     Failure("EtcdMemberRestarting", kMembers, Urgency::kWarning,
             "Each restart interrupts the clients of this member.", kReadLog),

@@ -96,8 +96,8 @@ Finding JudgeUncovered(const etcd::Member& member, const ClusterFacts& facts) {
   Finding check{.severity = Severity::kWarning, .subject = "member " + etcd::Describe(member)};
   if (member.client_urls.empty()) {
     check.found = "was added to the cluster, but has never started";
-    check.advice =
-        "start the member, or remove it from the cluster, because it counts towards the quorum";
+    check.advice = std::string("start the member, or remove it from the cluster") +
+                   (member.is_learner ? "" : ", because it counts towards the quorum");
     return check;
   }
   const std::string urls = Join(member.client_urls, ", ");

@@ -134,7 +134,10 @@ Findings ExamineDaemon(const config::Config& config, const DaemonFlags& listener
   if (!answers.ok()) {
     daemon.severity = Severity::kNote;
     daemon.found = "the daemon does not answer on this machine (" + answers.message() + ")";
-    daemon.advice = "start the daemon with `systemctl start etcd-warden` or `etcd-warden serve`";
+    daemon.advice =
+        answers.code() == Code::kDeadlineExceeded
+            ? "restart the daemon, because it seems to hang"
+            : "start the daemon with `systemctl start etcd-warden` or `etcd-warden serve`";
   } else if (config.webhook) {
     const Result<std::string> metrics =
         FetchFromDaemon(listener, "/metrics?collect[]=self", deadline);

@@ -92,6 +92,12 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
   const auto listing = backup::ListAbridged(files, cluster.backup->directory);
   const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
   if (newest == nullptr) return {};
+  if (!newest->members.empty() && !CompareMembers(newest->members, *members).empty()) {
+    return {{.severity = Severity::kNotChecked,
+             .subject = "upgrade to etcd 3.6",
+             .found = "the members have changed since the newest backup",
+             .advice = "run `etcd-warden backup take`, and check again"}};
+  }
   const auto in_database =
       ReadMembers(files, cluster.backup->directory / backup::SnapshotName(newest->id));
   if (!in_database.ok()) return {};  // the checks of the backups report it
