@@ -76,9 +76,8 @@ struct MemberData {
 // The etcd that a machine has for a member. A machine tells it before it gets any credentials.
 struct Identity {
   Member member;
-  std::string place;  // the same for two connections to one etcd
-  // Only from a helper: how the settings of its etcd let a client log in.
-  std::string root_password = {};
+  std::string place;               // the same for two connections to one etcd
+  std::string root_password = {};  // only a helper sends the login that its etcd's settings have
   bool has_certificate = false;
 
   void ListFields(RecordFields& fields);
@@ -112,8 +111,7 @@ struct MachineFacts {
   bool is_running = false;
   bool is_being_replaced = false;
   std::string missing_mount;  // a disk that should hold the data and is not mounted; may be empty
-  std::optional<machine::EtcdEnd>
-      end;                        // why etcd has ended, if it does not work and its log says so
+  std::optional<machine::EtcdEnd> end;  // why etcd has ended, if its log has the cause
   bool has_failed_start = false;  // a recovery has started etcd on this data, and it has ended
   std::optional<std::uint64_t> free_bytes;
   MemberData data;
