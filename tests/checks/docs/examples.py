@@ -89,6 +89,7 @@ def config_error(code: Code, secrets: Secrets) -> str:
     if not isinstance(document, dict):
         return "the block is not a configuration"
     file = secrets.directory / "config.yaml"
+    document = document.get("config", document)  # in the values of the chart
     if {"clusters", "webhook"} & document.keys():
         file.write_text(yaml.safe_dump(secrets.fill(document)))
         done = run(WARDEN, "check-config", file)
