@@ -119,6 +119,9 @@ def _play(world: World, minutes: float) -> str:
         f"revision {world.witness.history.newest}; scrapes with findings: {dict(seen)}; "
         f"pending at the end: {pending}"
     )
-    if any(each.startswith("critical") for each in seen) or len(restarts) < 3 or not backups:
+    critical = {each for each in seen if each.startswith("critical")}
+    if "note only_loopback" in seen:  # only one member can be asked, and it restarts, too
+        critical.discard("critical cluster_unreachable")
+    if critical or len(restarts) < 3 or not backups:
         raise LabError(summary)
     return summary
