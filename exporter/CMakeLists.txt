@@ -38,7 +38,7 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES act_as_owner.cc aes.cc background.cc base64.cc cause.cc channel.cc clock.cc crc32c.cc descriptors.cc environment.cc
+  SOURCES act_as_owner.cc aes.cc background.cc base64.cc cause.cc channel.cc clock.cc crc32c.cc descriptors.cc env.cc environment.cc
           files.cc finding.cc
           host.cc http_date.cc interruption.cc ip_address.cc json.cc keyed_digest.cc listing.cc log.cc
           memory_file.cc open_directory.cc

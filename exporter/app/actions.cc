@@ -125,10 +125,10 @@ Status MayAct(const config::Config& config, const http::Request& request) {
 }
 
 std::optional<http::Response> RefuseAction(Runtime& runtime, const http::Request& request,
-                                           const PageTools& tools) {
+                                           const PageState& state) {
   const Status may = MayAct(*runtime.config(), request);
   if (!may.ok()) return Refused(403, may.message());
-  const Status origin = http::CheckOrigin(request, tools.address.origin());
+  const Status origin = http::CheckOrigin(request, state.address.origin());
   if (!origin.ok()) return Refused(403, origin.message());
   const auto type = request.headers.find("content-type");
   if (type == request.headers.end() || !ToLower(type->second).starts_with(kFormType)) {
@@ -139,14 +139,14 @@ std::optional<http::Response> RefuseAction(Runtime& runtime, const http::Request
 }
 
 http::Response Act(Runtime& runtime, const http::Request& request, std::string_view action,
-                   PageTools& tools) {
+                   PageState& state) {
   if (action != page::kTake && action != page::kPin && action != page::kUnpin) {
     return Refused(404, "The status page has no such form.");
   }
   const auto form = http::DecodeQuery(request.body);
   if (!form) return Refused(400, "The data of the form has a malformed escape sequence.");
   const auto token = form->find("token");
-  if (token == form->end() || !tools.guard.Accepts(token->second, request.user, action)) {
+  if (token == form->end() || !state.guard.Accepts(token->second, request.user, action)) {
     return Refused(
         403,
         "The form has expired: since the page was shown, etcd-warden has restarted or you have "
@@ -163,7 +163,7 @@ http::Response Act(Runtime& runtime, const http::Request& request, std::string_v
                                 ? AnswerBackupForm(runtime, *cluster, who)
                                 : ChangeHolds(runtime, *cluster, *form, action, who);
   cluster->worker->summary().Expire();
-  tools.looks.Forget();
+  state.looks.Forget();
   return response;
 }
 

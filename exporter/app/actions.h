@@ -19,13 +19,13 @@ Status MayAct(const config::Config& config, const http::Request& request);
 // The guard of every action: 403 if the user may not act or another site's page sent the request;
 // 415 if the body is not a form.
 std::optional<http::Response> RefuseAction(Runtime& runtime, const http::Request& request,
-                                           const PageTools& tools);
+                                           const PageState& state);
 
 // POST with fields `cluster` and `token`, for `pin` and `unpin` also `backup`, and for `pin`
 // `reason` and `for` (a duration; empty: until it is unpinned). 303 back to the page, which tells
 // what has become of it; else a page with the reason: 400, 403 for a token that is not this
 // process', 404, 503 if it could not be stored.
 http::Response Act(Runtime& runtime, const http::Request& request, std::string_view action,
-                   PageTools& tools);
+                   PageState& state);
 
 }  // namespace warden::app

@@ -32,10 +32,7 @@ std::shared_ptr<archive::Archiver> MakeArchiver(const config::ClusterConfig& con
   };
   return std::make_shared<archive::Archiver>(
       config, cluster, [worker, backup_class] { return AskForBackup(*worker, backup_class); },
-      archive::ArchiverTools{.files = env.files,
-                             .clock = env.clock,
-                             .log = env.log,
-                             .on_other_history = on_other_history});
+      archive::ArchiverContext{.env = env, .on_other_history = on_other_history});
 }
 
 }  // namespace warden::app

@@ -11,6 +11,7 @@
 #include "exporter/app/instruments.h"
 #include "exporter/app/local_etcds.h"
 #include "exporter/base/clock.h"
+#include "exporter/base/env.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/mutex.h"
@@ -20,13 +21,6 @@
 #include "exporter/page/model.h"
 
 namespace warden::app {
-
-// The machine; all outlive the process' work.
-struct Env {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
-};
 
 // The outcomes of the last alerts, for people; the log and the counters have all alerts.
 // Thread-safe.

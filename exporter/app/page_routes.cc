@@ -60,7 +60,7 @@ std::string MessageAbout(const Runtime& runtime, const http::Request& request) {
 }
 
 page::Reader MakeReader(const Runtime& runtime, const http::Request& request,
-                        const PageTools& tools) {
+                        const PageState& state) {
   page::Reader reader{.cluster = QueryText(request, "cluster"),
                       .state = QueryText(request, "state"),
                       .user = request.user,
@@ -71,9 +71,9 @@ page::Reader MakeReader(const Runtime& runtime, const http::Request& request,
   reader.may_see_keys = !request.user.empty() && request.user_may_act;
   reader.may_act = MayAct(*runtime.config(), request).ok();
   if (reader.may_act) {
-    reader.take_token = tools.guard.Token(reader.user, page::kTake);
-    reader.pin_token = tools.guard.Token(reader.user, page::kPin);
-    reader.unpin_token = tools.guard.Token(reader.user, page::kUnpin);
+    reader.take_token = state.guard.Token(reader.user, page::kTake);
+    reader.pin_token = state.guard.Token(reader.user, page::kPin);
+    reader.unpin_token = state.guard.Token(reader.user, page::kUnpin);
   }
   return reader;
 }
@@ -86,18 +86,18 @@ http::Response RefusalPage(int code, std::string_view why, std::string_view base
   return response;
 }
 
-http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageTools& tools) {
-  const PageLooks::Look look = tools.looks.Get(runtime);
+http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageState& state) {
+  const PageLooks::Look look = state.looks.Get(runtime);
   if (!look) return Busy();
-  return HtmlResponse(200, page::Render(*look, MakeReader(runtime, request, tools)));
+  return HtmlResponse(200, page::Render(*look, MakeReader(runtime, request, state)));
 }
 
-http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageTools& tools) {
+http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageState& state) {
   const std::string wanted = http::QueryValue(request, "cluster");
   if (!wanted.empty() && runtime.FindCluster(wanted) == nullptr) {
     return http::ErrorResponse(404, "the configuration has no such cluster");
   }
-  const PageLooks::Look look = tools.looks.Get(runtime);
+  const PageLooks::Look look = state.looks.Get(runtime);
   if (!look) {
     http::Response busy =
         http::ErrorResponse(503, "too many scrapes and pages at once; try again shortly");
@@ -121,22 +121,22 @@ http::Response AnswerAsset(std::string_view name) {
 }
 
 std::vector<http::Route> PageRoutes(Host& host, const PublicAddress& address) {
-  auto tools = std::make_shared<PageTools>();
-  tools->address = address;
+  auto state = std::make_shared<PageState>();
+  state->address = address;
   const std::string folder = address.prefix + "/" + std::string(page::kAssetFolder);
   const std::string actions = address.prefix + std::string(kActionsPath);
   return {{.method = "GET",
            .path = address.prefix + "/",
            .handler =
-               [&host, tools](const http::Request& request) {
-                 return AnswerPage(*host.runtime(), request, *tools);
+               [&host, state](const http::Request& request) {
+                 return AnswerPage(*host.runtime(), request, *state);
                },
            .exact = true},
           {.method = "GET",
            .path = address.prefix + std::string(kStatusPath),
            .handler =
-               [&host, tools](const http::Request& request) {
-                 return AnswerStatus(*host.runtime(), request, *tools);
+               [&host, state](const http::Request& request) {
+                 return AnswerStatus(*host.runtime(), request, *state);
                }},
           {.method = "GET",
            .path = folder,
@@ -147,13 +147,13 @@ std::vector<http::Route> PageRoutes(Host& host, const PublicAddress& address) {
           {.method = "POST",
            .path = actions,
            .handler =
-               [&host, tools, skipped = actions.size()](const http::Request& request) {
+               [&host, state, skipped = actions.size()](const http::Request& request) {
                  return Act(*host.runtime(), request,
-                            std::string_view(request.path).substr(skipped), *tools);
+                            std::string_view(request.path).substr(skipped), *state);
                },
            .guard =
-               [&host, tools](const http::Request& request) {
-                 return RefuseAction(*host.runtime(), request, *tools);
+               [&host, state](const http::Request& request) {
+                 return RefuseAction(*host.runtime(), request, *state);
                },
            .body_bytes_max = kActionBytesMax}};
 }

@@ -16,7 +16,7 @@ namespace warden::app {
 inline constexpr std::string_view kStatusPath = "/api/v1/status";
 
 // What the routes share over all requests. Thread-safe.
-struct PageTools {
+struct PageState {
   PublicAddress address;
   PageLooks looks;
   http::FormGuard guard;
@@ -24,9 +24,9 @@ struct PageTools {
 
 // 503 if too many ask at once; the page says itself how old it is. The answer has the headers that
 // forbid scripts and styles from elsewhere, unless the web configuration file sets others.
-http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageTools& tools);
+http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageState& state);
 // GET /api/v1/status: the page's model as JSON, of all clusters or of `cluster=NAME` (404).
-http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageTools& tools);
+http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageState& state);
 // GET /static/NAME, which browsers may keep: the name changes with the content.
 http::Response AnswerAsset(std::string_view name);
 

@@ -45,9 +45,9 @@ void ProvideDescriptors(const config::Config& config, Logger& log) {
 std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config, const Env& env,
                                             metrics::Instruments& instruments) {
   if (!config.backup || config.backup->destinations.empty()) return nullptr;
-  auto copier = std::make_shared<offsite::Copier>(
-      offsite::CopySourceOf(config), config.backup->destinations,
-      offsite::CopyTools{env.files, env.clock, env.log, instruments});
+  auto copier =
+      std::make_shared<offsite::Copier>(offsite::CopySourceOf(config), config.backup->destinations,
+                                        offsite::CopyContext{env, instruments});
   for (const auto& each : copier->destinations()) each->store().summary().Maintain();
   return copier;
 }
@@ -72,10 +72,10 @@ ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
       certificates(std::make_unique<collector::CertificateFiles>(config.tls)),
       hash_checker(config.hashkv ? std::make_unique<collector::HashChecker>(
                                        config.name, config.hashkv->interval,
-                                       collector::HashTools{*cluster, env.clock, instruments,
-                                                            [known_to = observer.get()] {
-                                                              return known_to->Known();
-                                                            }},
+                                       collector::HashContext{env, *cluster, instruments,
+                                                              [known_to = observer.get()] {
+                                                                return known_to->Known();
+                                                              }},
                                        env.log)
                                  : nullptr),
       worker(std::move(its_worker)),
@@ -169,7 +169,7 @@ Result<std::unique_ptr<backup::Worker>> Runtime::OpenWorker(
     const config::ClusterConfig& config, const std::shared_ptr<etcd::Cluster>& cluster) const {
   return backup::Worker::Open(config.name, config.backup->directory,
                               {.cluster = cluster, .config = *config.backup},
-                              {env().files, env().clock, env().log, common_.instruments});
+                              {env(), common_.instruments});
 }
 
 std::shared_ptr<drill::DrillWorker> Runtime::TakeOrMakeDrills(const config::ClusterConfig& config,
@@ -183,16 +183,12 @@ std::shared_ptr<drill::DrillWorker> Runtime::TakeOrMakeDrills(const config::Clus
   const Env& env = common_.env;
   return std::make_shared<drill::DrillWorker>(
       config.name, *config.backup,
-      drill::DrillWorkerTools{
-          .files = env.files,
-          .clock = env.clock,
-          .log = env.log,
+      drill::DrillWorkerContext{
+          .env = env,
           .drills = common_.drills,
           .run =
               [env](const drill::DrillRequest& request, const std::stop_token& stop) {
-                return drill::RunDrill(
-                    request,
-                    {.files = env.files, .clock = env.clock, .log = env.log, .on_step = {}}, stop);
+                return drill::RunDrill(request, {.env = env, .on_step = {}}, stop);
               },
           .find =
               [](const auto& named, const Deadline& deadline) {

@@ -15,9 +15,7 @@ std::shared_ptr<backup::SpaceWork> MakeSpaceWork(
   const Env& env = common.env;
   return upkeep::MakeRescue(
       {.cluster = config.name, .space = *config.space, .quota_bytes = config.quota_backend_bytes},
-      {.files = env.files,
-       .clock = env.clock,
-       .log = env.log,
+      {.env = env,
        // Not that of the scrapes, which must not learn of more members than configured.
        .cluster = etcd::MakeCluster(options, env.clock),
        .upkeep = etcd::MakeUpkeep(options, env.clock),

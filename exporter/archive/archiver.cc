@@ -48,23 +48,21 @@ std::string FindOtherRecipients(const config::BackupConfig& backup, Files& files
 }  // namespace
 
 Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
-                   std::function<Status()> ask_for_backup, const ArchiverTools& tools)
+                   std::function<Status()> ask_for_backup, const ArchiverContext& context)
     : config_(config),
       cluster_(std::move(cluster)),
-      tools_(tools),
-      watcher_(etcd::MakeWatcher(etcd::OptionsOf(config), tools.clock)),
-      store_(tools.files, config.backup->directory),
-      activity_(config.backup->named_prefixes, tools.clock.Now()),
+      context_(context),
+      watcher_(etcd::MakeWatcher(etcd::OptionsOf(config), context.env.clock)),
+      store_(context.env.files, config.backup->directory),
+      activity_(config.backup->named_prefixes, context.env.clock.Now()),
       follower_(
-          MakeFollowerTools(), store_,
+          MakeFollowerContext(), store_,
           {.segment_time = config.backup->destinations.empty() ? kSegmentTime : kCopiedSegmentTime,
            .keys = [this] { return ReadKeys(); },
            .writer = config.backup->destinations.empty() ? "" : ThisWriter()}),
-      keeper_({.cluster = config.name,
+      keeper_({.env = context.env,
+               .cluster = config.name,
                .catalogue = config.backup->directory,
-               .files = tools.files,
-               .clock = tools.clock,
-               .log = tools.log,
                .board = board_,
                .keep_within = config.backup->archive->keep_within,
                .base_age_max = BaseAgeMax(*config.backup),
@@ -80,22 +78,21 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                .mass_deletion = config.backup->archive->mass_deletion,
                .find_key_change =
                    [this](const std::string& base) {
-                     return FindOtherRecipients(*config_.backup, tools_.files, base);
+                     return FindOtherRecipients(*config_.backup, context_.env.files, base);
                    }},
               store_) {
   const auto& drill = config.backup->drill;
-  const CopierTools copier_tools{.cluster = config.name,
-                                 .catalogue = config.backup->directory,
-                                 .clock = tools.clock,
-                                 .log = tools.log,
-                                 .board = board_,
-                                 .keys = [this] { return ReadKeys(); },
-                                 .on_repair = [this] { Wake(); },
-                                 .identity_file = drill ? drill->age_identity_file : "",
-                                 .merge_after = config.backup->archive->merge_after,
-                                 .manifest_key_file = config.backup->manifest_key_file};
+  const CopierContext copier_context{.env = context.env,
+                                     .cluster = config.name,
+                                     .catalogue = config.backup->directory,
+                                     .board = board_,
+                                     .keys = [this] { return ReadKeys(); },
+                                     .on_repair = [this] { Wake(); },
+                                     .identity_file = drill ? drill->age_identity_file : "",
+                                     .merge_after = config.backup->archive->merge_after,
+                                     .manifest_key_file = config.backup->manifest_key_file};
   for (const config::DestinationConfig& destination : config.backup->destinations) {
-    copiers_.push_back(std::make_unique<SegmentCopier>(copier_tools, store_, destination));
+    copiers_.push_back(std::make_unique<SegmentCopier>(copier_context, store_, destination));
     copying_.emplace_back();
   }
 }
@@ -122,26 +119,24 @@ void Archiver::Wake() {
   keeping_.Wake();
 }
 
-FollowerTools Archiver::MakeFollowerTools() {
+FollowerContext Archiver::MakeFollowerContext() {
   const auto find_members = [this](const Deadline& deadline) {
-    return snapshot::FindSources({*cluster_, tools_.files, tools_.clock, tools_.log}, deadline);
+    return snapshot::FindSources({context_.env, *cluster_}, deadline);
   };
   const auto on_change = [this](const Recorded& before, const Recorded& now) {
     if (now.chain != before.chain || now.period_from != before.period_from) keeping_.Wake();
     for (Background& each : copying_) each.Wake();
   };
-  return {.cluster = config_.name,
+  return {.env = context_.env,
+          .cluster = config_.name,
           .find_members = find_members,
           .watcher = *watcher_,
-          .files = tools_.files,
-          .clock = tools_.clock,
-          .log = tools_.log,
           .board = board_,
           .wake = [this] { following_.Wake(); },
           .on_leases = [this] { leases_.Wake(); },
           .on_change = on_change,
           .activity = &activity_,
-          .on_other_history = tools_.on_other_history};
+          .on_other_history = context_.on_other_history};
 }
 
 DigestKeys Archiver::ReadKeys() const {
@@ -150,13 +145,13 @@ DigestKeys Archiver::ReadKeys() const {
   if (keys.ok()) return *keys;
   if (!was_readable) return {};
   // A segment that is not proven is better than none.
-  tools_.log.Log(LogLevel::kError, "a segment of the archive has no keyed digest",
-                 {{"etcd_cluster", config_.name}, {"error", keys.error()}});
+  context_.env.log.Log(LogLevel::kError, "a segment of the archive has no keyed digest",
+                       {{"etcd_cluster", config_.name}, {"error", keys.error()}});
   return {};
 }
 
 ClusterSettings Archiver::ReadSettings(bool with_users, const std::stop_token& stop) const {
-  const Deadline deadline{.at = tools_.clock.Steady() + kSettingsTime, .stop = stop};
+  const Deadline deadline{.at = context_.env.clock.Steady() + kSettingsTime, .stop = stop};
   ClusterSettings settings = SettingsOf(cluster_->Observe(deadline)->Wait());
   if (!with_users) return settings;
   const Result<std::uint64_t> revision = watcher_->AuthRevision(deadline);
@@ -169,7 +164,7 @@ void Archiver::Start(const std::stop_token& stop) {
                           .finish = [this] { follower_.Finish(); }});
   const auto asking = [this](auto ask) {
     return [this, ask](const std::stop_token& own) {
-      return ask(*watcher_, tools_.clock, board_, own);
+      return ask(*watcher_, context_.env.clock, board_, own);
     };
   };
   pulses_.Start(stop, {.round = asking(&AskForPulse)});

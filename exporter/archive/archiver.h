@@ -16,9 +16,7 @@
 #include "exporter/archive/standing.h"
 #include "exporter/archive/store.h"
 #include "exporter/base/background.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/config/config.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/watch.h"
@@ -26,10 +24,8 @@
 namespace warden::archive {
 
 // What the archive needs; all outlive it.
-struct ArchiverTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct ArchiverContext {
+  Env env;
   std::function<void(const Recorded&, const std::string&)> on_other_history = {};  // see Follower
 };
 
@@ -38,7 +34,7 @@ class Archiver {
  public:
   // `config` has a section `backup.archive`. `ask_for_backup` puts a backup into the queue.
   Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
-           std::function<Status()> ask_for_backup, const ArchiverTools& tools);
+           std::function<Status()> ask_for_backup, const ArchiverContext& context);
   // As Stop.
   ~Archiver();
   Archiver(const Archiver&) = delete;
@@ -57,13 +53,13 @@ class Archiver {
   const ArchiveStore& store() const { return store_; }
 
  private:
-  FollowerTools MakeFollowerTools();
+  FollowerContext MakeFollowerContext();
   DigestKeys ReadKeys() const;
   ClusterSettings ReadSettings(bool with_users, const std::stop_token& stop) const;
 
   const config::ClusterConfig config_;
   const std::shared_ptr<etcd::Cluster> cluster_;
-  const ArchiverTools tools_;
+  const ArchiverContext context_;
   const std::unique_ptr<etcd::Watcher> watcher_;
   const ArchiveStore store_;
   mutable std::atomic<bool> keys_are_readable_ = true;

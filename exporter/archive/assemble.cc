@@ -78,9 +78,10 @@ void SetOrigin(const Base& base, const Provenance& segments, const DigestKeys& k
 
 Result<backup::Manifest> VerifyAndDescribe(const ArchiveReader& archive, const FoundMoment& found,
                                            PastOfKeys past, const Files::Path& path,
-                                           const AssembleTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verification,
-                          snapshot::VerifyFile(tools.files, path, {.stop = tools.stop}));
+                                           const AssembleContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const snapshot::Verification verification,
+      snapshot::VerifyFile(context.env.files, path, {.stop = context.env.stop}));
   if (!verification.ok()) {
     return Status(Code::kDataLoss,
                   "the assembled snapshot is damaged: " + verification.FirstFinding());
@@ -90,30 +91,32 @@ Result<backup::Manifest> VerifyAndDescribe(const ArchiveReader& archive, const F
                                        std::to_string(verification.inspection->revision()) +
                                        ", not " + std::to_string(found.revision));
   }
-  backup::Manifest manifest = Describe(found, past, verification, tools.clock.Now());
-  SetOrigin(found.base, archive.provenance(), tools.keys, manifest);
+  backup::Manifest manifest = Describe(found, past, verification, context.env.clock.Now());
+  SetOrigin(found.base, archive.provenance(), context.keys, manifest);
   return manifest;
 }
 
 // The same state is written in the same way, so a repeated command makes no second backup.
 std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
                                          const backup::Manifest& manifest,
-                                         const AssembleTools& tools) {
+                                         const AssembleContext& context) {
   // The id begins with the time of the state.
   const std::string time = manifest.id.substr(0, manifest.id.find('-'));
-  const auto entries = tools.files.ListNames(catalogue);
+  const auto entries = context.env.files.ListNames(catalogue);
   if (!entries.ok()) return std::nullopt;
   for (const DirectoryEntry& entry : *entries) {
     if (!entry.name.starts_with(time)) continue;
-    const auto read =
-        backup::ReadBackup(tools.files, catalogue, entry.name.substr(0, entry.name.find('.')));
+    const auto read = backup::ReadBackup(context.env.files, catalogue,
+                                         entry.name.substr(0, entry.name.find('.')));
     if (!read.ok()) continue;
     const backup::Manifest& each = *read;
     const bool is_same = each.verified() && each.sha256 == manifest.sha256 &&
                          each.notes == manifest.notes &&
                          each.fetched_from == manifest.fetched_from &&
                          each.keyed_digest.empty() == manifest.keyed_digest.empty();
-    if (is_same && OpenBase(tools.files, catalogue, each, tools.keys, tools.stop).ok()) return each;
+    if (is_same &&
+        OpenBase(context.env.files, catalogue, each, context.keys, context.env.stop).ok())
+      return each;
   }
   return std::nullopt;
 }
@@ -121,20 +124,20 @@ std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
 }  // namespace
 
 Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
-                                        const FoundMoment& found, const AssembleTools& tools) {
-  Files& files = tools.files;
+                                        const FoundMoment& found, const AssembleContext& context) {
+  Files& files = context.env.files;
   WARDEN_RETURN_IF_ERROR(CheckFreeSpace(files, catalogue, found));
-  const std::string name = backup::MakeId(tools.clock.Now(), std::random_device()()) + ".db";
+  const std::string name = backup::MakeId(context.env.clock.Now(), std::random_device()()) + ".db";
   const TemporaryFile output(files, catalogue / (name + std::string(kPartialSuffix)));
-  const PastOfKeys past = ChoosePast(archive, found, tools.quota_bytes);
+  const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(output.path()));
-  WARDEN_RETURN_IF_ERROR(
-      WriteMoment(archive, found, {files, *file, output.path(), past, tools.stop, tools.progress}));
+  WARDEN_RETURN_IF_ERROR(WriteMoment(
+      archive, found, {files, *file, output.path(), past, context.env.stop, context.meter}));
   WARDEN_RETURN_IF_ERROR(file->Sync());
   WARDEN_RETURN_IF_ERROR(file->Close());
   WARDEN_ASSIGN_OR_RETURN(backup::Manifest manifest,
-                          VerifyAndDescribe(archive, found, past, output.path(), tools));
-  if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, tools)) {
+                          VerifyAndDescribe(archive, found, past, output.path(), context));
+  if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, context)) {
     return backup::Pin(files, catalogue, same->id, manifest.holds.front());
   }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
@@ -147,20 +150,21 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Arch
 
 Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const ArchiveReader& archive,
                                        const FoundMoment& found, ScratchFile& file,
-                                       const AssembleTools& tools) {
+                                       const AssembleContext& context) {
   // On a new machine, only the restore creates the catalogue.
-  if (tools.files.Stat(catalogue).ok()) {
-    WARDEN_RETURN_IF_ERROR(CheckFreeSpace(tools.files, catalogue, found));
+  if (context.env.files.Stat(catalogue).ok()) {
+    WARDEN_RETURN_IF_ERROR(CheckFreeSpace(context.env.files, catalogue, found));
   }
-  const PastOfKeys past = ChoosePast(archive, found, tools.quota_bytes);
+  const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   const Status written = WriteMoment(
-      archive, found, {tools.files, file.file(), file.path(), past, tools.stop, tools.progress});
+      archive, found,
+      {context.env.files, file.file(), file.path(), past, context.env.stop, context.meter});
   // Only the preview needs this room, so the caller must not take it for a full catalogue.
   if (written.code() == Code::kResourceExhausted) {
     return Status(Code::kFailedPrecondition, written.message());
   }
   WARDEN_RETURN_IF_ERROR(written);
-  return VerifyAndDescribe(archive, found, past, file.path(), tools);
+  return VerifyAndDescribe(archive, found, past, file.path(), context);
 }
 
 }  // namespace warden::archive

@@ -9,8 +9,7 @@
 
 #include "exporter/archive/moment.h"
 #include "exporter/backup/manifest.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/mvcc/inspect.h"
@@ -20,25 +19,23 @@ namespace warden::archive {
 // For so long, retention keeps an assembled backup.
 inline constexpr Seconds kAssembledHold{7L * 24 * 3600};
 
-struct AssembleTools {
-  Files& files;
-  const Clock& clock;
+struct AssembleContext {
+  Env env;
   DigestKeys keys = {};
   std::optional<std::uint64_t> quota_bytes = {};  // see ChoosePast
-  std::stop_token stop = {};
-  mvcc::Progress progress = {};  // of the writing
+  mvcc::Progress meter = {};                      // of the writing
 };
 
 // Writes a replayed moment, verifies the file, and publishes it in the catalogue, dated to the
 // moment. It is signed only if all its inputs are. If the catalogue has the same backup already,
 // returns that backup. Fails as WriteMoment; kResourceExhausted: there is too little free space.
 Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
-                                        const FoundMoment& moment, const AssembleTools& tools);
+                                        const FoundMoment& moment, const AssembleContext& context);
 
 // Takes the steps of AssembleBackup with a scratch file, and returns the manifest that it would
 // publish. The catalogue is not changed.
 Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const ArchiveReader& archive,
                                        const FoundMoment& moment, ScratchFile& file,
-                                       const AssembleTools& tools);
+                                       const AssembleContext& context);
 
 }  // namespace warden::archive

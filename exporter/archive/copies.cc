@@ -40,9 +40,9 @@ bool HasNewFacts(const Chain& before, const Chain& now) {
 
 }  // namespace
 
-SegmentCopier::SegmentCopier(CopierTools tools, const ArchiveStore& store,
+SegmentCopier::SegmentCopier(CopierContext context, const ArchiveStore& store,
                              config::DestinationConfig destination)
-    : tools_(std::move(tools)), store_(store), destination_(std::move(destination)) {}
+    : context_(std::move(context)), store_(store), destination_(std::move(destination)) {}
 
 CopiedArchive SegmentCopier::state() const {
   MutexLock lock(mutex_);
@@ -59,23 +59,24 @@ void SegmentCopier::Publish(const ArchiveDestination& there, const CopiedArchive
 }
 
 Nanoseconds SegmentCopier::Run(const std::stop_token& stop) {
-  if (const SteadyTime now = tools_.clock.Steady(); now < next_try_) return next_try_ - now;
+  if (const SteadyTime now = context_.env.clock.Steady(); now < next_try_) return next_try_ - now;
   if (Look(stop).ok()) {
     retry_pause_ = {};
     return kCopyPoll;
   }
   retry_pause_ = std::clamp(retry_pause_ * 2, kCopyRetryFirst, kCopyRetryMax);
-  next_try_ = tools_.clock.Steady() + retry_pause_;
+  next_try_ = context_.env.clock.Steady() + retry_pause_;
   return retry_pause_;
 }
 
 Status SegmentCopier::Look(const std::stop_token& stop) {
-  const ArchiveDestination there(store_, tools_.catalogue, destination_, tools_.keys());
+  const ArchiveDestination there(store_, context_.catalogue, destination_, context_.keys());
   CopiedArchive state = is_loaded_ ? this->state() : there.LoadState();
   if (!std::exchange(is_loaded_, true)) {
     // An earlier version has not recorded where its copies are.
-    next_check_ = tools_.clock.Steady() + (state.remote.empty() ? Seconds(0) : kCheckDelay);
-    next_merge_ = tools_.clock.Steady() + std::min<Seconds>(kCheckDelay, tools_.merge_after);
+    next_check_ = context_.env.clock.Steady() + (state.remote.empty() ? Seconds(0) : kCheckDelay);
+    next_merge_ =
+        context_.env.clock.Steady() + std::min<Seconds>(kCheckDelay, context_.merge_after);
     next_prune_ = next_check_;
     state.remote = destination_.remote;
   }
@@ -86,9 +87,9 @@ Status SegmentCopier::Look(const std::stop_token& stop) {
     if (error.empty()) error = *earlier;
   }
   if (error != std::exchange(state.error, error) && !error.empty()) {
-    tools_.log.Log(
+    context_.env.log.Log(
         LogLevel::kError, "cannot copy the archive",
-        {{"etcd_cluster", tools_.cluster}, {"destination", destination_.name}, {"error", error}});
+        {{"etcd_cluster", context_.cluster}, {"destination", destination_.name}, {"error", error}});
   }
   Publish(there, state);
   return round;
@@ -100,7 +101,7 @@ Status SegmentCopier::Work(const ArchiveDestination& there, CopiedArchive& state
   std::vector<const SegmentFile*> pending;
   Status copied;
   const auto admit = [&]() -> Status {
-    WARDEN_RETURN_IF_ERROR(UpdateListing(tools_.board.Get().recorded));
+    WARDEN_RETURN_IF_ERROR(UpdateListing(context_.board.Get().recorded));
     pending = ListPending(state);
     state.pending = pending.size();
     WARDEN_RETURN_IF_ERROR(DropStrangers(pending, stop));
@@ -108,9 +109,9 @@ Status SegmentCopier::Work(const ArchiveDestination& there, CopiedArchive& state
     return {};
   };
   const auto check = [&] {
-    Status checked = Check(there, state, {tools_.clock.Steady() + kCopyTime, stop});
+    Status checked = Check(there, state, {context_.env.clock.Steady() + kCopyTime, stop});
     check_error_ = checked.ok() ? "" : "check the copies: " + ToSingleLine(checked.message());
-    next_check_ = tools_.clock.Steady() + (checked.ok() ? kCheckInterval : kCheckDelay);
+    next_check_ = context_.env.clock.Steady() + (checked.ok() ? kCheckInterval : kCheckDelay);
     next_prune_ = {};
     return checked;
   };
@@ -125,22 +126,22 @@ Status SegmentCopier::Work(const ArchiveDestination& there, CopiedArchive& state
 
 Status SegmentCopier::Prune(const ArchiveDestination& there, CopiedArchive& state,
                             bool takes_copies, const std::stop_token& stop) {
-  if (takes_copies && tools_.clock.Steady() >= next_merge_) {
+  if (takes_copies && context_.env.clock.Steady() >= next_merge_) {
     const Status replaced = ReplaceParts(there, state, stop);
     merge_error_ = replaced.ok() ? "" : "merge the copies: " + ToSingleLine(replaced.message());
   }
-  if (state.until.empty() || tools_.clock.Steady() < next_prune_) return {};
-  Status removed = there.RemoveOld(state, {tools_.clock.Steady() + kCopyTime, stop});
+  if (state.until.empty() || context_.env.clock.Steady() < next_prune_) return {};
+  Status removed = there.RemoveOld(state, {context_.env.clock.Steady() + kCopyTime, stop});
   prune_error_ = removed.ok() ? "" : "delete old copies: " + ToSingleLine(removed.message());
   // A full destination needs the room soon.
   const bool is_done = removed.ok() && takes_copies;
-  next_prune_ = tools_.clock.Steady() + (is_done ? kCheckInterval : kCheckDelay);
+  next_prune_ = context_.env.clock.Steady() + (is_done ? kCheckInterval : kCheckDelay);
   return removed;
 }
 
 // Most rounds have only a newer record of the chain, and need not list the directory.
 Status SegmentCopier::UpdateListing(const Recorded& recorded) {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   const auto chain = std::ranges::find(listing_.chains, recorded.chain, &Chain::id);
   if (chain != listing_.chains.end() && recorded.chain == listed_for_.chain &&
       recorded.completed == listed_for_.completed && now - listed_at_ < kListingAgeMax) {
@@ -182,11 +183,11 @@ Status SegmentCopier::DropStrangers(std::vector<const SegmentFile*>& pending,
     const std::uint64_t id = chain.cluster_id;
     if (id == 0 || admitted_.contains(id) || std::ranges::none_of(pending, is_own)) continue;
     auto& [verdict, until] = refused_[id];
-    const SteadyTime now = tools_.clock.Steady();
+    const SteadyTime now = context_.env.clock.Steady();
     if (verdict.ok() || chain.is_open() || now >= until) {
-      offsite::Destination there({.cluster = tools_.cluster,
-                                  .directory = tools_.catalogue,
-                                  .manifest_key_file = tools_.manifest_key_file},
+      offsite::Destination there({.cluster = context_.cluster,
+                                  .directory = context_.catalogue,
+                                  .manifest_key_file = context_.manifest_key_file},
                                  destination_, store_.files());
       verdict = there.Admit(id, {now + kCopyTime, stop});
       until = now + (verdict.code() == Code::kFailedPrecondition ? kCheckDelay : Seconds(0));
@@ -208,7 +209,7 @@ Status SegmentCopier::CopyNew(const ArchiveDestination& there,
   for (bool is_last = false; !is_last;) {
     is_last = state.pending == 0;
     const Result<std::size_t> sent = SendBatch(there, pending.last(state.pending), state,
-                                               {tools_.clock.Steady() + kCopyTime, stop});
+                                               {context_.env.clock.Steady() + kCopyTime, stop});
     if (!sent.ok()) listed_for_ = {};
     // A segment that was merged just now is not a failure: the next round lists the merged segment.
     if (!sent.ok()) return sent.error().code() == Code::kAborted ? Status() : sent.error();
@@ -238,7 +239,7 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
     const SegmentFile& segment = *segments[count];
     if (segment.last <= next.until[segment.chain]) continue;  // a part of a merged segment
     if (!there.abilities().can_delete) {
-      const WallTime now = tools_.clock.Now();
+      const WallTime now = context_.env.clock.Now();
       next.folder = next.folder.value_or(UploadFolder{.name = {}, .since = now})
                         .For(segment, next.until[segment.chain], now);
     } else {
@@ -260,17 +261,17 @@ Result<std::size_t> SegmentCopier::SendBatch(const ArchiveDestination& there,
     }
     next.until[segment.chain] = segment.last;
   }
-  const Recorded recorded = tools_.board.Get().recorded;
+  const Recorded recorded = context_.board.Get().recorded;
   const bool has_next_batch = count == 0 && recorded.received > recorded.completed &&
                               offsite::MakeRclone(destination_).NeedsProcess();
   WARDEN_ASSIGN_OR_RETURN(std::vector<Chain> records,
                           AddRecords(batch, state, next, has_next_batch));
   WARDEN_RETURN_IF_ERROR(batch.Send(deadline));
   state = std::move(next);
-  if (count > 0) state.last_success = tools_.clock.Now();
+  if (count > 0) state.last_success = context_.env.clock.Now();
   for (Chain& record : records) {
     ChainCopy& copy = chains_[record.id];
-    copy.uploaded_at = tools_.clock.Steady();
+    copy.uploaded_at = context_.env.clock.Steady();
     if (!copy.uploaded || copy.uploaded->covered_revision != record.covered_revision) {
       copy.changed_at = copy.uploaded_at;
     }
@@ -315,7 +316,7 @@ std::optional<Chain> SegmentCopier::FindDueRecord(const Chain& chain, const Copi
   if (!is_there(record) && record.is_open()) return {};
   if (!copy.uploaded || HasNewFacts(*copy.uploaded, record)) return record;
   if (can_wait || copy.uploaded->covered == record.covered) return {};
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   const bool has_moved = copy.uploaded->covered_revision != record.covered_revision;
   const auto idle_interval = std::clamp<Nanoseconds>((now - copy.changed_at) / 10, kRecordInterval,
                                                      kIdleRecordIntervalMax);
@@ -325,12 +326,12 @@ std::optional<Chain> SegmentCopier::FindDueRecord(const Chain& chain, const Copi
 
 Status SegmentCopier::ReplaceParts(const ArchiveDestination& there, const CopiedArchive& state,
                                    const std::stop_token& stop) {
-  const SteadyTime begun = tools_.clock.Steady();
+  const SteadyTime begun = context_.env.clock.Steady();
   const Result<bool> has_more = !there.abilities().can_delete || state.until.empty()
                                     ? Result<bool>(false)
                                     : there.ReplaceParts(state, {begun + kCopyTime, stop});
-  const SteadyTime now = tools_.clock.Steady();
-  const Nanoseconds interval = kMergesForOneReplacement * tools_.merge_after;
+  const SteadyTime now = context_.env.clock.Steady();
+  const Nanoseconds interval = kMergesForOneReplacement * context_.merge_after;
   // New segments get at least half of the time.
   const Nanoseconds soon = std::max<Nanoseconds>(
       now - begun, has_more.ok() ? kMergePauseMin : std::min<Nanoseconds>(kCheckDelay, interval));
@@ -340,7 +341,7 @@ Status SegmentCopier::ReplaceParts(const ArchiveDestination& there, const Copied
 
 // Whether the copy of a backup leads to the end of the record.
 bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
-  const offsite::DestinationStore store(store_.files(), tools_.catalogue, destination_.name);
+  const offsite::DestinationStore store(store_.files(), context_.catalogue, destination_.name);
   const Result<backup::SummaryPtr> summary = store.summary().Read(backup::Freshness::kRecent);
   if (!summary.ok()) return false;
   if (based_ == chain.id && based_on_.lock() == *summary) return true;
@@ -369,8 +370,8 @@ bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
 }
 
 bool SegmentCopier::IsCheckDue() {
-  const SteadyTime now = tools_.clock.Steady();
-  const Standing standing = tools_.board.Get();
+  const SteadyTime now = context_.env.clock.Steady();
+  const Standing standing = context_.board.Get();
   if (!standing.kept || standing.kept->holes.empty()) {
     damage_seen_.reset();
   } else if (!damage_seen_) {
@@ -400,7 +401,7 @@ Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& stat
   if (state.until.empty()) return {};
   if (!there.abilities().can_repair) return CheckListing(there, state, deadline);
   std::vector<Hole> suspects = holes_;
-  if (const std::optional<Kept> kept = tools_.board.Get().kept) {
+  if (const std::optional<Kept> kept = context_.board.Get().kept) {
     suspects.insert(suspects.end(), kept->lost.begin(), kept->lost.end());
   }
   WARDEN_ASSIGN_OR_RETURN(CheckReport report,
@@ -410,17 +411,17 @@ Status SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive& stat
                                        .bytes_max = kBytesOfOneCheck,
                                        .after = last_read_,
                                        .reads_bases = ++checks_ % kChecksForOneReadOfBases == 0,
-                                       .identity_file = tools_.identity_file},
+                                       .identity_file = context_.identity_file},
                                       deadline));
   for (const std::string& repair : report.repairs) {
-    tools_.log.Log(LogLevel::kWarn, "a file of the archive was missing or damaged",
-                   {{"etcd_cluster", tools_.cluster}, {"repair", repair}});
+    context_.env.log.Log(LogLevel::kWarn, "a file of the archive was missing or damaged",
+                         {{"etcd_cluster", context_.cluster}, {"repair", repair}});
   }
   for (const std::string& fault : report.awaited) {
-    tools_.log.Log(LogLevel::kWarn, "a file of the archive is missing or damaged",
-                   {{"etcd_cluster", tools_.cluster}, {"reason", fault}});
+    context_.env.log.Log(LogLevel::kWarn, "a file of the archive is missing or damaged",
+                         {{"etcd_cluster", context_.cluster}, {"reason", fault}});
   }
-  if (!report.repairs.empty()) tools_.on_repair();
+  if (!report.repairs.empty()) context_.on_repair();
   last_read_ = report.last_read;
   holes_ = std::move(report.holes);
   if (!report.faults.empty() || !report.awaited.empty()) state.covered.reset();

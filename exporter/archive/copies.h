@@ -17,18 +17,16 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/archive/standing.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/mutex.h"
 
 namespace warden::archive {
 
 // All outlive the copier.
-struct CopierTools {
+struct CopierContext {
+  Env env;
   std::string cluster;  // the configured name
   Files::Path catalogue;
-  const Clock& clock;
-  Logger& log;
   const StandingBoard& board;
   std::function<DigestKeys()> keys;
   std::function<void()> on_repair;
@@ -40,7 +38,7 @@ struct CopierTools {
 // For one thread, but for state().
 class SegmentCopier {
  public:
-  SegmentCopier(CopierTools tools, const ArchiveStore& store,
+  SegmentCopier(CopierContext context, const ArchiveStore& store,
                 config::DestinationConfig destination);
 
   // One round of a Background. Call it also when the board has a new segment or period.
@@ -90,7 +88,7 @@ class SegmentCopier {
                       const Deadline& deadline);
   Status Check(const ArchiveDestination& there, CopiedArchive& state, const Deadline& deadline);
 
-  const CopierTools tools_;
+  const CopierContext context_;
   const ArchiveStore& store_;
   const config::DestinationConfig destination_;
   bool is_loaded_ = false;

@@ -34,20 +34,20 @@ etcd::RpcError EndedBy(const Status& status) {
 }  // namespace
 
 Nanoseconds Follower::Run(const std::stop_token& stop) {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   if (!stream_ && now < next_watch_) return next_watch_ - now;
   const std::optional<Status> end = Follow(stop);
   if (!end || stop.stop_requested()) return Rest();
   pause_ = attempts_ == 0 ? kRetryFirst : std::clamp(pause_ * 2, 2 * kRetryFirst, kRetryLast);
   Report(*end);
-  next_watch_ = tools_.clock.Steady() + pause_;
+  next_watch_ = context_.env.clock.Steady() + pause_;
   return pause_;
 }
 
 Nanoseconds Follower::Rest() const {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   const bool is_idle = watch_.began && now - watch_.last_message > kPatience &&
-                       !recorder_.waiting_since() && !tools_.board.NextAskedLease();
+                       !recorder_.waiting_since() && !context_.board.NextAskedLease();
   const Nanoseconds rest = is_idle ? kIdleRest : kBusyRest;
   const std::optional<SteadyTime> due = recorder_.NextLook();
   return due ? std::clamp<Nanoseconds>(*due - now, kRestMin, rest) : rest;
@@ -55,19 +55,19 @@ Nanoseconds Follower::Rest() const {
 
 void Follower::Report(const Status& trouble) {
   const std::string text = ToSingleLine(trouble.message());
-  tools_.board.SetFollowing(false, text);
+  context_.board.SetFollowing(false, text);
   if (text == std::exchange(reported_, text) || trouble.ok()) return;
-  tools_.log.Log(LogLevel::kWarn, "the archive does not follow the cluster; trying again",
-                 {{"etcd_cluster", tools_.cluster}, {"error", trouble}});
+  context_.env.log.Log(LogLevel::kWarn, "the archive does not follow the cluster; trying again",
+                       {{"etcd_cluster", context_.cluster}, {"error", trouble}});
 }
 
 Status Follower::Recording(Status result) {
   if (result.ok()) {
     const Recorded& now = recorder_.recorded();
-    tools_.board.SetRecorded(now);
+    context_.board.SetRecorded(now);
     const bool has_changed = now.chain != announced_.chain || now.covered != announced_.covered ||
                              now.completed != announced_.completed;
-    if (has_changed && tools_.on_change) tools_.on_change(std::exchange(announced_, now), now);
+    if (has_changed && context_.on_change) context_.on_change(std::exchange(announced_, now), now);
   } else {
     is_resumed_ = false;
     watch_.failure = result;
@@ -76,14 +76,14 @@ Status Follower::Recording(Status result) {
 }
 
 Status Follower::End(const std::string& reason, Ending ending) {
-  tools_.log.Log(LogLevel::kWarn, "the archive begins a new chain with the next backup",
-                 {{"etcd_cluster", tools_.cluster},
-                  {"chain", recorder_.recorded().chain},
-                  {"reason", reason}});
-  if (ending == Ending::kAbandoned && tools_.on_other_history) {
+  context_.env.log.Log(LogLevel::kWarn, "the archive begins a new chain with the next backup",
+                       {{"etcd_cluster", context_.cluster},
+                        {"chain", recorder_.recorded().chain},
+                        {"reason", reason}});
+  if (ending == Ending::kAbandoned && context_.on_other_history) {
     Recorded last = recorder_.recorded();
     last.covered = recorder_.LastSeen();
-    tools_.on_other_history(last, reason);
+    context_.on_other_history(last, reason);
   }
   gaps_ = 0;
   stalls_ = 0;
@@ -141,10 +141,10 @@ Result<snapshot::Source> Follower::ChooseMember(std::vector<snapshot::Source> me
 }
 
 Status Follower::CheckFreeSpace() const {
-  WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(store_.directory()));
+  WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(store_.directory()));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
-                          tools_.files.FreeBytes(store_.directory()));
-  const Standing standing = tools_.board.Get();
+                          context_.env.files.FreeBytes(store_.directory()));
+  const Standing standing = context_.board.Get();
   const std::uint64_t backup_bytes = standing.kept ? standing.kept->backup_bytes : 0;
   const std::uint64_t needed = kBackupsLeft * std::max(database_bytes_, backup_bytes) + kSpareBytes;
   if (free_bytes >= needed) return {};
@@ -157,13 +157,13 @@ Status Follower::BeginWatch(const std::stop_token& stop) {
   ++attempts_;
   WARDEN_RETURN_IF_ERROR(Prepare());
   const auto in_time = [&] {
-    return Deadline{.at = tools_.clock.Steady() + kAnswerTime, .stop = stop};
+    return Deadline{.at = context_.env.clock.Steady() + kAnswerTime, .stop = stop};
   };
   // This comes first, because it also lets gRPC connect again in the background (etcd/channel.h).
   WARDEN_ASSIGN_OR_RETURN(const std::vector<snapshot::Source> members,
-                          tools_.find_members(in_time()));
+                          context_.find_members(in_time()));
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t newest,
-                          tools_.watcher.Newest(members.front().status.cluster_id, in_time()));
+                          context_.watcher.Newest(members.front().status.cluster_id, in_time()));
   WARDEN_RETURN_IF_ERROR(CheckChain(members, newest));
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Source member, ChooseMember(members));
   database_bytes_ = static_cast<std::uint64_t>(member.status.db_bytes);
@@ -173,8 +173,8 @@ Status Follower::BeginWatch(const std::stop_token& stop) {
       .seen = newest, .fragments_until = needs_fragments_ ? newest : 0, .url = member.endpoint.url};
   const Result<std::int64_t> from = recorder_.WatchFrom(newest);
   WARDEN_RETURN_IF_ERROR(Recording(from.status()));
-  stream_ = tools_.watcher.Watch(
-      member.endpoint, {.from = *from, .in_fragments = needs_fragments_, .on_news = tools_.wake});
+  stream_ = context_.watcher.Watch(
+      member.endpoint, {.from = *from, .in_fragments = needs_fragments_, .on_news = context_.wake});
   return {};
 }
 
@@ -207,15 +207,15 @@ Status Follower::Take(const etcd::WatchMessage& message) {
   WARDEN_RETURN_IF_ERROR(TakePulses());
   const std::int64_t before = recorder_.recorded().received;
   WARDEN_RETURN_IF_ERROR(Recording(recorder_.Accept(message)));
-  if (tools_.activity != nullptr) {
+  if (context_.activity != nullptr) {
     // A chain begins with a revision that was written before.
     const std::int64_t known = std::max(before, recorder_.lowest_base());
-    tools_.activity->Add(message, known, tools_.clock.Now());
+    context_.activity->Add(message, known, context_.env.clock.Now());
   }
-  watch_.last_message = tools_.clock.Steady();
+  watch_.last_message = context_.env.clock.Steady();
   if (message.is_first) {
     watch_.began = watch_.last_message;
-    tools_.board.SetFollowing(true, "");
+    context_.board.SetFollowing(true, "");
     reported_.clear();
   } else if (recorder_.recorded().received != before) {
     attempts_ = 0;
@@ -226,7 +226,7 @@ Status Follower::Take(const etcd::WatchMessage& message) {
 }
 
 Status Follower::TakePulses() {
-  for (const Pulse& pulse : tools_.board.TakePulses()) {
+  for (const Pulse& pulse : context_.board.TakePulses()) {
     // An earlier pulse may be from before a restore.
     if (!watch_.began || pulse.steady < *watch_.began) continue;
     if (pulse.revision < watch_.seen) {
@@ -240,17 +240,17 @@ Status Follower::TakePulses() {
 
 void Follower::TakeLeases() {
   const std::vector<std::int64_t> leases = recorder_.TakeNewLeases();
-  tools_.board.AskForLeases(leases);
-  if (!leases.empty()) tools_.on_leases();
-  for (const LeaseLife& life : tools_.board.TakeLeaseLives()) recorder_.NoteLease(life);
+  context_.board.AskForLeases(leases);
+  if (!leases.empty()) context_.on_leases();
+  for (const LeaseLife& life : context_.board.TakeLeaseLives()) recorder_.NoteLease(life);
 }
 
 Status Follower::Look() {
   WARDEN_RETURN_IF_ERROR(TakePulses());
   TakeLeases();
-  WARDEN_RETURN_IF_ERROR(Recording(recorder_.Look(tools_.board.NextAskedLease().has_value())));
+  WARDEN_RETURN_IF_ERROR(Recording(recorder_.Look(context_.board.NextAskedLease().has_value())));
   WARDEN_RETURN_IF_ERROR(ApplyJudgements());
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   if (now - looked_for_space_ > kSpaceInterval) {
     looked_for_space_ = now;
     WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
@@ -289,7 +289,7 @@ Status Follower::AfterWatch(const etcd::RpcError& end) {
 }
 
 Status Follower::ApplyJudgements() {
-  while (const std::optional<Judgement> judgement = tools_.board.TakeJudgement()) {
+  while (const std::optional<Judgement> judgement = context_.board.TakeJudgement()) {
     WARDEN_RETURN_IF_ERROR(Recording(recorder_.Change(judgement->chain, [&](Chain& chain) {
       if (!judgement->fault.empty()) {
         chain.quarantined = judgement->fault;

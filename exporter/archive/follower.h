@@ -16,9 +16,7 @@
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/standing.h"
 #include "exporter/archive/store.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/etcd/watch.h"
 #include "exporter/snapshot/source.h"
@@ -30,14 +28,12 @@ namespace warden::archive {
 inline constexpr std::int64_t kBehindMax = 20'000;
 
 // All outlive the follower.
-struct FollowerTools {
+struct FollowerContext {
+  Env env;
   std::string cluster;  // the configured name
   // As snapshot::FindSources.
   std::function<Result<std::vector<snapshot::Source>>(const Deadline&)> find_members;
   etcd::Watcher& watcher;
-  Files& files;
-  const Clock& clock;
-  Logger& log;
   StandingBoard& board;
   // These functions must not block.
   std::function<void()> wake = [] {};       // asks for the next Run
@@ -52,10 +48,10 @@ struct FollowerTools {
 // For one thread.
 class Follower {
  public:
-  Follower(FollowerTools tools, const ArchiveStore& store, RecorderOptions options)
-      : tools_(std::move(tools)),
+  Follower(FollowerContext context, const ArchiveStore& store, RecorderOptions options)
+      : context_(std::move(context)),
         store_(store),
-        recorder_(store, tools_.clock, std::move(options)) {}
+        recorder_(store, context_.env.clock, std::move(options)) {}
 
   // One round of a Background. It begins a new watch after a pause if the last watch has ended.
   Nanoseconds Run(const std::stop_token& stop);
@@ -97,11 +93,11 @@ class Follower {
   Status Recording(Status result);
   void Report(const Status& trouble);
 
-  const FollowerTools tools_;
+  const FollowerContext context_;
   const ArchiveStore& store_;
   Recorder recorder_;
   Progress watch_;
-  bool is_resumed_ = false;   // the recorder has what is on the disk
+  bool is_resumed_ = false;  // the recorder has what is on the disk
   bool needs_fragments_ = false;
   std::size_t attempts_ = 0;  // in a row that brought nothing: each takes another member
   int stalls_ = 0;            // in a row, without a new revision

@@ -47,9 +47,9 @@ void EraseHold(backup::Manifest& backup) {
 
 Nanoseconds Keeper::Run(const std::stop_token& stop) {
   NoticeMassDeletions();
-  const Recorded now = tools_.board.Get().recorded;
-  const SteadyTime steady = tools_.clock.Steady();
-  const Seconds interval = std::min(kLookInterval, tools_.merge_after);
+  const Recorded now = context_.board.Get().recorded;
+  const SteadyTime steady = context_.env.clock.Steady();
+  const Seconds interval = std::min(kLookInterval, context_.merge_after);
   const bool is_due = steady - looked_ >= interval || now.chain != seen_.chain ||
                       now.period_from != seen_.period_from ||
                       (!unkept_.empty() && steady >= keep_again_) ||
@@ -61,8 +61,8 @@ Nanoseconds Keeper::Run(const std::stop_token& stop) {
     const Status look = Look(stop);
     const std::string text = look.ok() ? "" : ToSingleLine(look.message());
     if (!look.ok() && !stop.stop_requested() && text != reported_) {
-      tools_.log.Log(LogLevel::kWarn, "cannot look after the archive",
-                     {{"etcd_cluster", tools_.cluster}, {"error", look}});
+      context_.env.log.Log(LogLevel::kWarn, "cannot look after the archive",
+                           {{"etcd_cluster", context_.cluster}, {"error", look}});
     }
     reported_ = text;
   }
@@ -72,34 +72,34 @@ Nanoseconds Keeper::Run(const std::stop_token& stop) {
     WatchSettings(stop);
   }
   if (is_woken_ || awaits_range_ || !asked_for_.empty()) return kPoll;
-  return std::min(looked_ + interval, *watched_ + kSettingsInterval) - tools_.clock.Steady();
+  return std::min(looked_ + interval, *watched_ + kSettingsInterval) - context_.env.clock.Steady();
 }
 
 Status Keeper::Look(const std::stop_token& stop) {
-  const Standing standing = tools_.board.Get();
-  const DigestKeys keys = tools_.keys();
+  const Standing standing = context_.board.Get();
+  const DigestKeys keys = context_.keys();
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store_, nullptr, keys));
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::SummaryPtr summary,
-      backup::SummaryCache::Of(tools_.files, tools_.catalogue)->Read(backup::Freshness::kNames));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          backup::SummaryCache::Of(context_.env.files, context_.catalogue)
+                              ->Read(backup::Freshness::kNames));
   const std::vector<backup::Manifest> backups = SelectRelevant(archive, *summary);
   const Inspection inspection = inspector_.Inspect(
-      archive, backups, keys, {.at = tools_.clock.Steady() + kReadingTime, .stop = stop});
+      archive, backups, keys, {.at = context_.env.clock.Steady() + kReadingTime, .stop = stop});
   if (stop.stop_requested()) return {};
   const Kept kept = Summarize(archive.listing(), inspection);
-  tools_.board.SetKept(kept);
+  context_.board.SetKept(kept);
   for (const std::string& hole : kept.holes) {
     if (std::ranges::count(reported_holes_, hole) > 0) continue;
-    tools_.log.Log(LogLevel::kError, "a part of the archive cannot be restored",
-                   {{"etcd_cluster", tools_.cluster}, {"reason", hole}});
+    context_.env.log.Log(LogLevel::kError, "a part of the archive cannot be restored",
+                         {{"etcd_cluster", context_.cluster}, {"reason", hole}});
   }
   reported_holes_ = kept.holes;
   if (inspection.unchecked > 0) Wake();
   KeepStates(archive, inspection.intact_backups, keys, stop);
   KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
-                              tools_.keep_within, tools_.clock.Now());
+                              context_.keep_within, context_.env.clock.Now());
   const bool deletes = !plan.old_segments.empty() || !plan.old_chains.empty();
-  if (deletes && !backup::CheckRetentionMayDelete(tools_.files, tools_.catalogue).ok())
+  if (deletes && !backup::CheckRetentionMayDelete(context_.env.files, context_.catalogue).ok())
     plan = {.hold = std::move(plan.hold), .release = {}, .old_segments = {}, .old_chains = {}};
   const Status carried = Carry(plan);
   awaits_range_ = false;
@@ -122,7 +122,7 @@ Status Keeper::Look(const std::stop_token& stop) {
 void Keeper::TakeInventory(const ArchiveReader& archive, const Chain& chain,
                            const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
                            const std::stop_token& stop) {
-  if (tools_.activity == nullptr || inventory_chain_ == chain.id) return;
+  if (context_.activity == nullptr || inventory_chain_ == chain.id) return;
   const Era era = archive.eras().Of(chain);
   const backup::Manifest* newest = nullptr;
   for (const backup::Manifest& each : backups) {
@@ -130,25 +130,25 @@ void Keeper::TakeInventory(const ArchiveReader& archive, const Chain& chain,
     if (CanBeBase(each) && is_newer && archive.EraOf(each) == era) newest = &each;
   }
   if (newest == nullptr) return;
-  const Result<Base> base = OpenBase(tools_.files, tools_.catalogue, *newest, keys, stop);
-  if (base.ok() && tools_.activity->TakeInventory(*base, History(archive, era), stop).ok()) {
+  const Result<Base> base = OpenBase(context_.env.files, context_.catalogue, *newest, keys, stop);
+  if (base.ok() && context_.activity->TakeInventory(*base, History(archive, era), stop).ok()) {
     inventory_chain_ = chain.id;
   }
 }
 
 void Keeper::NoticeMassDeletions() {
-  if (tools_.activity == nullptr) return;
+  if (context_.activity == nullptr) return;
   const std::vector<Incident> found =
-      FindMassDeletions(tools_.activity->Incidents(), tools_.mass_deletion);
+      FindMassDeletions(context_.activity->Incidents(), context_.mass_deletion);
   std::set<std::string> noticed;
   for (const Incident& each : found) {
     noticed.insert(each.id);
     if (noticed_.contains(each.id)) continue;
-    tools_.log.Log(LogLevel::kWarn, "a mass deletion has begun",
-                   {{"etcd_cluster", tools_.cluster},
-                    {"incident", each.id},
-                    {"revision_before", std::to_string(each.first_revision - 1)}});
-    tools_.board.NoteMassDeletion({.time = each.began, .incident = each.id});
+    context_.env.log.Log(LogLevel::kWarn, "a mass deletion has begun",
+                         {{"etcd_cluster", context_.cluster},
+                          {"incident", each.id},
+                          {"revision_before", std::to_string(each.first_revision - 1)}});
+    context_.board.NoteMassDeletion({.time = each.began, .incident = each.id});
     unkept_.push_back(each);
     keep_again_ = {};
   }
@@ -157,22 +157,23 @@ void Keeper::NoticeMassDeletions() {
 
 void Keeper::KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                         const DigestKeys& keys, const std::stop_token& stop) {
-  if (tools_.clock.Steady() < keep_again_) return;
+  if (context_.env.clock.Steady() < keep_again_) return;
   std::erase_if(unkept_, [&](const Incident& each) {
     const Result<std::string> kept =
-        KeepStateBefore(each, tools_.catalogue, archive, backups,
-                        {.files = tools_.files, .clock = tools_.clock, .keys = keys, .stop = stop});
+        KeepStateBefore(each, context_.catalogue, archive, backups,
+                        {.env = context_.env.WithStop(stop), .keys = keys});
     if (kept.ok()) {
-      tools_.log.Log(LogLevel::kInfo, "the state before a mass deletion is pinned",
-                     {{"etcd_cluster", tools_.cluster}, {"backup", *kept}});
+      context_.env.log.Log(LogLevel::kInfo, "the state before a mass deletion is pinned",
+                           {{"etcd_cluster", context_.cluster}, {"backup", *kept}});
       return true;
     }
-    tools_.log.Log(LogLevel::kWarn, "cannot keep the state before a mass deletion",
-                   {{"etcd_cluster", tools_.cluster}, {"error", kept.error()}});
+    context_.env.log.Log(LogLevel::kWarn, "cannot keep the state before a mass deletion",
+                         {{"etcd_cluster", context_.cluster}, {"error", kept.error()}});
     // The revision can still be on its way to the disk, and space can become free.
-    const Nanoseconds age = tools_.clock.Now() - each.began;
-    keep_again_ = tools_.clock.Steady() + std::clamp<Nanoseconds>(age, Seconds(1), kAskAgainLast);
-    return age > (kept.error().code() == Code::kNotFound ? kLookInterval : tools_.keep_within);
+    const Nanoseconds age = context_.env.clock.Now() - each.began;
+    keep_again_ =
+        context_.env.clock.Steady() + std::clamp<Nanoseconds>(age, Seconds(1), kAskAgainLast);
+    return age > (kept.error().code() == Code::kNotFound ? kLookInterval : context_.keep_within);
   });
 }
 
@@ -183,8 +184,8 @@ Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
                           inspection.intact_backups, archive.eras());
   backup::Manifest newest;
   if (!bases.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(newest,
-                            backup::Complete(tools_.files, tools_.catalogue, *bases.back()));
+    WARDEN_ASSIGN_OR_RETURN(
+        newest, backup::Complete(context_.env.files, context_.catalogue, *bases.back()));
     bases.back() = &newest;
     base_settings_ = SettingsOf(newest);
   }
@@ -205,17 +206,17 @@ Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
 
 Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,
                              const std::stop_token& stop) {
-  const SteadyTime end = tools_.clock.Steady() + kReadingTime;
-  const MergeRules rules{.merge_after = tools_.merge_after,
-                         .keep_within = tools_.keep_within,
+  const SteadyTime end = context_.env.clock.Steady() + kReadingTime;
+  const MergeRules rules{.merge_after = context_.merge_after,
+                         .keep_within = context_.keep_within,
                          .can_sign = !keys.empty()};
   const auto facts_of = [this](const SegmentFile& file) { return inspector_.FactsOf(file); };
   Status failure;
-  const std::vector<Merge> merges = PlanMerges(listing, facts_of, rules, tools_.clock.Now());
+  const std::vector<Merge> merges = PlanMerges(listing, facts_of, rules, context_.env.clock.Now());
   if (merges.empty()) {
     return IndexSegments(store_, listing, facts_of, keys,
-                         tools_.clock.Now() - 2 * rules.merge_after,
-                         [&] { return tools_.clock.Steady() < end; });
+                         context_.env.clock.Now() - 2 * rules.merge_after,
+                         [&] { return context_.env.clock.Steady() < end; });
   }
   for (const Merge& merge : merges) {
     if (stop.stop_requested()) break;
@@ -226,7 +227,7 @@ Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& ke
       continue;
     }
     inspector_.NoteGood(merge.merged, *facts);
-    if (tools_.clock.Steady() < end) continue;
+    if (context_.env.clock.Steady() < end) continue;
     Wake();
     break;
   }
@@ -245,48 +246,48 @@ std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, c
       archive.listing().NewestOf(chain) > *newest.revision) {
     return "chain " + chain.id + " has no backup of its own";
   }
-  const DigestKeys keys = tools_.keys();
-  if (backup::IsForged(tools_.files, tools_.catalogue, newest.id, keys.First())) {
+  const DigestKeys keys = context_.keys();
+  if (backup::IsForged(context_.env.files, context_.catalogue, newest.id, keys.First())) {
     return "backup " + newest.id + " is signed with an earlier key";
   }
-  std::string change = tools_.find_key_change ? tools_.find_key_change(newest.id) : "";
+  std::string change = context_.find_key_change ? context_.find_key_change(newest.id) : "";
   if (!change.empty()) return change;
   if (!IsSignedFrom(archive, chain, newest, keys)) {
     return "backup " + newest.id + " or the changes after it are not signed";
   }
-  const bool is_old = tools_.clock.Now() - newest.created > tools_.base_age_max &&
+  const bool is_old = context_.env.clock.Now() - newest.created > context_.base_age_max &&
                       archive.listing().NewestOf(chain) > *newest.revision;
   return is_old ? "backup " + newest.id + " is too old to prove the archive" : "";
 }
 
 Status Keeper::AskForBackup(const std::string& need) {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   if (need.empty()) asked_for_.clear();
   if (need.empty() || (need == asked_for_ && now < ask_again_)) return {};
   ask_pause_ = need == asked_for_ ? std::min(2 * ask_pause_, kAskAgainLast) : kAskAgainFirst;
   ask_again_ = now + ask_pause_;
   asked_for_ = need;
-  tools_.log.Log(LogLevel::kInfo, "the archive asks for a backup",
-                 {{"etcd_cluster", tools_.cluster}, {"reason", need}});
-  return tools_.ask_for_backup().WithContext("ask for a backup");
+  context_.env.log.Log(LogLevel::kInfo, "the archive asks for a backup",
+                       {{"etcd_cluster", context_.cluster}, {"reason", need}});
+  return context_.ask_for_backup().WithContext("ask for a backup");
 }
 
 void Keeper::WatchSettings(const std::stop_token& stop) {
-  if (!base_settings_ || !tools_.board.Get().is_following) return;
-  const SteadyTime now = tools_.clock.Steady();
+  if (!base_settings_ || !context_.board.Get().is_following) return;
+  const SteadyTime now = context_.env.clock.Steady();
   const bool with_users =
       base_settings_->has_auth == true && now - asked_for_users_ > kUsersInterval;
   if (with_users) asked_for_users_ = now;
-  const ClusterSettings settings = tools_.read_settings(with_users, stop);
+  const ClusterSettings settings = context_.read_settings(with_users, stop);
   const std::string changes = DescribeChanges(*base_settings_, settings);
   if (changes.empty() && (with_users || base_settings_->has_auth != true))
     asked_for_changes_.clear();
   // If a backup does not show a change, further backups would not show it either.
   const std::string change = changes + std::to_string(settings.auth_revision.value_or(0));
   if (changes.empty() || !asked_for_changes_.insert(change).second) return;
-  tools_.log.Log(LogLevel::kInfo, "the archive asks for a backup",
-                 {{"etcd_cluster", tools_.cluster}, {"reason", changes}});
-  if (!tools_.ask_for_backup().ok()) asked_for_changes_.erase(change);
+  context_.env.log.Log(LogLevel::kInfo, "the archive asks for a backup",
+                       {{"etcd_cluster", context_.cluster}, {"reason", changes}});
+  if (!context_.ask_for_backup().ok()) asked_for_changes_.erase(change);
 }
 
 Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
@@ -298,7 +299,7 @@ Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bas
     if (before != nullptr && *backup->revision > std::max(proven, *before->revision)) {
       const bool has_arrived = *backup->revision <= archive.listing().NewestOf(chain);
       // For the next backup, or until the archive has the revision.
-      if (has_arrived || tools_.board.Get().is_following) Wake();
+      if (has_arrived || context_.board.Get().is_following) Wake();
       return has_arrived ? Compare(archive, chain, *before, *backup, stop) : Status();
     }
     if (before == nullptr || *backup->revision <= proven) before = backup;
@@ -309,10 +310,11 @@ Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bas
 Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
                        const backup::Manifest& before, const backup::Manifest& after,
                        const std::stop_token& stop) {
-  const auto fault = CompareBackups(archive, tools_.files, tools_.catalogue, before, after, stop);
+  const auto fault =
+      CompareBackups(archive, context_.env.files, context_.catalogue, before, after, stop);
   if (!fault.ok() || !fault->empty()) {
     // A damaged backup says nothing about the archive; the next round leaves it out.
-    const DigestKeys keys = tools_.keys();
+    const DigestKeys keys = context_.keys();
     if (!inspector_.CheckBackup(before, keys, stop) || !inspector_.CheckBackup(after, keys, stop)) {
       return {};
     }
@@ -323,35 +325,36 @@ Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
     return fault.error().WithContext("compare with backup " + after.id);
   }
   if (!fault->empty()) {
-    tools_.log.Log(LogLevel::kError, "the archive is not what the cluster has",
-                   {{"etcd_cluster", tools_.cluster}, {"reason", *fault}});
+    context_.env.log.Log(LogLevel::kError, "the archive is not what the cluster has",
+                         {{"etcd_cluster", context_.cluster}, {"reason", *fault}});
   }
-  tools_.board.Judge(
+  context_.board.Judge(
       {.chain = chain.id, .revision = *after.revision, .backup = after.id, .fault = *fault});
   for (const Chain* earlier : archive.listing().ListFollowed(chain)) {
     if (fault->empty() || archive.listing().NewestOf(*earlier) <= *before.revision) break;
-    tools_.board.Judge(
+    context_.board.Judge(
         {.chain = earlier->id, .revision = *after.revision, .backup = after.id, .fault = *fault});
   }
-  tools_.on_judgement();
+  context_.on_judgement();
   return {};
 }
 
 Status Keeper::Carry(const KeepPlan& plan) {
-  const WallTime now = tools_.clock.Now();
+  const WallTime now = context_.env.clock.Now();
   for (const std::string& id : plan.hold) {
-    const auto held =
-        backup::ChangeManifest(tools_.files, tools_.catalogue, id, [&](backup::Manifest& manifest) {
+    const auto held = backup::ChangeManifest(
+        context_.env.files, context_.catalogue, id, [&](backup::Manifest& manifest) {
           EraseHold(manifest);
           manifest.holds.push_back({.by = kArchiveHold,
                                     .since = now,
-                                    .until = now + 2 * tools_.keep_within,
+                                    .until = now + 2 * context_.keep_within,
                                     .reason = "the archive continues this backup"});
         });
     if (!held.ok() && held.error().code() != Code::kNotFound) return held.error();
   }
   for (const std::string& id : plan.release) {
-    const auto released = backup::ChangeManifest(tools_.files, tools_.catalogue, id, EraseHold);
+    const auto released =
+        backup::ChangeManifest(context_.env.files, context_.catalogue, id, EraseHold);
     if (!released.ok() && released.error().code() != Code::kNotFound) return released.error();
   }
   WARDEN_RETURN_IF_ERROR(NoteDeleted(store_, plan.old_segments));

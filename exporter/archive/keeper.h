@@ -16,20 +16,16 @@
 #include "exporter/archive/retention.h"
 #include "exporter/archive/settings.h"
 #include "exporter/archive/standing.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 
 namespace warden::archive {
 
 // All outlive the keeper.
-struct KeeperTools {
+struct KeeperContext {
+  Env env;
   std::string cluster;  // the configured name
   Files::Path catalogue;
-  Files& files;
-  const Clock& clock;
-  Logger& log;
   StandingBoard& board;
   Seconds keep_within{};  // every moment of this time can be restored
   // After so long without a backup, the keeper asks for one: only backups prove the archive and
@@ -49,10 +45,10 @@ struct KeeperTools {
 
 class Keeper {
  public:
-  Keeper(KeeperTools tools, const ArchiveStore& store)
-      : tools_(std::move(tools)),
+  Keeper(KeeperContext context, const ArchiveStore& store)
+      : context_(std::move(context)),
         store_(store),
-        inspector_(tools_.files, tools_.clock, tools_.catalogue) {}
+        inspector_(context_.env.files, context_.env.clock, context_.catalogue) {}
 
   // One round of a Background. Call it also when the board has another chain or period.
   Nanoseconds Run(const std::stop_token& stop);
@@ -86,7 +82,7 @@ class Keeper {
   Status MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,
                        const std::stop_token& stop);
 
-  const KeeperTools tools_;
+  const KeeperContext context_;
   const ArchiveStore& store_;
   Inspector inspector_;
   std::atomic<bool> is_woken_ = true;
@@ -103,7 +99,7 @@ class Keeper {
   std::string reported_;
   std::string inventory_chain_;    // the activity knows the keys of this chain
   std::set<std::string> noticed_;  // the ids of mass deletions
-  std::vector<Incident> unkept_;  // mass deletions whose earlier state is not pinned yet
+  std::vector<Incident> unkept_;   // mass deletions whose earlier state is not pinned yet
   SteadyTime keep_again_{};
   Recorded seen_;
   SteadyTime looked_{};

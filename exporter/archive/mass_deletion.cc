@@ -57,18 +57,20 @@ std::vector<Incident> FindMassDeletions(const std::vector<Incident>& incidents,
 Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path& catalogue,
                                     const ArchiveReader& archive,
                                     const std::vector<backup::Manifest>& backups,
-                                    const AssembleTools& tools) {
+                                    const AssembleContext& context) {
   const auto open = [&](const backup::Manifest& backup) {
-    return OpenBase(tools.files, catalogue, backup, tools.keys, tools.stop);
+    return OpenBase(context.env.files, catalogue, backup, context.keys, context.env.stop);
   };
-  const WallTime now = tools.clock.Now();
-  WARDEN_ASSIGN_OR_RETURN(
-      const FoundMoment moment,
-      FindMoment(
-          {.archive = archive, .backups = backups, .open = open, .now = now, .stop = tools.stop},
-          {.revision = incident.first_revision - 1}));
+  const WallTime now = context.env.clock.Now();
+  WARDEN_ASSIGN_OR_RETURN(const FoundMoment moment,
+                          FindMoment({.archive = archive,
+                                      .backups = backups,
+                                      .open = open,
+                                      .now = now,
+                                      .stop = context.env.stop},
+                                     {.revision = incident.first_revision - 1}));
   Result<backup::Manifest> kept = moment.base.manifest;
-  if (moment.is_replayed()) kept = AssembleBackup(catalogue, archive, moment, tools);
+  if (moment.is_replayed()) kept = AssembleBackup(catalogue, archive, moment, context);
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
   const backup::Hold hold{.by = kDeletionHold,
@@ -77,7 +79,7 @@ Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path&
                           .reason = "a mass deletion began after revision " +
                                     std::to_string(moment.revision) + std::string(kIncidentOfHold) +
                                     incident.id};
-  WARDEN_RETURN_IF_ERROR(backup::Pin(tools.files, catalogue, kept->id, hold).status());
+  WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, catalogue, kept->id, hold).status());
   return kept->id;
 }
 

@@ -26,7 +26,7 @@ std::vector<Incident> FindMassDeletions(const std::vector<Incident>& incidents,
 Result<std::string> KeepStateBefore(const Incident& incident, const Files::Path& catalogue,
                                     const ArchiveReader& archive,
                                     const std::vector<backup::Manifest>& backups,
-                                    const AssembleTools& tools);
+                                    const AssembleContext& context);
 
 // The newest mass deletion: the one that the daemon has `noticed`, or that of a pin. `backups` may
 // be null.

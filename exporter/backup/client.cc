@@ -28,8 +28,8 @@ class LogWithoutJobs final : public Logger {
 
 class JobClient {
  public:
-  JobClient(const ClientOptions& options, const WorkerTools& tools, ProgressSink& progress)
-      : options_(options), tools_(tools), progress_(progress), log_(tools.log) {}
+  JobClient(const ClientOptions& options, const WorkerContext& context, ProgressSink& progress)
+      : options_(options), context_(context), progress_(progress), log_(context.env.log) {}
 
   Result<Job> Run(JobRequest request) {
     const auto worker = StartWorker();
@@ -48,21 +48,23 @@ class JobClient {
   Result<std::unique_ptr<Worker>> StartWorker() {
     Settings settings = options_.settings;
     settings.config.schedules.clear();
-    auto worker = Worker::Open(
-        options_.cluster_name, directory_, std::move(settings),
-        {tools_.files, tools_.clock, log_, tools_.instruments, tools_.retry_pause, tools_.poll});
+    auto worker = Worker::Open(options_.cluster_name, directory_, std::move(settings),
+                               {{context_.env.files, context_.env.clock, log_},
+                                context_.instruments,
+                                context_.retry_pause,
+                                context_.poll});
     if (worker.ok()) (*worker)->Start({});
     return worker;
   }
 
   Status SubmitRequest(JobRequest request) {
-    const Job job{.id = NewId(tools_.clock),
+    const Job job{.id = NewId(context_.env.clock),
                   .trigger = std::move(request.trigger),
                   .order = std::move(request.order),
-                  .created = tools_.clock.Now()};
+                  .created = context_.env.clock.Now()};
     id_ = job.id;
     WARDEN_ASSIGN_OR_RETURN(const JobStore requests,
-                            JobStore::Attach(tools_.files, directory_ / kRequestsName));
+                            JobStore::Attach(context_.env.files, directory_ / kRequestsName));
     Status saved = requests.Save(job);
     // A daemon that starts at this moment removes the temporary file as a leftover.
     return saved.code() == Code::kNotFound ? requests.Save(job) : saved;
@@ -82,15 +84,15 @@ class JobClient {
   Result<Job> AwaitRemoteJob() {
     const Files::Path answer = directory_ / kJobsName / (id_ + ".json");
     const Files::Path request = directory_ / kRequestsName / (id_ + ".json");
-    const SteadyTime submitted = tools_.clock.Steady();
+    const SteadyTime submitted = context_.env.clock.Steady();
     for (int poll = 1; MayWait(); ++poll) {
-      Result<Job> job = LoadRecord<Job>(tools_.files, answer);
+      Result<Job> job = LoadRecord<Job>(context_.env.files, answer);
       if (job.status().code() == Code::kDataLoss || (job.ok() && job->ended())) return job;
       if (job.ok()) ReportFailedAttempt(*job);
-      const auto waited = tools_.clock.Steady() - submitted;
+      const auto waited = context_.env.clock.Steady() - submitted;
       if (waited >= options_.restart_timeout && poll % kPollsPerOpen == 0) {
         if (const auto worker = StartWorker(); worker.ok()) return AwaitLocalJob(**worker);
-        if (waited >= options_.accept_timeout && tools_.files.Remove(request).ok()) {
+        if (waited >= options_.accept_timeout && context_.env.files.Remove(request).ok()) {
           return Status(Code::kUnavailable,
                         "another process holds " + directory_.string() +
                             " and did not accept the request for a backup; look at its log: its "
@@ -100,7 +102,7 @@ class JobClient {
       Pause(options_.poll, options_.stop);
     }
     // A request that no process has accepted yet must not run later.
-    tools_.files.Remove(request).ok();
+    context_.env.files.Remove(request).ok();
     return TimeoutError();
   }
 
@@ -111,7 +113,9 @@ class JobClient {
     progress_.Note(job.error + "; next attempt at " + FormatTime(*job.next_try));
   }
 
-  bool MayWait() const { return tools_.clock.Steady() < end_ && !options_.stop.stop_requested(); }
+  bool MayWait() const {
+    return context_.env.clock.Steady() < end_ && !options_.stop.stop_requested();
+  }
 
   Status TimeoutError() const {
     if (options_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
@@ -122,11 +126,11 @@ class JobClient {
   }
 
   const ClientOptions& options_;
-  const WorkerTools& tools_;
+  const WorkerContext& context_;
   ProgressSink& progress_;
   LogWithoutJobs log_;
   const Files::Path directory_ = options_.settings.config.directory;
-  const SteadyTime end_ = tools_.clock.Steady() + options_.timeout;
+  const SteadyTime end_ = context_.env.clock.Steady() + options_.timeout;
   std::string id_;
   std::string last_error_;
   std::optional<WallTime> reported_;  // the last `next_try` that was reported
@@ -134,9 +138,9 @@ class JobClient {
 
 }  // namespace
 
-Result<Job> RunJob(JobRequest request, const ClientOptions& options, const WorkerTools& tools,
+Result<Job> RunJob(JobRequest request, const ClientOptions& options, const WorkerContext& context,
                    ProgressSink& progress) {
-  return JobClient(options, tools, progress).Run(std::move(request));
+  return JobClient(options, context, progress).Run(std::move(request));
 }
 
 }  // namespace warden::backup

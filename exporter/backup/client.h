@@ -26,7 +26,7 @@ struct ClientOptions {
 // Returns the job when it has ended, also if it has failed. Each failed attempt before the end is
 // a note. kDeadlineExceeded: the job did not end in time. kUnavailable: the holder of the catalogue
 // did not accept the request.
-Result<Job> RunJob(JobRequest request, const ClientOptions& options, const WorkerTools& tools,
+Result<Job> RunJob(JobRequest request, const ClientOptions& options, const WorkerContext& context,
                    ProgressSink& progress);
 
 }  // namespace warden::backup

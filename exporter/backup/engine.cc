@@ -49,7 +49,7 @@ std::string DescribeAlert(const Trigger& trigger) {
 struct Engine::Attempt {
   Job& job;
   const Settings& settings;
-  snapshot::Tools tools;
+  snapshot::Context context;
   Deadline deadline;
 };
 
@@ -59,18 +59,18 @@ std::optional<std::uint64_t> BandwidthLimitOf(const Job& job, const Settings& se
   return is_limited ? settings.config.scheduled_bandwidth_limit : std::nullopt;
 }
 
-Engine::Engine(std::string cluster_name, Catalogue& catalogue, const WorkerTools& tools,
+Engine::Engine(std::string cluster_name, Catalogue& catalogue, const WorkerContext& context,
                std::function<bool()> is_awaited)
     : cluster_name_(std::move(cluster_name)),
       catalogue_(catalogue),
-      tools_(tools),
+      context_(context),
       is_awaited_(std::move(is_awaited)),
-      wall_over_steady_(WallOverSteady(tools.clock)) {}
+      wall_over_steady_(WallOverSteady(context.env.clock)) {}
 
 void Engine::CarryOut(Job& job, const std::function<Settings()>& settings,
                       const std::function<void(const Job&)>& waits, const std::stop_token& stop) {
   if (SkipIdle(job, settings(), stop)) return;
-  CountAttempt(tools_.instruments, cluster_name_, job.trigger.kind);
+  CountAttempt(context_.instruments, cluster_name_, job.trigger.kind);
   Failure failure = TryWithPatience(job, settings, waits, stop);
   // Shut down, not failed: the job on disk still says running, so the next start takes it up.
   if (failure && stop.stop_requested()) return;
@@ -91,31 +91,31 @@ void Engine::Prepare(Job& job) {
 }
 
 void Engine::End(Job& job, Failure failure) {
-  job.finished = tools_.clock.Now();
+  job.finished = context_.env.clock.Now();
   if (job.state == JobState::kSkipped) {
-    tools_.log.Log(LogLevel::kInfo, "backup skipped",
-                   {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"reason", job.error}});
+    context_.env.log.Log(LogLevel::kInfo, "backup skipped",
+                         {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"reason", job.error}});
     return;
   }
   if (failure) {
     job.state = JobState::kFailed;
     Describe(*failure, job);
-    CountFailure(tools_.instruments, cluster_name_, failure->stage);
-    tools_.log.Log(LogLevel::kError, "backup failed",
-                   {{"etcd_cluster", cluster_name_},
-                    {"job", job.id},
-                    {"stage", job.stage},
-                    {"error", job.error}});
+    CountFailure(context_.instruments, cluster_name_, failure->stage);
+    context_.env.log.Log(LogLevel::kError, "backup failed",
+                         {{"etcd_cluster", cluster_name_},
+                          {"job", job.id},
+                          {"stage", job.stage},
+                          {"error", job.error}});
     return;
   }
   job.state = JobState::kSucceeded;
-  CountSuccess(tools_.instruments, cluster_name_);
-  tools_.log.Log(LogLevel::kInfo, "backup taken",
-                 {{"etcd_cluster", cluster_name_},
-                  {"job", job.id},
-                  {"backup", Join(job.backup_ids, ",")},
-                  {"trigger", TriggerName(job.trigger.kind)},
-                  {"duration", *job.finished - *job.started}});
+  CountSuccess(context_.instruments, cluster_name_);
+  context_.env.log.Log(LogLevel::kInfo, "backup taken",
+                       {{"etcd_cluster", cluster_name_},
+                        {"job", job.id},
+                        {"backup", Join(job.backup_ids, ",")},
+                        {"trigger", TriggerName(job.trigger.kind)},
+                        {"duration", *job.finished - *job.started}});
 }
 
 void Engine::Describe(const snapshot::TakeError& failure, Job& job) const {
@@ -126,10 +126,10 @@ void Engine::Describe(const snapshot::TakeError& failure, Job& job) const {
 
 void Engine::PauseBeforeNextTry(Milliseconds pause, const std::function<Settings()>& settings,
                                 const std::stop_token& stop) const {
-  for (; pause > tools_.retry_pause && !stop.stop_requested(); pause -= tools_.retry_pause) {
-    Pause(tools_.retry_pause, stop);
+  for (; pause > context_.retry_pause && !stop.stop_requested(); pause -= context_.retry_pause) {
+    Pause(context_.retry_pause, stop);
     if (!is_awaited_()) continue;
-    const Deadline deadline{.at = tools_.clock.Steady() + Seconds(2), .stop = stop};
+    const Deadline deadline{.at = context_.env.clock.Steady() + Seconds(2), .stop = stop};
     if (!snapshot::RankSources(settings().cluster->Observe(deadline)->Wait()).empty()) return;
   }
   Pause(pause, stop);
@@ -138,19 +138,19 @@ void Engine::PauseBeforeNextTry(Milliseconds pause, const std::function<Settings
 Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()>& settings,
                                         const std::function<void(const Job&)>& waits,
                                         const std::stop_token& stop) {
-  Milliseconds pause = tools_.retry_pause;
+  Milliseconds pause = context_.retry_pause;
   for (int tries = 1;; ++tries, pause *= 2) {
     Failure failure = TryOnce(job, settings(), stop);
     const bool again =
         failure && failure->stage == Stage::kConnect && tries < kTriesMax && !stop.stop_requested();
     if (!again) return failure;
-    tools_.log.Log(LogLevel::kWarn, "no member can be reached for a backup; trying again",
-                   {{"etcd_cluster", cluster_name_},
-                    {"job", job.id},
-                    {"pause", pause},
-                    {"error", failure->status}});
+    context_.env.log.Log(LogLevel::kWarn, "no member can be reached for a backup; trying again",
+                         {{"etcd_cluster", cluster_name_},
+                          {"job", job.id},
+                          {"pause", pause},
+                          {"error", failure->status}});
     Describe(*failure, job);
-    job.next_try = tools_.clock.Now() + pause;
+    job.next_try = context_.env.clock.Now() + pause;
     waits(job);
     PauseBeforeNextTry(pause, settings, stop);
     job.stage.clear();
@@ -161,21 +161,19 @@ Engine::Failure Engine::TryWithPatience(Job& job, const std::function<Settings()
 
 Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::stop_token& stop) {
   const Result<SummaryPtr> summary =
-      SummaryCache::Of(tools_.files, catalogue_.directory())->Read(Freshness::kNames);
+      SummaryCache::Of(context_.env.files, catalogue_.directory())->Read(Freshness::kNames);
   if (!summary.ok()) return snapshot::TakeError{Stage::kWrite, summary.error()};
   Attempt attempt{.job = job,
                   .settings = settings,
-                  .tools = {.cluster = *settings.cluster,
-                            .files = tools_.files,
-                            .clock = tools_.clock,
-                            .log = tools_.log,
-                            .attest = settings.config.attest},
+                  .context = {.env = context_.env,
+                              .cluster = *settings.cluster,
+                              .attest = settings.config.attest},
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
   if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
   if (const std::optional<Manifest>& newest = (*summary)->newest_good) {
-    attempt.tools.cluster_id = newest->cluster_id;
-    attempt.tools.newest_revision = newest->revision;
-    attempt.tools.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
+    attempt.context.cluster_id = newest->cluster_id;
+    attempt.context.newest_revision = newest->revision;
+    attempt.context.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
       return CheckFollows(id, other);
     };
     if (job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
@@ -190,33 +188,34 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
 }
 
 void Engine::SlowDown(Attempt& attempt) const {
-  snapshot::Tools& tools = attempt.tools;
-  tools.quota_bytes = attempt.settings.quota_bytes;
+  snapshot::Context& context = attempt.context;
+  context.quota_bytes = attempt.settings.quota_bytes;
   SteadyTime hurry_at = SteadyTime::max();
   if (const auto limit = BandwidthLimitOf(attempt.job, attempt.settings)) {
-    const Seconds time = SlowBackupTime(attempt.settings.config.schedules, tools_.clock.Now());
-    tools.speed = {.bytes_per_second = *limit, .time_max = time};
+    const Seconds time =
+        SlowBackupTime(attempt.settings.config.schedules, context_.env.clock.Now());
+    context.speed = {.bytes_per_second = *limit, .time_max = time};
     // The time is for all members that are tried.
-    hurry_at = tools_.clock.Steady() + time;
+    hurry_at = context_.env.clock.Steady() + time;
   }
   // Users do not wait for a scheduled backup, but perhaps for the next job.
-  tools.rest = [this, hurry_at, stop = attempt.deadline.stop](Nanoseconds pause) {
-    if (is_awaited_() || tools_.clock.Steady() >= hurry_at) return false;
+  context.rest = [this, hurry_at, stop = attempt.deadline.stop](Nanoseconds pause) {
+    if (is_awaited_() || context_.env.clock.Steady() >= hurry_at) return false;
     Pause(pause, stop);
     return true;
   };
 }
 
 Status Engine::CheckFollows(std::uint64_t newest, const etcd::MemberStatus& other) const {
-  const Result<Lineage> lineage = Lineage::Load(tools_.files, catalogue_.directory());
+  const Result<Lineage> lineage = Lineage::Load(context_.env.files, catalogue_.directory());
   // Without the file no other cluster may follow; what is wrong with it is the reason to tell.
   if (!lineage.ok()) return lineage.error();
   return lineage->CheckFollows(newest, other.cluster_id, other.revision);
 }
 
 bool Engine::IsUnchanged(const Attempt& attempt, const Manifest& newest) const {
-  const auto observation = attempt.tools.cluster.Observe(
-      {.at = tools_.clock.Steady() + kObserveTimeout, .stop = attempt.deadline.stop});
+  const auto observation = attempt.context.cluster.Observe(
+      {.at = context_.env.clock.Steady() + kObserveTimeout, .stop = attempt.deadline.stop});
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = observation->Wait()});
   bool any = false;
   for (const etcd::EndpointView& endpoint : observation->Wait().endpoints) {
@@ -234,16 +233,16 @@ bool Engine::IsUnchanged(const Attempt& attempt, const Manifest& newest) const {
 }
 
 Engine::Failure Engine::BackUpBestMember(Attempt& attempt) {
-  const std::string id = NewId(tools_.clock);
+  const std::string id = NewId(context_.env.clock);
   const snapshot::TakeOutcome outcome =
-      snapshot::Take(attempt.tools, catalogue_.PartialPath(id), attempt.deadline);
+      snapshot::Take(attempt.context, catalogue_.PartialPath(id), attempt.deadline);
   if (!outcome.taken) return outcome.error;
   return Keep(attempt, id, *outcome.taken);
 }
 
 Engine::Failure Engine::BackUpEveryMember(Attempt& attempt) {
   const Result<std::vector<snapshot::Source>> sources =
-      snapshot::FindSources(attempt.tools, attempt.deadline);
+      snapshot::FindSources(attempt.context, attempt.deadline);
   if (!sources.ok()) {
     const bool foreign = sources.error().code() == Code::kFailedPrecondition;
     return snapshot::TakeError{foreign ? Stage::kVerify : Stage::kConnect, sources.error()};
@@ -251,9 +250,9 @@ Engine::Failure Engine::BackUpEveryMember(Attempt& attempt) {
   Failure first;
   bool any = false;
   for (const snapshot::Source& source : *sources) {
-    const std::string id = NewId(tools_.clock);
+    const std::string id = NewId(context_.env.clock);
     const snapshot::TakeOutcome outcome =
-        snapshot::TakeFrom(attempt.tools, source, catalogue_.PartialPath(id), attempt.deadline);
+        snapshot::TakeFrom(attempt.context, source, catalogue_.PartialPath(id), attempt.deadline);
     Failure failure;
     if (outcome.taken) {
       failure = Keep(attempt, id, *outcome.taken);
@@ -272,11 +271,11 @@ Engine::Failure Engine::BackUpEveryMember(Attempt& attempt) {
 
 Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
                              const snapshot::Taken& taken) {
-  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kStream, taken.duration);
-  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kVerify, taken.verify_duration);
+  ObserveStage(context_.instruments, cluster_name_, TimedStage::kStream, taken.duration);
+  ObserveStage(context_.instruments, cluster_name_, TimedStage::kVerify, taken.verify_duration);
   const Order& order = attempt.job.order;
   Manifest manifest = DescribeTaken(taken);
-  const std::uint64_t before = attempt.tools.cluster_id.value_or(manifest.cluster_id);
+  const std::uint64_t before = attempt.context.cluster_id.value_or(manifest.cluster_id);
   if (manifest.cluster_id != before && attempt.job.backup_ids.empty()) {
     Note(attempt.job, "the cluster was restored and now has the id " +
                           FormatId(manifest.cluster_id) + "; earlier backups belong to cluster " +
@@ -286,7 +285,7 @@ Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
   manifest.job_id = attempt.job.id;
   manifest.cluster_name = cluster_name_;
   manifest.file = SnapshotName(id);
-  manifest.created = tools_.clock.Now();
+  manifest.created = context_.env.clock.Now();
   manifest.trigger = attempt.job.trigger;
   manifest.backup_class = order.backup_class;
   for (const std::string& note : attempt.job.notes) manifest.notes.push_back(note);
@@ -323,7 +322,7 @@ Engine::Failure Engine::PinBefore(Job& job) {
   const Result<WallTime> starts_at = ParseTime(job.trigger.starts_at);
   const WallTime before = starts_at.ok() ? *starts_at : job.created;
   const Result<SummaryPtr> summary =
-      SummaryCache::Of(tools_.files, catalogue_.directory())->Read(Freshness::kNames);
+      SummaryCache::Of(context_.env.files, catalogue_.directory())->Read(Freshness::kNames);
   if (!summary.ok()) return snapshot::TakeError{Stage::kWrite, summary.error()};
   const auto found = std::ranges::find_if((*summary)->backups, [&](const Brief& backup) {
     return backup.verified() && backup.Expand().data_time() < before;
@@ -333,18 +332,19 @@ Engine::Failure Engine::PinBefore(Job& job) {
     return std::nullopt;
   }
   Hold hold{.by = DescribeAlert(job.trigger),
-            .since = tools_.clock.Now(),
+            .since = context_.env.clock.Now(),
             .until = {},
             .reason = "the newest from before " + FormatTime(before)};
   if (job.order.hold > Seconds(0)) hold.until = hold.since + job.order.hold;
-  const auto pinned =
-      ChangeManifest(tools_.files, catalogue_.directory(), found->id, [&](Manifest& manifest) {
-        // A job that is taken up again after a crash has pinned it already.
-        std::erase_if(manifest.holds, [&](const Hold& held) {
-          return held.by == hold.by && held.reason == hold.reason;
-        });
-        manifest.holds.push_back(hold);
-      });
+  const auto pinned = ChangeManifest(context_.env.files, catalogue_.directory(), found->id,
+                                     [&](Manifest& manifest) {
+                                       // A job that is taken up again after a crash has pinned it
+                                       // already.
+                                       std::erase_if(manifest.holds, [&](const Hold& held) {
+                                         return held.by == hold.by && held.reason == hold.reason;
+                                       });
+                                       manifest.holds.push_back(hold);
+                                     });
   if (!pinned.ok()) {
     return snapshot::TakeError{Stage::kWrite,
                                pinned.error().WithContext("pin backup " + found->id)};
@@ -354,7 +354,7 @@ Engine::Failure Engine::PinBefore(Job& job) {
 }
 
 bool Engine::ClockWasSet() {
-  const Nanoseconds before = std::exchange(wall_over_steady_, WallOverSteady(tools_.clock));
+  const Nanoseconds before = std::exchange(wall_over_steady_, WallOverSteady(context_.env.clock));
   return std::chrono::abs(wall_over_steady_ - before) > kClockStepMax;
 }
 
@@ -367,22 +367,22 @@ void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
          "this time");
     return;
   }
-  Status paused = UpdateLossRecord(tools_.files, catalogue_.directory());
-  if (paused.ok()) paused = CheckRetentionMayDelete(tools_.files, catalogue_.directory());
+  Status paused = UpdateLossRecord(context_.env.files, catalogue_.directory());
+  if (paused.ok()) paused = CheckRetentionMayDelete(context_.env.files, catalogue_.directory());
   if (!paused.ok()) return Note(job, paused.message());
-  const SteadyTime start = tools_.clock.Steady();
-  const Result<Pruned> pruned =
-      Prune(tools_.files, catalogue_.directory(), *config.retention, tools_.clock.Now());
-  ObserveStage(tools_.instruments, cluster_name_, TimedStage::kPrune,
-               tools_.clock.Steady() - start);
+  const SteadyTime start = context_.env.clock.Steady();
+  const Result<Pruned> pruned = Prune(context_.env.files, catalogue_.directory(), *config.retention,
+                                      context_.env.clock.Now());
+  ObserveStage(context_.instruments, cluster_name_, TimedStage::kPrune,
+               context_.env.clock.Steady() - start);
   const Status failure = pruned.ok() ? pruned->failure : pruned.error();
   if (!failure.ok()) {
-    CountFailure(tools_.instruments, cluster_name_, Stage::kPrune);
+    CountFailure(context_.instruments, cluster_name_, Stage::kPrune);
     Note(job, "retention: " + failure.message());
   }
   if (!pruned.ok() || pruned->deleted.empty()) return;
-  tools_.log.Log(LogLevel::kInfo, "deleted backups that no retention rule keeps",
-                 {{"etcd_cluster", cluster_name_}, {"backups", Join(pruned->deleted, ",")}});
+  context_.env.log.Log(LogLevel::kInfo, "deleted backups that no retention rule keeps",
+                       {{"etcd_cluster", cluster_name_}, {"backups", Join(pruned->deleted, ",")}});
 }
 
 bool Engine::SkipIdle(Job& job, const Settings& settings, const std::stop_token& stop) {
@@ -392,10 +392,10 @@ bool Engine::SkipIdle(Job& job, const Settings& settings, const std::stop_token&
   const std::string why = settings.space->WhyIdle(stop);
   if (why.empty()) return false;
   job.state = JobState::kSkipped;
-  job.finished = tools_.clock.Now();
+  job.finished = context_.env.clock.Now();
   job.error = why;
-  tools_.log.Log(LogLevel::kInfo, "no space to free",
-                 {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"reason", why}});
+  context_.env.log.Log(LogLevel::kInfo, "no space to free",
+                       {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"reason", why}});
   return true;
 }
 
@@ -420,23 +420,24 @@ void Engine::FreeSpace(Job& job, const Settings& settings,
   }
   // The next start begins the job anew.
   if (!freed.ok() && stop.stop_requested()) return;
-  job.finished = tools_.clock.Now();
+  job.finished = context_.env.clock.Now();
   job.freed_bytes = freed_bytes;
   job.state = freed.ok() ? JobState::kSucceeded : JobState::kFailed;
   if (freed.ok()) {
-    tools_.log.Log(LogLevel::kInfo, "space freed",
-                   {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"bytes", freed_bytes}});
+    context_.env.log.Log(
+        LogLevel::kInfo, "space freed",
+        {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"bytes", freed_bytes}});
     return;
   }
   job.stage = kSpaceStage;
   job.error = ToSingleLine("free space of cluster " + cluster_name_ + ": " + freed.message(), 2048);
-  tools_.log.Log(LogLevel::kError, "cannot free space",
-                 {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"error", job.error}});
+  context_.env.log.Log(LogLevel::kError, "cannot free space",
+                       {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"error", job.error}});
 }
 
 void Engine::Note(Job& job, std::string note, LogLevel level) const {
   note = ToSingleLine(note, 2048);
-  tools_.log.Log(level, note, {{"etcd_cluster", cluster_name_}, {"job", job.id}});
+  context_.env.log.Log(level, note, {{"etcd_cluster", cluster_name_}, {"job", job.id}});
   if (job.notes.size() < kNotesMax) job.notes.push_back(std::move(note));
 }
 

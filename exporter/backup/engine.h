@@ -11,9 +11,7 @@
 #include "exporter/backup/jobs.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/backup/space_work.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/lock.h"
@@ -23,10 +21,8 @@
 namespace warden::backup {
 
 // What jobs need; all outlive them.
-struct WorkerTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct WorkerContext {
+  Env env;
   metrics::Instruments& instruments;
   Milliseconds retry_pause{10'000};  // the first; each further one is twice as long
   Milliseconds poll{1'000};          // between two looks at the schedules and the requests
@@ -57,9 +53,9 @@ inline constexpr int kTriesMax = 6;
 // Used by one thread.
 class Engine {
  public:
-  // The catalogue and the tools outlive it. `is_awaited` tells whether an urgent job waits for the
-  // end of the running one.
-  Engine(std::string cluster_name, Catalogue& catalogue, const WorkerTools& tools,
+  // The catalogue and the context outlive it. `is_awaited` tells whether an urgent job waits for
+  // the end of the running one.
+  Engine(std::string cluster_name, Catalogue& catalogue, const WorkerContext& context,
          std::function<bool()> is_awaited);
 
   // What is to be done whoever carries the job out: the pin, since the newest backup of before the
@@ -109,7 +105,7 @@ class Engine {
 
   const std::string cluster_name_;
   Catalogue& catalogue_;
-  const WorkerTools tools_;
+  const WorkerContext context_;
   const std::function<bool()> is_awaited_;
   Nanoseconds wall_over_steady_;  // to tell when the wall clock was set
 };

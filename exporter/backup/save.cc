@@ -26,10 +26,11 @@ Status CheckNewFile(Files& files, const Files::Path& path) {
   return files.Stat(path.parent_path()).status();
 }
 
-Result<Files::Path> PrepareTemporaryPath(const SaveOptions& options, const snapshot::Tools& tools) {
-  const std::string unique = options.is_exclusive ? "" : "." + NewId(tools.clock);
+Result<Files::Path> PrepareTemporaryPath(const SaveOptions& options,
+                                         const snapshot::Context& context) {
+  const std::string unique = options.is_exclusive ? "" : "." + NewId(context.env.clock);
   Files::Path partial = options.path.string() + unique + std::string(kPartialSuffix);
-  const Status removed = options.is_exclusive ? tools.files.Remove(partial) : Status();
+  const Status removed = options.is_exclusive ? context.env.files.Remove(partial) : Status();
   if (!removed.ok() && removed.code() != Code::kNotFound) return removed;
   return partial;
 }
@@ -82,23 +83,24 @@ Status CheckSaveTarget(Files& files, const Files::Path& path) {
   return CheckNewFile(files, QuarantinePath(path));
 }
 
-SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Tools& tools,
+SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& context,
                         const Deadline& deadline) {
-  if (const Status is_new = CheckNewFile(tools.files, options.path); !is_new.ok()) return {is_new};
-  const Result<Files::Path> partial = PrepareTemporaryPath(options, tools);
+  if (const Status is_new = CheckNewFile(context.env.files, options.path); !is_new.ok())
+    return {is_new};
+  const Result<Files::Path> partial = PrepareTemporaryPath(options, context);
   if (!partial.ok()) return {partial.error()};
-  if (tools.voters != nullptr) DiscoverMembers(*tools.voters, tools.clock, deadline);
+  if (context.voters != nullptr) DiscoverMembers(*context.voters, context.env.clock, deadline);
   snapshot::TakeOutcome outcome =
-      options.source ? snapshot::TakeFrom(tools, *options.source, *partial, deadline)
-                     : snapshot::Take(tools, *partial, deadline);
+      options.source ? snapshot::TakeFrom(context, *options.source, *partial, deadline)
+                     : snapshot::Take(context, *partial, deadline);
   if (!outcome.taken) return {outcome.error.status};
   const bool differs = outcome.taken->attestation.IsContradicted();
   SavedFile file{.path = differs ? QuarantinePath(options.path) : options.path,
                  .taken = *std::move(outcome.taken)};
-  StoreMemberList(tools.files, file);
-  Status status = tools.files.RenameNew(*partial, file.path)
+  StoreMemberList(context.env.files, file);
+  Status status = context.env.files.RenameNew(*partial, file.path)
                       .WithContext("the snapshot is complete, and is kept as " + partial->string());
-  if (status.ok()) status = tools.files.SyncDirectory(file.path.parent_path());
+  if (status.ok()) status = context.env.files.SyncDirectory(file.path.parent_path());
   // An older file in quarantine must not look like a good snapshot at `options.path`.
   if (!status.ok()) return {differs ? Status(Code::kDataLoss, status.message()) : status};
   if (differs) {
@@ -109,15 +111,15 @@ SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Tools& tools
   return {status, std::move(file)};
 }
 
-Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Tools& tools,
+Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Context& context,
                                      const Deadline& deadline, ProgressSink& progress) {
   // Without a quorum each observation can use all of its time, so a third stays for the snapshots.
-  const auto third = (deadline.at - tools.clock.Steady()) / 3;
-  const auto observation = DiscoverMembers(tools.cluster, tools.clock,
+  const auto third = (deadline.at - context.env.clock.Steady()) / 3;
+  const auto observation = DiscoverMembers(context.cluster, context.env.clock,
                                            {.at = deadline.at - 2 * third, .stop = deadline.stop});
   WARDEN_ASSIGN_OR_RETURN(
       const auto sources,
-      snapshot::FindSources(tools, {.at = deadline.at - third, .stop = deadline.stop}));
+      snapshot::FindSources(context, {.at = deadline.at - third, .stop = deadline.stop}));
   SaveAllResult all{.files = {}, .unreachable = DescribeUnreachable(observation->Wait(), sources)};
   all.is_complete = all.unreachable.empty();
   std::set<Files::Path> used;
@@ -125,10 +127,10 @@ Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::To
     Files::Path own = MemberFilePath(path, source.member_name, source.status.member_id);
     // etcd allows two members with the same name.
     if (!used.insert(own).second) own = MemberFilePath(path, "", source.status.member_id);
-    snapshot::Tools measured = tools;
-    measured.progress = progress.Measure(own.filename().string());
+    snapshot::Context measured = context;
+    measured.meter = progress.Measure(own.filename().string());
     SaveResult saved = SaveSnapshot({.path = own, .source = source}, measured, deadline);
-    measured.progress = nullptr;  // ends the task before the note
+    measured.meter = nullptr;  // ends the task before the note
     if (saved.file) all.files.push_back(*std::move(saved.file));
     if (saved.status.ok()) continue;
     all.is_complete = false;
@@ -138,9 +140,9 @@ Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::To
 }
 
 Result<snapshot::Taken> StreamSnapshot(
-    const std::function<Status(std::span<const std::byte>)>& write, const snapshot::Tools& tools,
-    const Deadline& deadline, ProgressSink& progress) {
-  WARDEN_ASSIGN_OR_RETURN(const auto sources, snapshot::FindSources(tools, deadline));
+    const std::function<Status(std::span<const std::byte>)>& write,
+    const snapshot::Context& context, const Deadline& deadline, ProgressSink& progress) {
+  WARDEN_ASSIGN_OR_RETURN(const auto sources, snapshot::FindSources(context, deadline));
   Status failure;
   bool has_written = false;
   const auto pass_on = [&](std::span<const std::byte> bytes) {
@@ -149,8 +151,8 @@ Result<snapshot::Taken> StreamSnapshot(
   };
   for (const snapshot::Source& source : sources) {
     if (!failure.ok()) progress.Note(failure.message());
-    snapshot::Tools measured = tools;
-    measured.progress = progress.Measure("snapshot");
+    snapshot::Context measured = context;
+    measured.meter = progress.Measure("snapshot");
     snapshot::TakeOutcome outcome = snapshot::Relay(measured, source, pass_on, deadline);
     if (outcome.taken) return *std::move(outcome.taken);
     failure = outcome.error.status.WithContext("snapshot from " + source.endpoint.url);

@@ -36,9 +36,9 @@ struct SaveResult {
 Status CheckSaveTarget(Files& files, const Files::Path& path);
 
 // Never replaces a file: kAlreadyExists means that `options.path` exists. If the voters have other
-// data, the snapshot is saved as PATH.quarantined and the status is kDataLoss. `tools.voters`, if
+// data, the snapshot is saved as PATH.quarantined and the status is kDataLoss. `context.voters`, if
 // set, is extended to all members, so that they attest a snapshot from a single endpoint.
-SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Tools& tools,
+SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& context,
                         const Deadline& deadline);
 
 struct SaveAllResult {
@@ -49,14 +49,14 @@ struct SaveAllResult {
 
 // Saves one file from each member that answers, and needs no quorum: "backup.db" becomes
 // "backup.etcd-1.db". Each failed snapshot is a note. Fails if no member can send a snapshot.
-Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Tools& tools,
+Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Context& context,
                                      const Deadline& deadline, ProgressSink& progress);
 
 // Passes the snapshot of the best member to `write`. If a member fails before its first byte, the
 // failure is a note and the next member is asked. After the first byte a failure is final, because
 // the bytes cannot be taken back.
 Result<snapshot::Taken> StreamSnapshot(
-    const std::function<Status(std::span<const std::byte>)>& write, const snapshot::Tools& tools,
-    const Deadline& deadline, ProgressSink& progress);
+    const std::function<Status(std::span<const std::byte>)>& write,
+    const snapshot::Context& context, const Deadline& deadline, ProgressSink& progress);
 
 }  // namespace warden::backup

@@ -62,42 +62,42 @@ bool IsTooLate(const config::ScheduleConfig& schedule, const DueRun& due, WallTi
 }  // namespace
 
 Result<std::unique_ptr<Worker>> Worker::Open(std::string cluster_name, Files::Path directory,
-                                             Settings settings, const WorkerTools& tools) {
-  Files& files = tools.files;
+                                             Settings settings, const WorkerContext& context) {
+  Files& files = context.env.files;
   WARDEN_ASSIGN_OR_RETURN(Catalogue catalogue,
-                          Catalogue::Open(files, std::move(directory), tools.log));
+                          Catalogue::Open(files, std::move(directory), context.env.log));
   const Files::Path& path = catalogue.directory();
   WARDEN_ASSIGN_OR_RETURN(JobStore jobs, JobStore::Open(files, path / kJobsName));
   WARDEN_ASSIGN_OR_RETURN(JobStore requests, JobStore::Open(files, path / kRequestsName));
   WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListNewest(files, path));
   std::unique_ptr<Worker> worker(new Worker(  // NOLINT: private
       std::move(cluster_name), std::move(catalogue), std::move(jobs), std::move(requests),
-      std::move(settings), tools));
+      std::move(settings), context));
   if (worker->summary_->Maintain()) worker->LogDamageOnce();
   WARDEN_RETURN_IF_ERROR(worker->queue_.Recover(listing));
   ScheduleStates schedules =
-      LoadSchedules(files, worker->catalogue_.directory() / kSchedulesName, tools.log);
-  MergeSchedules(schedules, worker->queue_.History(), tools.clock.Now());
+      LoadSchedules(files, worker->catalogue_.directory() / kSchedulesName, context.env.log);
+  MergeSchedules(schedules, worker->queue_.History(), context.env.clock.Now());
   MutexLock lock(worker->mutex_);
   worker->schedules_ = std::move(schedules);
   return worker;
 }
 
 Worker::Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, JobStore requests,
-               Settings settings, const WorkerTools& tools)
+               Settings settings, const WorkerContext& context)
     : cluster_name_(std::move(cluster_name)),
-      tools_(tools),
+      context_(context),
       catalogue_(std::move(catalogue)),
-      summary_(SummaryCache::Of(tools_.files, catalogue_.directory())),
-      queue_(cluster_name_, std::move(jobs), tools_.clock, tools_.log),
+      summary_(SummaryCache::Of(context_.env.files, catalogue_.directory())),
+      queue_(cluster_name_, std::move(jobs), context_.env.clock, context_.env.log),
       requests_(std::move(requests)),
-      engine_(cluster_name_, catalogue_, tools_, [this] { return queue_.HasUrgent(); }),
+      engine_(cluster_name_, catalogue_, context_, [this] { return queue_.HasUrgent(); }),
       settings_(std::move(settings)) {}
 
 void Worker::Start(const std::stop_token& stop) {
   thread_.Start(stop, {.round = [this](const std::stop_token& own) { return RunNextJob(own); }});
   const auto mark_last = [this] {
-    NoteMarked(marker_.MarkLast(tools_.files, directory(), SeenRevision()));
+    NoteMarked(marker_.MarkLast(context_.env.files, directory(), SeenRevision()));
   };
   intake_.Start(stop, {.round = [this](const std::stop_token& /*own*/) { return RunIntake(); },
                        .finish = mark_last});
@@ -149,8 +149,9 @@ void Worker::LogDamageOnce() {
   if (!summary.ok()) return;  // each scrape reports it
   for (const Stranger& stranger : (*summary)->strangers) {
     if (!stranger.damaged) continue;
-    tools_.log.Log(LogLevel::kError, "a backup in the catalogue is damaged",
-                   {{"file", (directory() / stranger.name).string()}, {"reason", stranger.reason}});
+    context_.env.log.Log(
+        LogLevel::kError, "a backup in the catalogue is damaged",
+        {{"file", (directory() / stranger.name).string()}, {"reason", stranger.reason}});
   }
 }
 
@@ -167,13 +168,14 @@ Nanoseconds Worker::RunIntake() {
   CollectRequests();
   QueueDueRuns();
   // Beside the jobs, so that one that takes long keeps nobody waiting for it.
-  NoteMarked(marker_.Mark(tools_.files, directory(), SeenRevision(), tools_.clock.Steady()));
-  return tools_.poll;
+  NoteMarked(
+      marker_.Mark(context_.env.files, directory(), SeenRevision(), context_.env.clock.Steady()));
+  return context_.poll;
 }
 
 void Worker::CarryOut(Job& job, const std::stop_token& stop) {
   job.state = JobState::kRunning;
-  job.started = tools_.clock.Now();
+  job.started = context_.env.clock.Now();
   queue_.Update(job);
   engine_.Prepare(job);
   const std::shared_ptr<etcd::WorkLock> lock = settings().lock;
@@ -193,9 +195,9 @@ void Worker::CarryOut(Job& job, const std::stop_token& stop) {
 bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
                    const std::stop_token& stop) {
   const std::string work = *WorkName(cluster_name_, job);
-  const SteadyTime patience = tools_.clock.Steady() + kHeldMax;
+  const SteadyTime patience = context_.env.clock.Steady() + kHeldMax;
   while (!stop.stop_requested()) {
-    claim = lock.TryClaim(work, {.at = tools_.clock.Steady() + kClaimTimeout, .stop = stop});
+    claim = lock.TryClaim(work, {.at = context_.env.clock.Steady() + kClaimTimeout, .stop = stop});
     switch (claim.verdict) {
       case etcd::ClaimVerdict::kOurs:
         return true;
@@ -205,7 +207,7 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
         return true;
       case etcd::ClaimVerdict::kDone:
         job.state = JobState::kSkipped;
-        job.finished = tools_.clock.Now();
+        job.finished = context_.env.clock.Now();
         job.error = "another etcd-warden, " + claim.holder + ", has taken this backup";
         return false;
       case etcd::ClaimVerdict::kHeld:
@@ -214,13 +216,13 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
     // An urgent job must not wait for the slow backup of another etcd-warden. A job that makes way
     // starts its patience anew, so its age counts as well.
     const bool is_in_the_way = BandwidthLimitOf(job, settings()) && queue_.HasUrgent();
-    if (tools_.clock.Steady() >= patience ||
-        (is_in_the_way && tools_.clock.Now() - job.created >= kHeldMax)) {
+    if (context_.env.clock.Steady() >= patience ||
+        (is_in_the_way && context_.env.clock.Now() - job.created >= kHeldMax)) {
       job.notes.push_back("the backup was taken, although another etcd-warden, " + claim.holder +
                           ", is taking it too");
       return true;
     }
-    Pause(tools_.poll, stop);
+    Pause(context_.poll, stop);
     if (is_in_the_way) {
       job.state = JobState::kQueued;
       job.started.reset();
@@ -234,25 +236,25 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
 void Worker::EndClaim(const Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
                       const std::stop_token& stop) {
   if (claim.verdict == etcd::ClaimVerdict::kHeld) return;
-  const Deadline deadline{.at = tools_.clock.Steady() + kClaimTimeout, .stop = stop};
+  const Deadline deadline{.at = context_.env.clock.Steady() + kClaimTimeout, .stop = stop};
   const bool done = job.state == JobState::kSucceeded || job.state == JobState::kSkipped;
   const Status ended =
       done ? lock.Done(claim, Join(job.backup_ids, ","), deadline) : lock.GiveUp(claim, deadline);
   const bool expected = claim.verdict == etcd::ClaimVerdict::kUnavailable;
   if (ended.ok() || expected || stop.stop_requested()) return;
-  tools_.log.Log(LogLevel::kWarn, "cannot tell the other etcd-wardens how a job ended",
-                 {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"error", ended}});
+  context_.env.log.Log(LogLevel::kWarn, "cannot tell the other etcd-wardens how a job ended",
+                       {{"etcd_cluster", cluster_name_}, {"job", job.id}, {"error", ended}});
 }
 
 void Worker::CollectRequests() {
   const Files::Path directory = catalogue_.directory() / kRequestsName;
-  const auto entries = tools_.files.ListNames(directory);
+  const auto entries = context_.env.files.ListNames(directory);
   if (!entries.ok())
     return Complain("cannot look for requests of the command line", entries.error());
   std::set<std::string> names;
   for (const DirectoryEntry& entry : *entries) names.insert(entry.name);
   if (names == known_requests_) return;
-  const auto jobs = requests_.Load(tools_.log);
+  const auto jobs = requests_.Load(context_.env.log);
   if (!jobs.ok()) return Complain("cannot read the requests of the command line", jobs.error());
   for (const Job& job : *jobs) {
     const Status queued = queue_.Enqueue(job.id, {.trigger = job.trigger, .order = job.order});
@@ -273,7 +275,7 @@ void Worker::QueueDueRuns() {
   if (settings.space_schedule) schedules.push_back(*settings.space_schedule);
   bool changed = false;
   for (const config::ScheduleConfig& schedule : schedules) {
-    const WallTime now = tools_.clock.Now();
+    const WallTime now = context_.env.clock.Now();
     const ScheduleState before = StateOf(schedule.name);
     ScheduleState state = Settle(schedule, before, now);
     // Whoever adds the schedule expects no member to be away at once.
@@ -282,7 +284,7 @@ void Worker::QueueDueRuns() {
     if (due && FreesSpace(schedule) && IsTooLate(schedule, *due, now)) {
       state.last_tick = due->tick;
     } else if (due && QueueRun(schedule, *due)) {
-      if (!FreesSpace(schedule)) CountSkippedRuns(tools_.instruments, cluster_name_, due->missed);
+      if (!FreesSpace(schedule)) CountSkippedRuns(context_.instruments, cluster_name_, due->missed);
       state.last_tick = due->tick;
     }
     if (state == before) continue;
@@ -297,7 +299,7 @@ void Worker::QueueDueRuns() {
     states = schedules_;
   }
   const Files::Path file = catalogue_.directory() / kSchedulesName;
-  if (const Status saved = SaveSchedules(tools_.files, file, states); !saved.ok()) {
+  if (const Status saved = SaveSchedules(context_.env.files, file, states); !saved.ok()) {
     Complain("cannot store the times of the scheduled runs", saved);
   }
 }
@@ -306,11 +308,11 @@ bool Worker::QueueRun(const config::ScheduleConfig& schedule, const DueRun& due)
   for (const Job& job : queue_.History()) {
     if (job.ended() || job.trigger.schedule != schedule.name) continue;
     // Never two of a kind in the queue; the one that waits serves for both.
-    if (!FreesSpace(schedule)) CountSkippedRuns(tools_.instruments, cluster_name_, 1);
+    if (!FreesSpace(schedule)) CountSkippedRuns(context_.instruments, cluster_name_, 1);
     return true;
   }
   const Status queued =
-      queue_.Enqueue(NewId(tools_.clock),
+      queue_.Enqueue(NewId(context_.env.clock),
                      {.trigger = {.kind = TriggerKind::kSchedule,
                                   .schedule = schedule.name,
                                   .tick = FormatTime(due.tick)},
@@ -330,7 +332,7 @@ ScheduleState Worker::StateOf(const std::string& schedule) const {
 }
 
 std::optional<WallTime> Worker::NextRun() const {
-  const WallTime now = tools_.clock.Now();
+  const WallTime now = context_.env.clock.Now();
   std::optional<WallTime> first;
   for (const config::ScheduleConfig& schedule : settings().config.schedules) {
     const ScheduleState state = Settle(schedule, StateOf(schedule.name), now);
@@ -342,11 +344,12 @@ std::optional<WallTime> Worker::NextRun() const {
 
 void Worker::Complain(const std::string& what, const Status& status) {
   // By its kind: the message names files that are new each time.
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   const auto [last, is_new] = complaints_.try_emplace(what, now);
   if (!is_new && now - last->second < kComplaintPause) return;
   last->second = now;
-  tools_.log.Log(LogLevel::kError, what, {{"etcd_cluster", cluster_name_}, {"error", status}});
+  context_.env.log.Log(LogLevel::kError, what,
+                       {{"etcd_cluster", cluster_name_}, {"error", status}});
 }
 
 }  // namespace warden::backup

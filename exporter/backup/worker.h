@@ -28,7 +28,7 @@ class Worker {
   // that was queued or running is queued, unless its backup made it into the catalogue. Nothing
   // runs yet.
   static Result<std::unique_ptr<Worker>> Open(std::string cluster_name, Files::Path directory,
-                                              Settings settings, const WorkerTools& tools);
+                                              Settings settings, const WorkerContext& context);
   // Starts the threads; call it once. `stop` cancels the running job, which the next start takes
   // up.
   void Start(const std::stop_token& stop);
@@ -62,7 +62,7 @@ class Worker {
  private:
   void Stop();
   Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, JobStore requests,
-         Settings settings, const WorkerTools& tools);
+         Settings settings, const WorkerContext& context);
   Nanoseconds RunNextJob(const std::stop_token& stop);
   Nanoseconds RunIntake();
   void LogDamageOnce();
@@ -85,7 +85,7 @@ class Worker {
   ScheduleState StateOf(const std::string& schedule) const WARDEN_EXCLUDES(mutex_);
 
   const std::string cluster_name_;
-  const WorkerTools tools_;
+  const WorkerContext context_;
   Catalogue catalogue_;
   const std::shared_ptr<SummaryCache> summary_;
   JobQueue queue_;

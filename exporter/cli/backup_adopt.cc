@@ -30,16 +30,16 @@ Result<std::string> ReadFileOf(const BackupAdoptFlags& flags) {
 }
 
 Status AdoptAtDestination(Console& console, const BackupAdoptFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.target, console));
   WARDEN_ASSIGN_OR_RETURN(
       const config::DestinationConfig* destination,
       recovery_point::ChooseDestination(*target.cluster, flags.destination, "--destination"));
   WARDEN_ASSIGN_OR_RETURN(const backup::Manifest latest,
-                          recovery_point::FindBackup(tools.files(), target.backup().directory,
-                                                     "latest", tools.clock().Now()));
-  const Deadline deadline{.at = tools.clock().Steady() + std::chrono::minutes(2), .stop = {}};
-  offsite::Destination there(offsite::CopySourceOf(*target.cluster), *destination, tools.files());
+                          recovery_point::FindBackup(command.files(), target.backup().directory,
+                                                     "latest", command.clock().Now()));
+  const Deadline deadline{.at = command.clock().Steady() + std::chrono::minutes(2), .stop = {}};
+  offsite::Destination there(offsite::CopySourceOf(*target.cluster), *destination, command.files());
   WARDEN_RETURN_IF_ERROR(there.Look(deadline));
   WARDEN_RETURN_IF_ERROR(there.CheckCanAdopt());
   if (!flags.dry_run.given()) WARDEN_RETURN_IF_ERROR(there.Adopt(latest.cluster_id, 0, deadline));
@@ -52,12 +52,12 @@ Status AdoptAtDestination(Console& console, const BackupAdoptFlags& flags) {
 }
 
 Status AcceptPresentData(Console& console, const BackupAdoptFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.target, console));
   const Files::Path& directory = target.backup().directory;
   WARDEN_ASSIGN_OR_RETURN(
       const auto loss,
-      backup::AcceptLoss(tools.files(), directory, flags.dry_run.given(), tools.clock().Now()));
+      backup::AcceptLoss(command.files(), directory, flags.dry_run.given(), command.clock().Now()));
   const std::string id = loss ? FormatId(loss->found.cluster_id) : "";
   const std::string data = loss ? "the data of cluster " + id + " in place of revision " +
                                       std::to_string(loss->before.revision)
@@ -80,18 +80,18 @@ int RunBackupAdopt(Console& console, const BackupAdoptFlags& flags) {
                 {Code::kInvalidArgument,
                  "give either the file of the plan or receipt, or --cluster-id ID"});
   }
-  BackupTools tools(console);
+  CommandEnv command(console);
   const Result<std::string> text = ReadFileOf(flags);
   if (!text.ok()) return Fail(console, kFailed, text.error());
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto adopted = restore::AdoptCluster(tools.files(), directory,
+  const auto adopted = restore::AdoptCluster(command.files(), directory,
                                              {.file = flags.file,
                                               .text = *text,
                                               .cluster_id = flags.cluster_id,
                                               .is_preview = flags.dry_run.given()},
-                                             tools.clock().Now());
+                                             command.clock().Now());
   if (!adopted.ok()) return FailOnFlags(console, adopted.error());
   const std::string place = directory.string();
   if (!*adopted) {

@@ -30,7 +30,7 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
                 {Code::kInvalidArgument, "--at-time or --at-revision is required"});
   }
   const Interruption interruption;
-  BackupTools tools(console, "");
+  CommandEnv command(console, "");
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const recovery_point::Request request{.source = "latest",
@@ -39,14 +39,14 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
                                         .destination = flags.from,
                                         .fetch = flags.identity.ForFetch(flags.accepts_unproven)};
   if (flags.dry_run.given()) {
-    const auto state = PreviewState(request, tools.ForRecovery(interruption.token()));
+    const auto state = PreviewState(request, command.env(interruption.token()));
     if (!state.ok()) return Fail(console, kFailed, state.error());
     flags.dry_run.Report(console, flags.format.format(), "", "make a backup of " + *state,
                          {{"state", *state}});
     return kSuccess;
   }
   const Result<backup::Manifest> backup =
-      recovery_point::Assemble(request, tools.ForRecovery(interruption.token()));
+      recovery_point::Assemble(request, command.env(interruption.token()));
   if (!backup.ok()) return Fail(console, kFailed, backup.error().WithContext("assemble a backup"));
   const std::string revision = std::to_string(backup->revision.value_or(0));
   Print(console, flags.format.format(), {"ID", "REVISION", "TIME", "SIZE"},

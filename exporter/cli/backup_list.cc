@@ -50,8 +50,8 @@ int ListCopies(Console& console, const BackupListFlags& flags, const config::Con
   const Result<ActAsOwner> acting = ActAsOwner::Of((*cluster)->backup->directory);
   if (!acting.ok()) return Fail(console, kFailed, acting.error());
   const offsite::DestinationStore store(files, (*cluster)->backup->directory, (*destination)->name);
-  BackupTools tools(console);
-  const auto unused = LearnCopiesOfPlace(flags.target, **cluster, flags.accepts_unproven, tools);
+  CommandEnv command(console);
+  const auto unused = LearnCopiesOfPlace(flags.target, **cluster, flags.accepts_unproven, command);
   if (!unused.ok()) return Fail(console, kFailed, unused.error());
   auto copies = store.List();
   if (!copies.ok()) return Fail(console, kFailed, copies.error());

@@ -44,15 +44,15 @@ struct Offsite {
   Deadline deadline;
 };
 
-Result<Offsite> Prepare(const BackupOffsiteFlags& flags, BackupTools& tools,
+Result<Offsite> Prepare(const BackupOffsiteFlags& flags, CommandEnv& command,
                         const Interruption& interruption) {
-  WARDEN_ASSIGN_OR_RETURN(BackupTarget target, LoadTarget(flags.target, tools.console()));
+  WARDEN_ASSIGN_OR_RETURN(BackupTarget target, LoadTarget(flags.target, command.console()));
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   offsite::CopySource source = offsite::CopySourceOf(*target.cluster);
   return Offsite{
       .target = std::move(target),
       .source = std::move(source),
-      .deadline = {.at = tools.clock().Steady() + timeout, .stop = interruption.token()}};
+      .deadline = {.at = command.clock().Steady() + timeout, .stop = interruption.token()}};
 }
 
 Result<std::size_t> CopyAndCount(offsite::DestinationCopier& copier, const Deadline& deadline) {
@@ -63,8 +63,8 @@ Result<std::size_t> CopyAndCount(offsite::DestinationCopier& copier, const Deadl
 
 int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console);
-  const auto offsite = Prepare(flags, tools, interruption);
+  CommandEnv command(console);
+  const auto offsite = Prepare(flags, command, interruption);
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
   const config::ClusterConfig& cluster = *offsite->target.cluster;
   std::vector<const config::DestinationConfig*> chosen;
@@ -81,7 +81,7 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
   int exit_code = kSuccess;
   Json json = Json::array();
   for (const config::DestinationConfig* destination : chosen) {
-    offsite::DestinationCopier copier(offsite->source, *destination, tools.ForCopies());
+    offsite::DestinationCopier copier(offsite->source, *destination, command.ForCopies());
     const bool is_preview = flags.dry_run.given();
     const Result<std::size_t> count =
         is_preview ? copier.CountPending() : CopyAndCount(copier, offsite->deadline);
@@ -112,18 +112,18 @@ std::string DescribeRebuilt(const offsite::Rebuilt& rebuilt) {
 
 int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console);
-  const auto offsite = Prepare(flags, tools, interruption);
+  CommandEnv command(console);
+  const auto offsite = Prepare(flags, command, interruption);
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
   const auto destination = flags.Destination(*offsite->target.cluster);
   if (!destination.ok()) return Fail(console, kUsage, destination.error());
   const Status learnt =
-      LearnCopiesOfPlace(flags.target, *offsite->target.cluster, flags.unproven, tools).status();
+      LearnCopiesOfPlace(flags.target, *offsite->target.cluster, flags.unproven, command).status();
   if (!learnt.ok()) return Fail(console, kFailed, learnt);
   std::string id = flags.id;
   if (id == recovery_point::kLatest) {
-    const auto latest = recovery_point::FindLatestCopy(tools.files(), offsite->source.directory,
-                                                       (*destination)->name, tools.clock().Now());
+    const auto latest = recovery_point::FindLatestCopy(command.files(), offsite->source.directory,
+                                                       (*destination)->name, command.clock().Now());
     if (!latest.ok()) return Fail(console, kFailed, latest.error());
     id = *latest;
   }
@@ -144,7 +144,7 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   const auto fetched =
       offsite::FetchBackup(offsite->source, id, **destination,
                            {.identity_file = flags.identity.file(), .unproven = flags.Belief()},
-                           tools.ForCopies(), offsite->deadline);
+                           command.ForCopies(), offsite->deadline);
   if (!fetched.ok()) return Fail(console, kFailed, fetched.error());
   const std::string file = (offsite->source.directory / fetched->file).string();
   flags.dry_run.Report(console, flags.format.format(), file, "", {{"id", id}, {"file", file}});
@@ -159,8 +159,8 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
 
 int RunBackupRebuild(Console& console, const BackupOffsiteFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console);
-  const auto offsite = Prepare(flags, tools, interruption);
+  CommandEnv command(console);
+  const auto offsite = Prepare(flags, command, interruption);
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
   const auto destination = flags.Destination(*offsite->target.cluster);
   if (!destination.ok()) return Fail(console, kUsage, destination.error());
@@ -176,7 +176,7 @@ int RunBackupRebuild(Console& console, const BackupOffsiteFlags& flags) {
   }
   const auto rebuilt = offsite::RebuildStore(
       offsite->source, **destination, {.unproven = flags.Belief(), .forget_all = flags.forget_all},
-      tools.ForCopies(), offsite->deadline);
+      command.ForCopies(), offsite->deadline);
   if (!rebuilt.ok()) return Fail(console, kFailed, rebuilt.error());
   flags.dry_run.Report(console, flags.format.format(), name + ": " + DescribeRebuilt(*rebuilt), "",
                        {{"destination", name},

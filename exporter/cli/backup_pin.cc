@@ -25,11 +25,11 @@ struct BackupPinFlags {
 // Pins the backup with a hold, and unpins it without.
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
                 const std::optional<backup::Hold>& hold) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, tools.ForRecovery());
+  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, command.env());
   if (backup.status().code() == Code::kNotFound && !target->backup().destinations.empty()) {
     Note(console,
          "if only a destination has the backup, run `etcd-warden backup rebuild` and `backup fetch "
@@ -39,13 +39,13 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
   if (flags.dry_run.given()) {
     flags.dry_run.Report(console, flags.format.format(), "",
                          (hold ? "pin " : "unpin ") + backup->id,
-                         {{"id", backup->id}, {"pinned", backup->pinned(tools.clock().Now())}});
+                         {{"id", backup->id}, {"pinned", backup->pinned(command.clock().Now())}});
     return kSuccess;
   }
-  const auto changed = hold ? backup::Pin(tools.files(), directory, backup->id, *hold)
-                            : backup::Unpin(tools.files(), directory, backup->id);
+  const auto changed = hold ? backup::Pin(command.files(), directory, backup->id, *hold)
+                            : backup::Unpin(command.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
-  const bool is_pinned = changed->pinned(tools.clock().Now());
+  const bool is_pinned = changed->pinned(command.clock().Now());
   flags.dry_run.Report(console, flags.format.format(),
                        changed->id + (is_pinned ? ": pinned" : ": not pinned"), "",
                        {{"id", changed->id}, {"pinned", is_pinned}});

@@ -36,8 +36,8 @@ void PrintDecisions(Console& console, const BackupPruneFlags& flags,
 }
 
 int PruneDestination(const BackupPruneFlags& flags, const config::ClusterConfig& cluster,
-                     BackupTools& tools) {
-  Console& console = tools.console();
+                     CommandEnv& command) {
+  Console& console = command.console();
   const auto chosen =
       recovery_point::ChooseDestination(cluster, flags.destination, "--destination");
   if (!chosen.ok()) return Fail(console, kUsage, chosen.error());
@@ -49,7 +49,7 @@ int PruneDestination(const BackupPruneFlags& flags, const config::ClusterConfig&
   }
   const Interruption interruption;
   const auto decisions =
-      offsite::DestinationCopier(offsite::CopySourceOf(cluster), **chosen, tools.ForCopies())
+      offsite::DestinationCopier(offsite::CopySourceOf(cluster), **chosen, command.ForCopies())
           .Prune(flags.dry_run, {.at = SteadyTime::max(), .stop = interruption.token()});
   if (!decisions.ok()) return Fail(console, kFailed, decisions.error());
   PrintDecisions(console, flags, *decisions);
@@ -61,13 +61,13 @@ int PruneDestination(const BackupPruneFlags& flags, const config::ClusterConfig&
 }
 
 int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Status may_delete =
-      backup::CheckRetentionMayDelete(tools.files(), target->backup().directory);
+      backup::CheckRetentionMayDelete(command.files(), target->backup().directory);
   if (!may_delete.ok()) return Fail(console, kFailed, may_delete);
-  if (!flags.destination.empty()) return PruneDestination(flags, *target->cluster, tools);
+  if (!flags.destination.empty()) return PruneDestination(flags, *target->cluster, command);
   const config::BackupConfig& config = target->backup();
   if (!config.retention) {
     return Fail(console, kUsage,
@@ -75,12 +75,12 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
                        "cluster " + target->cluster->name +
                            " has no retention in the configuration, so every backup is kept"));
   }
-  const auto listing = backup::ListBackups(tools.files(), config.directory);
+  const auto listing = backup::ListBackups(command.files(), config.directory);
   if (!listing.ok()) return Fail(console, kFailed, listing.error());
-  const WallTime now = tools.clock().Now();
+  const WallTime now = command.clock().Now();
   PrintDecisions(console, flags, backup::PlanPruning(listing->backups, *config.retention, now));
   if (flags.dry_run) return kSuccess;
-  const auto pruned = backup::Prune(tools.files(), config.directory, *config.retention, now);
+  const auto pruned = backup::Prune(command.files(), config.directory, *config.retention, now);
   const Status failure = pruned.ok() ? pruned->failure : pruned.error();
   if (pruned.ok() && flags.format.format() == Format::kTable) {
     console.out << "deleted " << pruned->deleted.size() << "\n";

@@ -63,7 +63,7 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
 
 int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Result<std::string> only = NameOfDestination(*target->cluster, flags.destination);
@@ -73,7 +73,7 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   Status failure;
   for (const recovery_point::PlaceRanges& place : recovery_point::ListRanges(
            *target->cluster, *only, flags.identity.ForFetch(flags.accepts_unproven),
-           tools.ForRecovery(interruption.token()))) {
+           command.env(interruption.token()))) {
     AddPlace(place, rows, json);
     if (failure.ok()) failure = place.failure;
   }

@@ -29,18 +29,18 @@ int RunBackupRelease(Console& console, const BackupReleaseFlags& flags) {
         console, kUsage,
         Status(Code::kInvalidArgument, "--reason: give the reason why the backup can be trusted"));
   }
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, tools.ForRecovery());
+  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   const Status released =
-      backup::ReleaseFromQuarantine(tools.files(), directory, *backup,
+      backup::ReleaseFromQuarantine(command.files(), directory, *backup,
                                     {.reason = reason,
                                      .has_destinations = !target->backup().destinations.empty(),
                                      .is_preview = flags.dry_run.given()},
-                                    tools.clock());
+                                    command.clock());
   if (!released.ok()) return Fail(console, kFailed, released);
   flags.dry_run.Report(console, flags.format.format(), backup->id + ": released",
                        "release " + backup->id, {{"id", backup->id}});

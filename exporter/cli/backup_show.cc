@@ -54,15 +54,15 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
 }
 
 int RunBackupShow(Console& console, const BackupShowFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const auto backup =
-      recovery_point::FindBackupAndWarn(target->backup().directory, flags.id, tools.ForRecovery());
+      recovery_point::FindBackupAndWarn(target->backup().directory, flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   Json copies = Json::array();
   for (const config::DestinationConfig& destination : target->backup().destinations) {
-    const offsite::DestinationStore store(tools.files(), target->backup().directory,
+    const offsite::DestinationStore store(command.files(), target->backup().directory,
                                           destination.name);
     const auto list = store.List();
     if (!list.ok()) continue;

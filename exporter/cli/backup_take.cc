@@ -39,23 +39,21 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
 }
 
 Result<backup::Job> RunRequestedJob(Console& console, const BackupTakeFlags& flags,
-                                    BackupTools& tools, const BackupTarget& target) {
+                                    CommandEnv& command, const BackupTarget& target) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   WARDEN_ASSIGN_OR_RETURN(backup::JobRequest request, MakeRequest(flags));
   const backup::ClientOptions options{
       .cluster_name = target.cluster->name,
-      .settings = {.cluster = etcd::MakeCluster(target.connection, tools.clock()),
+      .settings = {.cluster = etcd::MakeCluster(target.connection, command.clock()),
                    .config = target.backup()},
       .timeout = timeout};
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  return backup::RunJob(
-      std::move(request), options,
-      {tools.files(), tools.clock(), tools.log(), tools.instruments(), Milliseconds(1000)},
-      progress);
+  return backup::RunJob(std::move(request), options,
+                        {command.env(), command.instruments(), Milliseconds(1000)}, progress);
 }
 
 int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   if (flags.dry_run.given()) {
@@ -64,7 +62,7 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
     return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target->connection,
                                          target->backup().directory.string(), flags.all_members);
   }
-  const Result<backup::Job> job = RunRequestedJob(console, flags, tools, *target);
+  const Result<backup::Job> job = RunRequestedJob(console, flags, command, *target);
   if (!job.ok()) return FailOnFlags(console, job.error());
   Print(console, flags.format.format(), {"JOB", "STATE", "BACKUPS"},
         {{job->id, std::string(JobStateName(job->state)), Join(job->backup_ids, " ")}},

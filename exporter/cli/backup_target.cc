@@ -32,10 +32,8 @@ Status ActAsOwnerOfBackups(BackupTarget& target) {
 
 }  // namespace
 
-BackupTools::BackupTools(Console& console, std::string note_prefix)
-    : console_(console),
-      log_(MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt)),
-      progress_(console, console.err, std::move(note_prefix)) {}
+CommandEnv::CommandEnv(Console& console, std::string note_prefix)
+    : console_(console), progress_(console, console.err, std::move(note_prefix)) {}
 
 Result<std::vector<const config::ClusterConfig*>> BackupClusters(const config::Config& config,
                                                                  const std::string& name) {
@@ -85,16 +83,17 @@ Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
 
 Result<std::size_t> LearnCopiesOfPlace(const ConfigFlags& flags,
                                        const config::ClusterConfig& cluster, bool accepts_unproven,
-                                       BackupTools& tools) {
+                                       CommandEnv& command) {
   if (!flags.has_place()) return std::size_t{0};
   WARDEN_ASSIGN_OR_RETURN(
       const offsite::Rebuilt rebuilt,
       offsite::RebuildStore(
           offsite::CopySourceOf(cluster), cluster.backup->destinations.front(),
           {.unproven = accepts_unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse},
-          tools.ForCopies(), {.at = tools.clock().Steady() + std::chrono::hours(1), .stop = {}}));
+          command.ForCopies(),
+          {.at = command.clock().Steady() + std::chrono::hours(1), .stop = {}}));
   for (const std::string& complaint : rebuilt.complaints)
-    Note(tools.console(), "not used: " + complaint);
+    Note(command.console(), "not used: " + complaint);
   return rebuilt.complaints.size();
 }
 

@@ -10,6 +10,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/clock.h"
+#include "exporter/base/env.h"
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/memory_file.h"
@@ -20,31 +21,25 @@
 #include "exporter/etcd/cluster.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/copy.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::cli {
 
-// The machine, and a logger that complains on the console.
-class BackupTools {
+// The environment of a command, whose procedures report on the console.
+class CommandEnv {
  public:
   // The notes of procedures are printed behind `note_prefix`.
-  explicit BackupTools(Console& console, std::string note_prefix = "etcd-warden: ");
+  explicit CommandEnv(Console& console, std::string note_prefix = "etcd-warden: ");
   Console& console() { return console_; }
-  PosixFiles& files() { return files_; }
-  SystemClock& clock() { return clock_; }
-  Logger& log() { return *log_; }
+  Files& files() { return MachineFiles(); }
+  const Clock& clock() { return MachineClock(); }
+  Logger& log() { return WarningLog(); }
   metrics::Instruments& instruments() { return instruments_; }
-  offsite::CopyTools ForCopies() { return {files_, clock_, *log_, instruments_}; }
-  recovery_point::Tools ForRecovery(const std::stop_token& stop = {}) {
-    return {files_, clock_, *log_, progress_, stop};
-  }
+  offsite::CopyContext ForCopies() { return {env(), instruments_}; }
+  Env env(const std::stop_token& stop = {}) { return {.progress = progress_, .stop = stop}; }
 
  private:
   Console& console_;
-  PosixFiles files_;
-  SystemClock clock_;
   metrics::Instruments instruments_;
-  std::unique_ptr<Logger> log_;
   ConsoleProgress progress_;
 };
 
@@ -77,6 +72,6 @@ Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
 // each copy that cannot be used, and returns their number. Does nothing without a place.
 Result<std::size_t> LearnCopiesOfPlace(const ConfigFlags& flags,
                                        const config::ClusterConfig& cluster, bool accepts_unproven,
-                                       BackupTools& tools);
+                                       CommandEnv& command);
 
 }  // namespace warden::cli

@@ -52,11 +52,11 @@ bool AddArchive(const std::vector<recovery_point::VerifiedArchive>& places, std:
 
 // Returns whether nothing was wrong.
 bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
-               const config::DestinationConfig& destination, const recovery_point::Tools& tools,
-               std::vector<Row>& rows, Json& json) {
+               const config::DestinationConfig& destination, const Env& env, std::vector<Row>& rows,
+               Json& json) {
   const auto verified = recovery_point::VerifyCopies(
       cluster, destination,
-      {.reads_all = !flags.destination.empty(), .is_preview = flags.dry_run.given()}, tools);
+      {.reads_all = !flags.destination.empty(), .is_preview = flags.dry_run.given()}, env);
   if (!verified) return true;
   const auto& [inspection, findings] = *verified;
   const std::string id = "copies at " + destination.name;
@@ -70,15 +70,15 @@ bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& clus
 }
 
 int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
-                      BackupTools& tools) {
-  Console& console = tools.console();
+                      CommandEnv& command) {
+  Console& console = command.console();
   const auto chosen =
       recovery_point::ChooseDestination(cluster, flags.destination, "--destination");
   if (!chosen.ok()) return Fail(console, kUsage, chosen.error());
   const config::DestinationConfig& destination = **chosen;
   const Interruption interruption;
-  const recovery_point::Tools recovery = tools.ForRecovery(interruption.token());
-  const auto unused = LearnCopiesOfPlace(flags.target, cluster, flags.accepts_unproven, tools);
+  const Env recovery = command.env(interruption.token());
+  const auto unused = LearnCopiesOfPlace(flags.target, cluster, flags.accepts_unproven, command);
   if (!unused.ok()) return Fail(console, kFailed, unused.error());
   std::vector<Row> rows;
   Json json = Json::array();
@@ -98,9 +98,9 @@ int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfi
 
 // Returns whether nothing was wrong.
 bool AddOtherPlaces(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
-                    BackupTools& tools, std::vector<Row>& rows, Json& json) {
+                    CommandEnv& command, std::vector<Row>& rows, Json& json) {
   const Interruption interruption;
-  const recovery_point::Tools recovery = tools.ForRecovery(interruption.token());
+  const Env recovery = command.env(interruption.token());
   bool ok = AddArchive(recovery_point::VerifyArchive(cluster, "", flags.identity.file(), recovery),
                        rows, json);
   for (const config::DestinationConfig& destination : cluster.backup->destinations)
@@ -109,12 +109,12 @@ bool AddOtherPlaces(const BackupVerifyFlags& flags, const config::ClusterConfig&
 }
 
 int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  if (!flags.destination.empty()) return VerifyDestination(flags, *target->cluster, tools);
+  if (!flags.destination.empty()) return VerifyDestination(flags, *target->cluster, command);
   const auto report =
-      recovery_point::VerifyBackups(target->backup().directory, flags.ids, tools.ForRecovery());
+      recovery_point::VerifyBackups(target->backup().directory, flags.ids, command.env());
   if (!report.ok()) return Fail(console, kFailed, report.error());
   std::vector<Row> rows;
   Json json = Json::array();
@@ -127,7 +127,7 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
          "dry run: the archive is not checked; without --dry-run, it is checked and repaired");
   }
   const bool is_archive_ok = !flags.ids.empty() || flags.dry_run.given() ||
-                             AddOtherPlaces(flags, *target->cluster, tools, rows, json);
+                             AddOtherPlaces(flags, *target->cluster, command, rows, json);
   Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
   return report->ok && is_archive_ok ? kSuccess : kFailed;
 }

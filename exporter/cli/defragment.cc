@@ -108,20 +108,19 @@ int Reclaim(Console& console, const DefragmentFlags& flags, const upkeep::Reclai
   const auto check_room = [&](const upkeep::MemberSpace& space) {
     return upkeep::CheckRoomToDefragment(files, installed, space);
   };
-  const upkeep::DefragmentTools tools{.cluster = *cluster,
-                                      .upkeep = *upkeep,
-                                      .clock = clock,
-                                      .progress = progress,
-                                      .stop = stop,
-                                      .look_timeout = target.timeout,
-                                      .quota_bytes = target.cluster.quota_backend_bytes,
-                                      .check_room = check_room};
-  const auto plan = upkeep::PlanReclaim(options, tools);
+  const upkeep::DefragmentContext context{
+      .env = {.clock = clock, .progress = progress, .stop = stop},
+      .cluster = *cluster,
+      .upkeep = *upkeep,
+      .look_timeout = target.timeout,
+      .quota_bytes = target.cluster.quota_backend_bytes,
+      .check_room = check_room};
+  const auto plan = upkeep::PlanReclaim(options, context);
   if (!plan.ok()) return Fail(console, kFailed, plan.error());
   if (flags.plan) return PrintPlan(console, flags, *plan);
   if (!plan->readiness.ok()) return Fail(console, kFailed, plan->readiness);
   const auto lock = upkeep::MakeMemberLock(target.options, clock);
-  const auto result = upkeep::ExecuteReclaim(options, tools, *lock);
+  const auto result = upkeep::ExecuteReclaim(options, context, *lock);
   if (!result.ok()) return Fail(console, kFailed, result.error());
   done = result->members;
   if (is_json) console.out << DumpJson(DefragmentedToJson(result->members), 2) << "\n";

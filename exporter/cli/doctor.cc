@@ -121,9 +121,8 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
   for (const config::ClusterConfig* cluster : patient.clusters) {
     if (stop.stop_requested()) return all;
     add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
-        doctor::ExamineCluster(
-            *cluster, patient.has_webhook(), timeout,
-            {.files = files, .clock = clock, .stop = stop, .daemon = patient.daemon}));
+        doctor::ExamineCluster(*cluster, patient.has_webhook(), timeout, patient.daemon,
+                               {.files = files, .clock = clock, .stop = stop}));
   }
   if (patient.file) add("this machine", doctor::ExamineMachine(**patient.file, daemon, clock));
   return all;

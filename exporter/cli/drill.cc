@@ -95,10 +95,10 @@ Result<drill::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupTar
   return request;
 }
 
-int RunHistory(Console& console, const DrillFlags& flags, BackupTools& tools,
+int RunHistory(Console& console, const DrillFlags& flags, CommandEnv& command,
                const BackupTarget& target) {
-  const drill::DrillStore store(tools.files(), target.backup().directory);
-  const auto kept = store.Load(tools.log());
+  const drill::DrillStore store(command.files(), target.backup().directory);
+  const auto kept = store.Load(command.log());
   if (!kept.ok()) return Fail(console, kFailed, kept.error());
   PrintReceipts(console, flags, kept->receipts);
   return kept->unread.ok() ? kSuccess : Fail(console, kFailed, kept->unread);
@@ -106,20 +106,20 @@ int RunHistory(Console& console, const DrillFlags& flags, BackupTools& tools,
 
 int RunDrillCommand(Console& console, const DrillFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  if (flags.history) return RunHistory(console, flags, tools, *target);
+  if (flags.history) return RunHistory(console, flags, command, *target);
   const auto request = MakeRequest(flags, *target);
   if (!request.ok()) return Fail(console, kUsage, request.error());
-  const Status learnt = LearnCopiesOfPlace(flags.target, *target->cluster, false, tools).status();
+  const Status learnt = LearnCopiesOfPlace(flags.target, *target->cluster, false, command).status();
   if (!learnt.ok()) return Fail(console, kFailed, learnt);
   if (flags.dry_run.given()) {
     const auto state = PreviewState({.source = flags.id,
                                      .cluster = target->cluster,
                                      .destination = flags.from,
                                      .fetch = {.identity_file = request->drill.age_identity_file}},
-                                    tools.ForRecovery(interruption.token()));
+                                    command.env(interruption.token()));
     if (!state.ok()) return Fail(console, kFailed, state.error());
     flags.dry_run.Report(console, flags.format.format(), "", "rehearse the restore of " + *state,
                          {{"state", *state}});
@@ -130,7 +130,7 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
     console.out << (step.ok() ? "ok    " : "FAIL  ") << step.subject << " ("
                 << drill::FormatTook(step.took) << "): " << ToSingleLine(step.found) << std::endl;
   };
-  drill::DrillTools drill{tools.files(), tools.clock(), tools.log(), {}};
+  drill::DrillContext drill{command.env(), {}};
   if (flags.format.format() == Format::kTable) drill.on_step = show;
   const auto receipt = drill::RunDrill(*request, drill, interruption.token());
   if (!receipt.ok()) return Fail(console, kFailed, receipt.error());

@@ -126,7 +126,7 @@ void BeforeFlags::Declare(CLI::App& app, const std::string& action) {
 }
 
 Status PastSource::Finish(const history::ChangeLog& log) {
-  for (const std::string& remark : log.remarks()) Note(tools.console(), remark);
+  for (const std::string& remark : log.remarks()) Note(command.console(), remark);
   return log.damage();
 }
 

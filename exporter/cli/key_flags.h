@@ -70,13 +70,13 @@ struct BeforeFlags {
 
 // Where the past is, and what is needed to read it. Make it before any thread.
 struct PastSource {
-  explicit PastSource(Console& console) : tools(console) {}
-  recovery_point::Tools ForRecovery() { return tools.ForRecovery(interruption.token()); }
+  explicit PastSource(Console& console) : command(console) {}
+  Env env() { return command.env(interruption.token()); }
   // Notes the remarks of the log, and returns its damage.
   Status Finish(const history::ChangeLog& log);
 
   const Interruption interruption;
-  BackupTools tools;
+  CommandEnv command;
   std::optional<config::ValidConfig> config;
   recovery_point::Request request;
 };

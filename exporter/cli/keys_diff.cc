@@ -72,27 +72,27 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
-  const recovery_point::Tools tools = source->ForRecovery();
+  const Env env = source->env();
   recovery_point::Request request = source->request;
   request.target = flags.period.since;
-  WARDEN_ASSIGN_OR_RETURN(const history::State before, history::State::Open(request, tools));
+  WARDEN_ASSIGN_OR_RETURN(const history::State before, history::State::Open(request, env));
   request.target = flags.period.until;
-  WARDEN_ASSIGN_OR_RETURN(const history::State after, history::State::Open(request, tools));
+  WARDEN_ASSIGN_OR_RETURN(const history::State after, history::State::Open(request, env));
   for (const history::State* state : {&before, &after}) {
-    WARDEN_RETURN_IF_ERROR(history::DefineTypes(*state, options.encryption, tools.stop, selector));
+    WARDEN_RETURN_IF_ERROR(history::DefineTypes(*state, options.encryption, env.stop, selector));
   }
   Note(console, "comparing " + before.Name() + " with " + after.Name());
   WARDEN_ASSIGN_OR_RETURN(const KeyChanges changes,
-                          history::DiffStates(before, after, selector, tools.stop));
+                          history::DiffStates(before, after, selector, env.stop));
   // A key without a change is in both states.
   kubernetes::NameCheck names(selector);
   for (const auto& each : changes) names.See(each.first);
-  WARDEN_RETURN_IF_ERROR(history::CheckNames(after, std::move(names), tools.stop));
+  WARDEN_RETURN_IF_ERROR(history::CheckNames(after, std::move(names), env.stop));
   const bool is_one = changes.size() == 1 && selector.names.size() == 1 &&
                       (selector.type.empty() || changes.begin()->first.starts_with('/'));
   Patches patches;
   if (flags.patch || is_one) {
-    WARDEN_ASSIGN_OR_RETURN(patches, MakePatches(changes, before, after, options, tools.stop));
+    WARDEN_ASSIGN_OR_RETURN(patches, MakePatches(changes, before, after, options, env.stop));
   }
   if (changes.empty()) Note(console, "no selected key differs, or no key matches the selection");
   return PrintKeyChanges(console, flags.format.format(), changes, patches);

@@ -127,8 +127,8 @@ Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::EncryptionKeys encryption, flags.encryption.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
-  WARDEN_ASSIGN_OR_RETURN(
-      const auto log, history::OpenChangeLog(source->request, flags.period, source->ForRecovery()));
+  WARDEN_ASSIGN_OR_RETURN(const auto log,
+                          history::OpenChangeLog(source->request, flags.period, source->env()));
   WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, encryption, selector));
   kubernetes::NameCheck names(selector);
   if (flags.deleted) {

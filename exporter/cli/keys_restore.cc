@@ -97,14 +97,13 @@ std::int64_t AskForRevision(etcd::Edits& edits, const kubernetes::Selector& sele
 
 // Only the archive knows what has happened after a state.
 keys::FindFinished AskArchiveForWork(const recovery_point::Request& request, std::int64_t revision,
-                                     const kubernetes::EncryptionKeys& encryption,
-                                     const recovery_point::Tools& tools) {
+                                     const kubernetes::EncryptionKeys& encryption, const Env& env) {
   if (request.cluster == nullptr || !request.cluster->backup ||
       !recovery_point::NamesBackup(request.source)) {
     return {};
   }
   return [=](const std::set<std::string>& keys) -> Result<std::set<std::string>> {
-    const auto log = history::OpenArchiveLog(request, {}, tools);
+    const auto log = history::OpenArchiveLog(request, {}, env);
     if (!log.ok() || *log == nullptr) return std::set<std::string>();
     return history::FindFinished(**log, revision, keys, encryption);
   };
@@ -135,7 +134,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
                           ReadKeysOptions(flags, selector, target.cluster));
   const Interruption interruption;  // before all threads
   const auto edits = etcd::MakeEdits(target.options, clock);
-  BackupTools tools(console);
+  CommandEnv command(console);
   recovery_point::Request request{
       .source = flags.from.empty() ? "latest" : flags.from,
       .target = flags.moment.target(),
@@ -145,7 +144,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .fetch = flags.identity.ForFetch(flags.unproven),
       .prefers_backup = true,
       .opens_keys = true};
-  const recovery_point::Tools reading = tools.ForRecovery(interruption.token());
+  const Env reading = command.env(interruption.token());
   history::StateBefore before{request};
   if (flags.before.given()) {
     const history::EventSearch search{flags.before.incident, flags.before.change,
@@ -155,7 +154,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   }
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
                           recovery_point::Open(before.request, reading));
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools.ForRecovery()));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(command.env()));
   const recovery_point::Location& found = point.location;
   const std::string backup_flags =
       target.place_flags.empty() ? " --config.file " + target.config_file : target.place_flags;
@@ -181,9 +180,11 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   const auto cluster = etcd::MakeCluster(target.options, clock);
   PosixFiles own_files(PosixFiles::NewFiles::kOfCaller);
   ConsoleProgress progress(console, console.err);
-  return PlanAndExecute(
-      console, flags.format.format(), source, options,
-      {*cluster, *edits, own_files, clock, progress, interruption.token(), target.timeout});
+  return PlanAndExecute(console, flags.format.format(), source, options,
+                        {{.files = own_files, .progress = progress, .stop = interruption.token()},
+                         *cluster,
+                         *edits,
+                         target.timeout});
 }
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,

@@ -84,25 +84,25 @@ Status RunKeysShow(Console& console, const KeysShowFlags& flags) {
   }
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
   WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
-  const recovery_point::Tools tools = source->ForRecovery();
+  const Env env = source->env();
   history::StateBefore before{source->request};
   before.request.target = flags.moment.target();
   if (flags.before.given()) {
     const history::EventSearch search{flags.before.incident, flags.before.change};
     WARDEN_ASSIGN_OR_RETURN(before, history::FindStateBefore(before.request, search, selector,
-                                                             options.encryption, tools));
+                                                             options.encryption, env));
   }
-  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(before.request, tools));
+  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(before.request, env));
   Note(console, "reading " + state.Name());
-  WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, options.encryption, tools.stop, selector));
+  WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, options.encryption, env.stop, selector));
   WARDEN_ASSIGN_OR_RETURN(
       const history::Values values,
-      before.deleted ? history::ReadDeletedValues(state, *before.deleted, selector, tools.stop)
-                     : history::ReadValues(state, selector, tools.stop));
+      before.deleted ? history::ReadDeletedValues(state, *before.deleted, selector, env.stop)
+                     : history::ReadValues(state, selector, env.stop));
   if (!values.empty()) {
     WARDEN_RETURN_IF_ERROR(PrintShown(console, flags.format.format(), values, options));
   }
-  return CheckAllFound(selector, values, state, tools.stop);
+  return CheckAllFound(selector, values, state, env.stop);
 }
 
 }  // namespace

@@ -78,9 +78,9 @@ Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTabl
                           ParseDuration(flags.live).WithContext("--live"));
   PastSource source(console);
   WARDEN_ASSIGN_OR_RETURN(const ConnectionFlags::Target target,
-                          flags.connection.Resolve(source.tools.clock(), console));
+                          flags.connection.Resolve(source.command.clock(), console));
   Note(console, "watching the cluster for " + FormatDuration(duration) + "; Ctrl-C ends earlier");
-  return history::CountLiveChanges(target.options, duration, source.ForRecovery(), table);
+  return history::CountLiveChanges(target.options, duration, source.env(), table);
 }
 
 // An assembled state has other old values than etcd had, so the default is the newest backup.
@@ -89,9 +89,8 @@ Status CountStored(PastSource& source, const KeysTopFlags& flags, kubernetes::Se
   recovery_point::Request request = source.request;
   request.target = flags.period.until;
   request.prefers_backup = true;
-  WARDEN_ASSIGN_OR_RETURN(const history::State state,
-                          history::State::Open(request, source.ForRecovery()));
-  Note(source.tools.console(),
+  WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(request, source.env()));
+  Note(source.command.console(),
        "reading " + state.Name() +
            (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
   WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, {}, source.interruption.token(), selector));
@@ -116,8 +115,8 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
     if (flags.space) {
       WARDEN_RETURN_IF_ERROR(CountStored(*source, flags, selector, table));
     } else {
-      WARDEN_ASSIGN_OR_RETURN(const auto log, history::OpenChangeLog(source->request, flags.period,
-                                                                     source->ForRecovery()));
+      WARDEN_ASSIGN_OR_RETURN(const auto log,
+                              history::OpenChangeLog(source->request, flags.period, source->env()));
       WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, {}, selector));
       WARDEN_RETURN_IF_ERROR(history::CountChanges(*log, table));
       const Status named = history::CheckNames(*log, kubernetes::NameCheck(selector));

@@ -46,10 +46,13 @@ int RunKeysUndo(Console& console, const KeysUndoFlags& flags, const Clock& clock
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto edits = etcd::MakeEdits(target.options, clock);
   ConsoleProgress progress(console, console.err);
-  const Result<keys::UndoReport> report = keys::UndoRestore(
-      flags.receipt, flags.rate,
-      {*cluster, *edits, files, clock, progress, interruption.token(), target.timeout},
-      {.is_preview = flags.dry_run.given(), .encryption = *encryption});
+  const Result<keys::UndoReport> report =
+      keys::UndoRestore(flags.receipt, flags.rate,
+                        {{.files = files, .progress = progress, .stop = interruption.token()},
+                         *cluster,
+                         *edits,
+                         target.timeout},
+                        {.is_preview = flags.dry_run.given(), .encryption = *encryption});
   if (!report.ok()) return Fail(console, kFailed, report.error());
   if (flags.dry_run.given()) {
     PrintPreview(console, flags, *report);

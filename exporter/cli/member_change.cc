@@ -65,14 +65,13 @@ Status ChangeMember(Console& console, const ChangeFlags& flags, const Clock& clo
                            flags.format.format() == Format::kJson ? console.err : console.out);
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto upkeep = etcd::MakeUpkeep(target.options, clock);
-  const upkeep::MemberTools tools{.cluster = *cluster,
-                                  .upkeep = *upkeep,
-                                  .clock = clock,
-                                  .say = [&](const std::string& line) { progress.Step(line); },
-                                  .stop = interruption.token(),
-                                  .look_timeout = target.timeout,
-                                  .timeout = timeout};
-  WARDEN_ASSIGN_OR_RETURN(upkeep::Look look, upkeep::Membership(tools).LookNow());
+  const upkeep::MemberContext context{
+      .env = {.clock = clock, .progress = progress, .stop = interruption.token()},
+      .cluster = *cluster,
+      .upkeep = *upkeep,
+      .look_timeout = target.timeout,
+      .timeout = timeout};
+  WARDEN_ASSIGN_OR_RETURN(upkeep::Look look, upkeep::Membership(context).LookNow());
   if (change.kind == ChangeKind::kUpdate) {
     SystemResolver resolver(clock);
     upkeep::FindClosedUrls(look, change.peer_urls, resolver, clock, interruption.token());
@@ -85,7 +84,7 @@ Status ChangeMember(Console& console, const ChangeFlags& flags, const Clock& clo
       WARDEN_RETURN_IF_ERROR(Confirm(console, interruption.token()));
     }
     const auto lock = upkeep::MakeMemberLock(target.options, clock);
-    WARDEN_ASSIGN_OR_RETURN(plan, upkeep::ExecuteChange(change, plan, tools, *lock, progress));
+    WARDEN_ASSIGN_OR_RETURN(plan, upkeep::ExecuteChange(change, plan, context, *lock, progress));
   }
   PrintChange(console, flags, plan);
   return {};

@@ -51,16 +51,14 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags,
   std::function<Status()> confirm;
   if (!flags.yes) confirm = [&] { return Confirm(console, interruption.token()); };
   if (flags.remote || resolved.workload) {
-    BackupTools machine(console);
-    const recover::Tools tools{machine.files(), clock, machine.log(), progress,
-                               interruption.token()};
+    const Env env{.progress = progress, .stop = interruption.token()};
     WARDEN_ASSIGN_OR_RETURN(recover::Options options, flags.ssh.Read(target, resolved.workload));
     options.ignored = flags.ignored;
     options.timeout = timeout;
     options.is_preview = flags.plan;
-    FindDaemon(options, tools);
+    FindDaemon(options, env);
     WARDEN_RETURN_IF_ERROR(recover::ReplaceRemotely(flags.name, flags.force, confirm, options,
-                                                    ProgramIdentity(), tools));
+                                                    ProgramIdentity(), env));
     if (is_json) console.out << DumpJson({{"member", flags.name}, {"dry_run", flags.plan}}) << "\n";
     return {};
   }
@@ -82,8 +80,9 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags,
       .cluster = target.options,
       .manifests = std::filesystem::absolute(flags.manifests),
       .confirm = confirm};
-  WARDEN_ASSIGN_OR_RETURN(const auto journal,
-                          upkeep::RunReplacement(command, clock, progress, interruption.token()));
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto journal,
+      upkeep::RunReplacement(command, {.progress = progress, .stop = interruption.token()}));
   if (is_json && journal) console.out << DumpJson(upkeep::ToJson(*journal), kJsonIndent) << "\n";
   return {};
 }

@@ -161,17 +161,17 @@ void PlanFlags::Declare(CLI::App& app, const char* snapshot) {
       ->capture_default_str();
 }
 
-Result<restore::Plan> PlanFlags::Make(BackupTools& tools, const std::stop_token& stop) const {
+Result<restore::Plan> PlanFlags::Make(CommandEnv& command, const std::stop_token& stop) const {
   std::optional<config::ValidConfig> config;
-  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(tools, config));
-  return restore::CreatePlan(std::move(options), tools.ForRecovery(stop));
+  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(command, config));
+  return restore::CreatePlan(std::move(options), command.env(stop));
 }
 
-Result<std::string> PlanFlags::Preview(BackupTools& tools, const std::stop_token& stop) const {
+Result<std::string> PlanFlags::Preview(CommandEnv& command, const std::stop_token& stop) const {
   std::optional<config::ValidConfig> config;
-  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(tools, config));
+  WARDEN_ASSIGN_OR_RETURN(restore::PlanOptions options, Options(command, config));
   options.is_preview = true;
-  const recovery_point::Tools recovery = tools.ForRecovery(stop);
+  const Env recovery = command.env(stop);
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan,
                           restore::CreatePlan(std::move(options), recovery));
   recovery_point::NoteRisks(plan.remarks, recovery.progress);
@@ -180,7 +180,7 @@ Result<std::string> PlanFlags::Preview(BackupTools& tools, const std::stop_token
   return "revision " + std::to_string(plan.snapshot.revision) + " of the archive";
 }
 
-Result<restore::PlanOptions> PlanFlags::Options(BackupTools& tools,
+Result<restore::PlanOptions> PlanFlags::Options(CommandEnv& command,
                                                 std::optional<config::ValidConfig>& config) const {
   WARDEN_RETURN_IF_ERROR(moment_.Check());
   if (mark_compacted_ && bump_ == "none")
@@ -194,9 +194,9 @@ Result<restore::PlanOptions> PlanFlags::Options(BackupTools& tools,
                                           .target = moment_.target(),
                                           .destination = from_,
                                           .fetch = identity_.ForFetch(unproven_)}};
-  WARDEN_ASSIGN_OR_RETURN(options.cluster, Wishes(tools.files()));
+  WARDEN_ASSIGN_OR_RETURN(options.cluster, Wishes(command.files()));
   if (!config_.is_used() && !recovery_point::NamesBackup(snapshot_)) return options;
-  WARDEN_ASSIGN_OR_RETURN(config, config_.Load(tools.console()));
+  WARDEN_ASSIGN_OR_RETURN(config, config_.Load(command.console()));
   WARDEN_ASSIGN_OR_RETURN(options.source.cluster, BackupCluster(**config, config_.cluster()));
   options.current = etcd::OptionsOf(*options.source.cluster);
   if (app_->count("--quota-backend-bytes") > 0) {

@@ -33,14 +33,14 @@ class PlanFlags {
   // Parses --data-dir and --wal-dir.
   Status ParsePlaces(restore::PlacesWanted& data_dirs, restore::PlacesWanted& wal_dirs) const;
   // Calls restore::CreatePlan. kInvalidArgument is about the flags.
-  Result<restore::Plan> Make(BackupTools& tools, const std::stop_token& stop) const;
+  Result<restore::Plan> Make(CommandEnv& command, const std::stop_token& stop) const;
   // Returns the name of the state that a plan would have. Stores nothing.
-  Result<std::string> Preview(BackupTools& tools, const std::stop_token& stop) const;
+  Result<std::string> Preview(CommandEnv& command, const std::stop_token& stop) const;
 
  private:
   void DeclareSource(CLI::App& app, const char* snapshot);
   // `config` keeps the cluster of the result alive.
-  Result<restore::PlanOptions> Options(BackupTools& tools,
+  Result<restore::PlanOptions> Options(CommandEnv& command,
                                        std::optional<config::ValidConfig>& config) const;
   // What the flags say, without what is known from elsewhere.
   Result<restore::PlanWishes> Wishes(Files& files) const;

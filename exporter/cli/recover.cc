@@ -46,21 +46,19 @@ struct RecoverFlags {
 
 Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags& config,
                                             Milliseconds timeout, const std::stop_token& stop) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(config, console));
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   WARDEN_ASSIGN_OR_RETURN(
       const backup::Job job,
-      backup::RunJob(
-          {.trigger = {.kind = backup::TriggerKind::kManual},
-           .order = {.backup_class = std::string(config::kManualClass)}},
-          {.cluster_name = target.cluster->name,
-           .settings = {.cluster = etcd::MakeCluster(target.connection, tools.clock()),
-                        .config = target.backup()},
-           .timeout = timeout,
-           .stop = stop},
-          {tools.files(), tools.clock(), tools.log(), tools.instruments(), Milliseconds(1000)},
-          progress));
+      backup::RunJob({.trigger = {.kind = backup::TriggerKind::kManual},
+                      .order = {.backup_class = std::string(config::kManualClass)}},
+                     {.cluster_name = target.cluster->name,
+                      .settings = {.cluster = etcd::MakeCluster(target.connection, command.clock()),
+                                   .config = target.backup()},
+                      .timeout = timeout,
+                      .stop = stop},
+                     {command.env(), command.instruments(), Milliseconds(1000)}, progress));
   if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
   return Status(Code::kUnknown, job.error);
 }
@@ -208,10 +206,10 @@ Result<recover::Options> SshFlags::Read(const ConnectionFlags::Target& target,
   return options;
 }
 
-void FindDaemon(recover::Options& options, const recover::Tools& tools) {
+void FindDaemon(recover::Options& options, const Env& env) {
   if (!options.workload) return;
   options.daemon =
-      recover::DaemonStore::Find(*options.workload, ProgramIdentity(), options.timeout, tools);
+      recover::DaemonStore::Find(*options.workload, ProgramIdentity(), options.timeout, env);
   if (options.daemon) options.take_backup = [&options] { return options.daemon->TakeBackup(); };
 }
 
@@ -221,20 +219,19 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
   const bool is_json = dialogue.format == Format::kJson;
   std::ostream& text = is_json ? console.err : console.out;
   ConsoleProgress progress(console, text, "etcd-warden: ");
-  BackupTools machine(console);
-  const recover::Tools tools{machine.files(), machine.clock(), machine.log(), progress,
-                             interruption.token()};
-  recover::Options options = std::move(wishes);  // its daemon must end before the tools
+  CommandEnv machine(console);
+  const Env env{.progress = progress, .stop = interruption.token()};
+  recover::Options options = std::move(wishes);  // its daemon must end before `env`
   options.place_flags = target.place_flags;
-  FindDaemon(options, tools);
+  FindDaemon(options, env);
   if (options.cluster.backup && target.place_flags.empty()) {
     options.take_backup = [&] {
       return TakeBackupAfterRecovery(console, {target.config_file, target.cluster.name},
                                      options.timeout, interruption.token());
     };
   }
-  if (!options.workload) recover::UseLocalBackups(options, tools);
-  const auto opened = recover::Recovery::Open(options, ProgramIdentity(), tools);
+  if (!options.workload) recover::UseLocalBackups(options, env);
+  const auto opened = recover::Recovery::Open(options, ProgramIdentity(), env);
   if (!opened.ok()) return FailOnFlags(console, opened.error());
   recover::Recovery& recovery = **opened;
   dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();

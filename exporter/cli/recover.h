@@ -27,8 +27,8 @@ class SshFlags {
   std::string config_;
 };
 
-// Connects to the etcd-warden next to the workload, if there is one. The tools outlive the options.
-void FindDaemon(recover::Options& options, const recover::Tools& tools);
+// Connects to the etcd-warden next to the workload, if there is one. `env` outlives the options.
+void FindDaemon(recover::Options& options, const Env& env);
 
 struct RecoverDialogue {
   Format format = Format::kTable;

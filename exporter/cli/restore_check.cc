@@ -54,20 +54,20 @@ int RunRestoreCheck(Console& console, const RestoreCheckFlags& flags, const Cloc
       std::chrono::ceil<Milliseconds>(target.deadline.at - clock.Steady());
   const Result<Milliseconds> wait = ParseDuration(flags.wait);
   if (!wait.ok()) return Fail(console, kUsage, wait.error().WithContext("--timeout"));
-  BackupTools tools(console);
+  CommandEnv command(console);
   const auto reference = restore::LoadReference({.plan_file = flags.plan,
                                                  .snapshot_file = flags.snapshot,
                                                  .identity_file = flags.identity.file()},
-                                                tools.ForRecovery());
+                                                command.env());
   if (!reference.ok()) return FailOnFlags(console, reference.error());
   const auto cluster = etcd::MakeCluster(target.options, clock);
   const auto reads = etcd::MakeReads(target.options, clock);
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   const Findings report = restore::CompareWithReference(
       *reference,
-      {.cluster = *cluster,
+      {.env = {.clock = clock},
+       .cluster = *cluster,
        .reads = *reads,
-       .clock = clock,
        .call_timeout = call_timeout,
        .wanted_hash = {}},
       {.at = clock.Steady() + *wait, .stop = target.deadline.stop}, progress);

@@ -160,14 +160,14 @@ Status KubeadmFlags::CheckCanAsk() const {
 }
 
 Result<restore::Journal> KubeadmFlags::Execute(Console& console, restore::MemberRestore& member,
-                                               const restore::RestoreTools& tools) const {
+                                               const Env& env) const {
   WARDEN_ASSIGN_OR_RETURN(const restore::LocalOptions options, Options());
   const config::TlsConfig tls{
       .ca_file = ca_cert_, .cert_file = cert_, .key_file = key_, .server_name = {}};
-  const auto node = machine::MakeNodeProbes(tls, kCrictl, tools.clock);
+  const auto node = machine::MakeNodeProbes(tls, kCrictl, env.clock);
   const auto ask = [&](const std::string& /*step*/) -> Result<restore::OperatorAnswer> {
     if (yes_) return restore::OperatorAnswer::kContinue;
-    return AskSomebody(console, tools.stop);
+    return AskSomebody(console, env.stop);
   };
   return member.ExecuteKubeadm(options, *node, ask);
 }

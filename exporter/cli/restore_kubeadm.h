@@ -35,7 +35,7 @@ class KubeadmFlags {
   Status CheckCanAsk() const;
   // Calls MemberRestore::ExecuteKubeadm, and asks its questions on the terminal.
   Result<restore::Journal> Execute(Console& console, restore::MemberRestore& member,
-                                   const restore::RestoreTools& tools) const;
+                                   const Env& env) const;
 
  private:
   const CLI::App* app_ = nullptr;

@@ -22,23 +22,21 @@ struct RestorePlanFlags {
 
 int RunRestorePlan(Console& console, const RestorePlanFlags& flags) {
   const Interruption interruption;
-  BackupTools tools(console, "");
+  CommandEnv command(console, "");
   if (flags.dry_run.given()) {
-    const Result<std::string> state = flags.plan.Preview(tools, interruption.token());
+    const Result<std::string> state = flags.plan.Preview(command, interruption.token());
     if (!state.ok()) return FailOnFlags(console, state.error());
     flags.dry_run.Report(console, flags.format.format(), "", "plan the restore of " + *state,
                          {{"state", *state}});
     return kSuccess;
   }
-  Result<restore::Plan> plan = flags.plan.Make(tools, interruption.token());
+  Result<restore::Plan> plan = flags.plan.Make(command, interruption.token());
   if (!plan.ok()) return FailOnFlags(console, plan.error());
-  SystemResolver resolver(tools.clock());
-  const Status asked = restore::RemarkOnListeners(
-      *plan, {.files = tools.files(), .resolver = resolver, .clock = tools.clock(), .stop = {}});
+  const Status asked = restore::RemarkOnListeners(*plan, command.env());
   if (!asked.ok()) return Fail(console, kFailed, asked);
   if (!flags.output.empty()) {
     const Status saved =
-        restore::PublishPlan(tools.files(), *plan, flags.output, tools.clock().Now());
+        restore::PublishPlan(command.files(), *plan, flags.output, command.clock().Now());
     if (!saved.ok())
       return Fail(console, saved.code() == Code::kAlreadyExists ? kUsage : kFailed, saved);
   }

@@ -52,8 +52,8 @@ Result<std::optional<FileOwner>> ParseOwner(const std::string& text) {
 // Makes a plan from the flags.
 Result<restore::Plan> PlanOfFlags(Console& console, const RestoreRunFlags& flags,
                                   const std::stop_token& stop) {
-  BackupTools tools(console, "");
-  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, flags.make.Make(tools, stop));
+  CommandEnv command(console, "");
+  WARDEN_ASSIGN_OR_RETURN(restore::Plan plan, flags.make.Make(command, stop));
   if (plan.cluster.members.size() == 1) return plan;
   return BadFlags("without --plan only a cluster of one member can be restored; the new one has " +
                   std::to_string(plan.cluster.members.size()) +
@@ -61,21 +61,20 @@ Result<restore::Plan> PlanOfFlags(Console& console, const RestoreRunFlags& flags
                   "--initial-cluster");
 }
 
-Result<restore::Plan> ChoosePlan(Console& console, const RestoreRunFlags& flags,
-                                 const restore::RestoreTools& tools) {
+Result<restore::Plan> ChoosePlan(Console& console, const RestoreRunFlags& flags, const Env& env) {
   if (flags.plan.empty() && !flags.make.given()) {
     return BadFlags("either --plan FILE or a snapshot is needed");
   }
   if (!flags.plan.empty() && flags.make.given()) {
     return BadFlags("with --plan, name this machine's copy of the snapshot with --snapshot FILE");
   }
-  if (flags.plan.empty()) return PlanOfFlags(console, flags, tools.stop);
+  if (flags.plan.empty()) return PlanOfFlags(console, flags, env.stop);
   WARDEN_RETURN_IF_ERROR(flags.make.CheckUnused());
-  return restore::LoadPlan(tools.files, flags.plan);
+  return restore::LoadPlan(env.files, flags.plan);
 }
 
 Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags& flags,
-                                        const restore::RestoreTools& tools) {
+                                        const Env& env) {
   WARDEN_RETURN_IF_ERROR(flags.kubeadm.Check());
   restore::RunOptions options;
   for (const std::string& check : flags.ignored) {
@@ -85,7 +84,7 @@ Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags&
     }
   }
   WARDEN_ASSIGN_OR_RETURN(options.owner, ParseOwner(flags.owner));
-  WARDEN_ASSIGN_OR_RETURN(options.plan, ChoosePlan(console, flags, tools));
+  WARDEN_ASSIGN_OR_RETURN(options.plan, ChoosePlan(console, flags, env));
   const bool is_of_all = flags.kubeadm.dry_run() && flags.kubeadm.chosen() && flags.member.empty();
   if (is_of_all) return options;
   WARDEN_ASSIGN_OR_RETURN(options.member, restore::ChooseMember(options.plan, flags.member));
@@ -97,15 +96,15 @@ Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags&
                                       .saves_plan = flags.plan.empty(),
                                       .is_preview = flags.kubeadm.dry_run()};
   WARDEN_RETURN_IF_ERROR(flags.make.ParsePlaces(placement.data_dirs, placement.wal_dirs));
-  WARDEN_RETURN_IF_ERROR(restore::PlaceMember(options, placement, tools));
+  WARDEN_RETURN_IF_ERROR(restore::PlaceMember(options, placement, env));
   return options;
 }
 
-Status PreviewRun(const restore::RunOptions& options, const restore::RestoreTools& tools) {
-  if (const Status opened = tools.files.Open(options.snapshot).status(); !opened.ok()) {
-    tools.progress.Note("the run will need the snapshot: " + opened.message());
+Status PreviewRun(const restore::RunOptions& options, const Env& env) {
+  if (const Status opened = env.files.Open(options.snapshot).status(); !opened.ok()) {
+    env.progress.Note("the run will need the snapshot: " + opened.message());
   }
-  return restore::PreviewMember(options, tools);
+  return restore::PreviewMember(options, env);
 }
 
 int Report(Console& console, const RestoreRunFlags& flags, const restore::Journal& journal) {
@@ -140,14 +139,13 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const SystemClock clock;
-  SystemResolver resolver(clock);
   ConsoleProgress progress(console,
                            flags.format.format() == Format::kJson ? console.err : console.out);
-  const restore::RestoreTools tools{files, clock, resolver, progress, interruption.token()};
-  Result<restore::RunOptions> options = MakeOptions(console, flags, tools);
+  const Env env{.files = files, .progress = progress, .stop = interruption.token()};
+  Result<restore::RunOptions> options = MakeOptions(console, flags, env);
   if (!options.ok()) return FailOnFlags(console, options.error());
   if (flags.kubeadm.dry_run()) {
-    const Status ready = options->member.empty() ? Status() : PreviewRun(*options, tools);
+    const Status ready = options->member.empty() ? Status() : PreviewRun(*options, env);
     if (!ready.ok()) return Fail(console, kFailed, ready);
     if (flags.format.format() == Format::kJson) {
       PrintLine(console, Format::kJson, "",
@@ -158,12 +156,12 @@ int RunRestoreRun(Console& console, const RestoreRunFlags& flags) {
                                   : kSuccess;
   }
   auto member =
-      restore::MemberRestore::Prepare(*std::move(options), flags.make.identity().file(), tools);
+      restore::MemberRestore::Prepare(*std::move(options), flags.make.identity().file(), env);
   if (!member.ok()) return Fail(console, kFailed, member.error());
   if (flags.kubeadm.chosen()) {
     if (const Status can = flags.kubeadm.CheckCanAsk(); !can.ok())
       return Fail(console, kUsage, can);
-    const auto journal = flags.kubeadm.Execute(console, *member, tools);
+    const auto journal = flags.kubeadm.Execute(console, *member, env);
     if (!journal.ok()) return Fail(console, kFailed, journal.error());
     return Report(console, flags, *journal);
   }

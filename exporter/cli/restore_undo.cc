@@ -39,7 +39,6 @@ int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const SystemClock clock;
-  SystemResolver resolver(clock);
   ConsoleProgress progress(console,
                            flags.format.format() == Format::kJson ? console.err : console.out);
   restore::UndoOptions options{
@@ -47,7 +46,7 @@ int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
   if (flags.app->count("--data-dir") > 0) options.data_dir = flags.data_dir;
   const auto node = machine::MakeNodeProbes({}, kCrictl, clock);
   const auto journal = restore::UndoLastRestore(
-      options, *node, {files, clock, resolver, progress, interruption.token()});
+      options, *node, {.files = files, .progress = progress, .stop = interruption.token()});
   if (!journal.ok()) return Fail(console, kFailed, journal.error());
   const std::string restore = "restore " + journal->id + " of member " + journal->member;
   const std::string directory = journal->data_dir.string();

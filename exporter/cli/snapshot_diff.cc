@@ -125,14 +125,13 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
                 {Code::kInvalidArgument,
                  "two snapshots are required, or one snapshot with --at-revision or --at-time"});
   }
-  BackupTools tools(console);
-  auto before = flags.read.Open(flags.before, tools, {});
+  CommandEnv command(console);
+  auto before = flags.read.Open(flags.before, command, {});
   if (!before.ok()) return Fail(console, kFailed, before.error());
-  auto after = flags.read.Open(flags.after.empty() ? flags.before : flags.after, tools,
+  auto after = flags.read.Open(flags.after.empty() ? flags.before : flags.after, command,
                                {.with_target = false});
   if (!after.ok()) return Fail(console, kFailed, after.error());
-  const auto revision =
-      before->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
+  const auto revision = before->FindRevision(command.env(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   const Format format = flags.format.format();
   DiffSummary summary;

@@ -112,12 +112,11 @@ int PrintValues(Console& console, const SnapshotGetFlags& flags, recovery_point:
 
 int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
   if (const Status keys = CheckKeys(flags); !keys.ok()) return Fail(console, kUsage, keys);
-  BackupTools tools(console);
-  auto point = flags.read.Open(flags.file, tools, {});
+  CommandEnv command(console);
+  auto point = flags.read.Open(flags.file, command, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision =
-      point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
+  const auto revision = point->FindRevision(command.env(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   return flags.as_json() ? PrintValues(console, flags, file, *revision)
                          : PrintValue(console, flags, file, *revision);

@@ -56,12 +56,11 @@ Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const mvcc::K
 }
 
 int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
-  BackupTools tools(console);
-  auto point = flags.read.Open(flags.file, tools, {});
+  CommandEnv command(console);
+  auto point = flags.read.Open(flags.file, command, {});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision =
-      point->FindRevision(tools.ForRecovery(), flags.read.BackupDirectory(console));
+  const auto revision = point->FindRevision(command.env(), flags.read.BackupDirectory(console));
   if (!revision.ok()) return FailOnFlags(console, revision.error());
   if (const Status printed = PrintKeys(console, flags, file.keys(), *revision); !printed.ok()) {
     return Fail(console, kFailed, printed.WithContext(flags.file));

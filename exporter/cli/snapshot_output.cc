@@ -40,7 +40,7 @@ void ReportOutput(Console& console, Format format, const snapshot::Taken& taken)
 
 }  // namespace
 
-int SaveToOutput(Console& console, Format format, const snapshot::Tools& tools,
+int SaveToOutput(Console& console, Format format, const snapshot::Context& context,
                  const Deadline& deadline) {
   if (OutputGoesToTerminal()) {
     return Fail(console, kUsage,
@@ -54,7 +54,7 @@ int SaveToOutput(Console& console, Format format, const snapshot::Tools& tools,
     return WriteToStandardOutput(bytes);
   };
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  const Result<snapshot::Taken> taken = backup::StreamSnapshot(write, tools, deadline, progress);
+  const Result<snapshot::Taken> taken = backup::StreamSnapshot(write, context, deadline, progress);
   if (!taken.ok()) {
     const char* remedy =
         has_written ? "; the snapshot on standard output is incomplete: delete it" : "";

@@ -11,7 +11,7 @@ namespace warden::cli {
 
 // Reports on standard error. Tries the next member as long as no byte has come from one. Returns
 // the exit code: 1 if the snapshot is not whole.
-int SaveToOutput(Console& console, Format format, const snapshot::Tools& tools,
+int SaveToOutput(Console& console, Format format, const snapshot::Context& context,
                  const Deadline& deadline);
 
 }  // namespace warden::cli

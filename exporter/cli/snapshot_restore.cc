@@ -90,7 +90,7 @@ Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
     return BadFlags("--mark-compacted can be used only together with --bump-revision");
   }
   const Interruption interruption;
-  BackupTools tools(console);
+  CommandEnv command(console);
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const restore::MemberPlace place = PlaceOfFlags(flags);
   WARDEN_RETURN_IF_ERROR(restore::CheckIsEmpty(files, place));
@@ -98,15 +98,14 @@ Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
   if (place.wal_dir) WARDEN_RETURN_IF_ERROR(CheckWritable(*place.wal_dir));
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Plan plan,
-      restore::CreatePlan(PlanOptionsOf(flags, place), tools.ForRecovery(interruption.token())));
+      restore::CreatePlan(PlanOptionsOf(flags, place), command.env(interruption.token())));
   WARDEN_RETURN_IF_ERROR(CheckAgainstPlan(flags, plan));
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   recovery_point::NoteRisks(plan.remarks, progress);
   if (!flags.dry_run.given()) {
-    SystemResolver resolver(tools.clock());
     WARDEN_RETURN_IF_ERROR(restore::RestoreIntoEmpty(
         plan, place, flags.identity.file(),
-        {files, tools.clock(), resolver, progress, interruption.token()}));
+        {.files = files, .progress = progress, .stop = interruption.token()}));
   }
   const std::string what = "member " + flags.name + " of cluster " + FormatId(plan.cluster.id) +
                            " at revision " + std::to_string(plan.new_revision()) + " into " +

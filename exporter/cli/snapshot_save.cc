@@ -84,23 +84,23 @@ void Report(Console& console, Format format, const std::vector<backup::SavedFile
   Print(console, format, kSnapshotSaveHeader, rows, json);
 }
 
-int SaveOneFile(Console& console, Format format, const Files::Path& path, snapshot::Tools tools,
+int SaveOneFile(Console& console, Format format, const Files::Path& path, snapshot::Context context,
                 const Deadline& deadline) {
-  if (const Status free = backup::CheckSaveTarget(tools.files, path); !free.ok()) {
+  if (const Status free = backup::CheckSaveTarget(context.env.files, path); !free.ok()) {
     return Fail(console, kUsage, free);
   }
   ConsoleProgress progress(console, console.err);
-  tools.progress = progress.Measure(path.filename().string());
-  const backup::SaveResult saved = backup::SaveSnapshot({.path = path}, tools, deadline);
-  tools.progress = nullptr;  // removes the meter from the terminal
+  context.meter = progress.Measure(path.filename().string());
+  const backup::SaveResult saved = backup::SaveSnapshot({.path = path}, context, deadline);
+  context.meter = nullptr;  // removes the meter from the terminal
   if (saved.file) Report(console, format, {*saved.file});
   return saved.status.ok() ? kSuccess : Fail(console, kFailed, saved.status);
 }
 
 int SaveAllFiles(Console& console, Format format, const Files::Path& path,
-                 const snapshot::Tools& tools, const Deadline& deadline) {
+                 const snapshot::Context& context, const Deadline& deadline) {
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  const auto saved = backup::SaveAllMembers(path, tools, deadline, progress);
+  const auto saved = backup::SaveAllMembers(path, context, deadline, progress);
   if (!saved.ok()) return Fail(console, kFailed, saved.error());
   if (!saved->files.empty()) Report(console, format, saved->files);
   for (const std::string& line : saved->unreachable) progress.Note(line);
@@ -136,20 +136,17 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
     return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target.options, flags.file,
                                          flags.all_members);
   }
-  const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
   const auto cluster = etcd::MakeCluster(target.options, clock);
-  snapshot::Tools tools{.cluster = *cluster,
-                        .files = files,
-                        .clock = clock,
-                        .log = *log,
-                        .attest = *config::ParseAttestPolicy(flags.attest)};
+  snapshot::Context context{.env = {.files = files, .clock = clock},
+                            .cluster = *cluster,
+                            .attest = *config::ParseAttestPolicy(flags.attest)};
   const Format format = flags.format.format();
-  if (to_output) return SaveToOutput(console, format, tools, target.deadline);
+  if (to_output) return SaveToOutput(console, format, context, target.deadline);
   const Files::Path path = std::filesystem::absolute(flags.file);
-  if (flags.all_members) return SaveAllFiles(console, format, path, tools, target.deadline);
+  if (flags.all_members) return SaveAllFiles(console, format, path, context, target.deadline);
   const auto voters = etcd::MakeCluster(target.options, clock);
-  tools.voters = voters.get();
-  const int exit_code = SaveOneFile(console, format, path, tools, target.deadline);
+  context.voters = voters.get();
+  const int exit_code = SaveOneFile(console, format, path, context, target.deadline);
   // Scripts look for this line of etcdctl.
   if (exit_code == kSuccess && format != Format::kJson)
     console.out << "Snapshot saved at " << flags.file << "\n";

@@ -101,8 +101,8 @@ Json ToJson(const StockStatus& status, const mvcc::Inspection& inspection,
 }
 
 int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
-  BackupTools tools(console);
-  const auto point = flags.read.Open(flags.file, tools, {.opens_keys = false});
+  CommandEnv command(console);
+  const auto point = flags.read.Open(flags.file, command, {.opens_keys = false});
   if (!point.ok()) return Fail(console, kFailed, point.error());
   if (point->target.given()) {
     return Fail(
@@ -111,7 +111,7 @@ int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
          "this state is only in the history of " + point->location.name +
              ", whose status is that of its newest revision; omit --at-time and --at-revision"});
   }
-  const auto status = recovery_point::ReadStatus(*point, tools.ForRecovery());
+  const auto status = recovery_point::ReadStatus(*point, command.env());
   if (!status.ok()) return Fail(console, kFailed, status.error());
   if (!status->members_doubt.empty()) {
     console.err

@@ -68,7 +68,7 @@ void AddResult(const recovery_point::VerifiedFile& file, std::vector<Row>& rows,
 }
 
 int RunSnapshotVerify(Console& console, const SnapshotVerifyFlags& flags) {
-  BackupTools tools(console);
+  CommandEnv command(console);
   const Format format = flags.format.format();
   std::vector<Row> rows;
   Json json = Json::array();
@@ -83,7 +83,7 @@ int RunSnapshotVerify(Console& console, const SnapshotVerifyFlags& flags) {
   const auto left_out = recovery_point::VerifyFiles({.path = flags.path,
                                                      .identity_file = flags.identity.file(),
                                                      .with_digests = !flags.skip_hash_check},
-                                                    tools.ForRecovery(), show);
+                                                    command.env(), show);
   if (!left_out.ok()) return Fail(console, kFailed, left_out.error());
   if (!json.empty() || format == Format::kJson) {
     Print(console, format, kSnapshotVerifyHeader, rows, json);

@@ -82,22 +82,22 @@ void ReadFlags::Declare(CLI::App& app, const std::string& action) {
   identity_.Declare(app);
 }
 
-Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, BackupTools& tools,
+Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, CommandEnv& command,
                                                       const Use& use) const {
   recovery_point::Request request{
       .source = name,
       .target = use.with_target ? moment_.target() : recovery_point::RecoveryTarget(),
       .destination = from_,
       .fetch = identity_.ForFetch(unproven_),
-      .is_plain_file = !recovery_point::NamesBackup(name) || tools.files().Stat(name).ok(),
+      .is_plain_file = !recovery_point::NamesBackup(name) || command.files().Stat(name).ok(),
       .opens_keys = use.opens_keys};
-  if (request.is_plain_file) return recovery_point::Open(request, tools.ForRecovery());
+  if (request.is_plain_file) return recovery_point::Open(request, command.env());
   WARDEN_RETURN_IF_ERROR(moment_.Check());
-  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(tools.console()));
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(command.console()));
   WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, config_.cluster()));
-  if (from_.empty()) return recovery_point::Open(request, tools.ForRecovery());
+  if (from_.empty()) return recovery_point::Open(request, command.env());
   const Interruption interruption;  // the downloads are removed
-  return recovery_point::Open(request, tools.ForRecovery(interruption.token()));
+  return recovery_point::Open(request, command.env(interruption.token()));
 }
 
 Result<Files::Path> ReadFlags::BackupDirectory(Console& console) const {
@@ -108,10 +108,9 @@ Result<Files::Path> ReadFlags::BackupDirectory(Console& console) const {
   return cluster->backup->directory;
 }
 
-Result<std::string> PreviewState(const recovery_point::Request& request,
-                                 const recovery_point::Tools& tools) {
+Result<std::string> PreviewState(const recovery_point::Request& request, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
-                          recovery_point::Open(request, tools));
+                          recovery_point::Open(request, env));
   return point.location.name.empty() ? request.source : point.location.name;
 }
 

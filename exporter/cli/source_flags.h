@@ -50,7 +50,7 @@ class ReadFlags {
   };
   // `name` is a file; or the id of a backup or "latest", unless a file has this name.
   // kInvalidArgument is about the flags.
-  Result<recovery_point::RecoveryPoint> Open(const std::string& name, BackupTools& tools,
+  Result<recovery_point::RecoveryPoint> Open(const std::string& name, CommandEnv& command,
                                              const Use& use) const;
   // Returns the backup directory of --config.file, or an empty path without this flag.
   Result<Files::Path> BackupDirectory(Console& console) const;
@@ -64,8 +64,7 @@ class ReadFlags {
 };
 
 // Finds the state of the request and stores nothing. Returns its name, for a dry run.
-Result<std::string> PreviewState(const recovery_point::Request& request,
-                                 const recovery_point::Tools& tools);
+Result<std::string> PreviewState(const recovery_point::Request& request, const Env& env);
 
 CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
                              std::optional<std::int64_t>& revision, const std::string& help);

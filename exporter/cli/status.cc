@@ -190,11 +190,11 @@ Format ChooseStatusFormat(const StatusFlags& flags) {
 int RunStatusInDaemon(Console& console, const StatusFlags& flags,
                       const workload::Workload& workload) {
   const Interruption interruption;
-  BackupTools machine(console);
+  CommandEnv machine(console);
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  const auto daemon = recover::DaemonStore::Find(
-      workload, ProgramIdentity(), Seconds(60),
-      {machine.files(), machine.clock(), machine.log(), progress, interruption.token()});
+  const auto daemon =
+      recover::DaemonStore::Find(workload, ProgramIdentity(), Seconds(60),
+                                 {.progress = progress, .stop = interruption.token()});
   const Status failure =
       daemon ? daemon->failure()
              : Status(Code::kNotFound, "no etcd-warden next to the members watches them");

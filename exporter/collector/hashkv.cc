@@ -77,7 +77,7 @@ void Compare(const std::vector<etcd::ReachableVoter>& voters,
 }
 
 // Asks one voter after the other for its hash at `check.revision`.
-void AskVoters(const std::string& name, const HashTools& tools, const std::stop_token& stop,
+void AskVoters(const std::string& name, const HashContext& context, const std::stop_token& stop,
                const std::vector<etcd::ReachableVoter>& voters, HashCheck& check) {
   std::vector<etcd::KvHash> answers;
   std::string missing;
@@ -86,8 +86,8 @@ void AskVoters(const std::string& name, const HashTools& tools, const std::stop_
     if (stop.stop_requested()) return;
     const config::Endpoint& endpoint = voter.endpoint->endpoint;
     const etcd::RpcOutcome<etcd::KvHash> answer =
-        etcd::AskForHash(tools.cluster, {.endpoint = endpoint, .revision = check.revision},
-                         {.at = tools.clock.Steady() + kHashTimeout, .stop = stop});
+        etcd::AskForHash(context.cluster, {.endpoint = endpoint, .revision = check.revision},
+                         {.at = context.env.clock.Steady() + kHashTimeout, .stop = stop});
     if (stop.stop_requested()) return;
     check.calls[endpoint.url] = {.ok = answer.ok(), .duration = answer.duration};
     if (answer.ok()) {
@@ -99,7 +99,7 @@ void AskVoters(const std::string& name, const HashTools& tools, const std::stop_
       }
       continue;
     }
-    tools.instruments.RpcFailed(name, endpoint.url, metrics::Rpc::kHashKv, answer.error->reason);
+    context.instruments.RpcFailed(name, endpoint.url, metrics::Rpc::kHashKv, answer.error->reason);
     missing = endpoint.url + ": " + answer.error->message;
     const bool is_compacted = etcd::SaysCompacted(*answer.error);
     if (is_compacted || etcd::IsRefusal(*answer.error)) {
@@ -112,11 +112,12 @@ void AskVoters(const std::string& name, const HashTools& tools, const std::stop_
 }
 
 // One round: a revision that all have, and every voter's hash at it.
-HashCheck CheckOnce(const std::string& name, const HashTools& tools, const std::stop_token& stop) {
+HashCheck CheckOnce(const std::string& name, const HashContext& context,
+                    const std::stop_token& stop) {
   const auto observation =
-      tools.cluster.Observe({.at = tools.clock.Steady() + kObserveTimeout, .stop = stop});
+      context.cluster.Observe({.at = context.env.clock.Steady() + kObserveTimeout, .stop = stop});
   const etcd::ClusterView& view = observation->Wait();
-  const std::optional<KnownMembers> known = tools.known();
+  const std::optional<KnownMembers> known = context.known();
   const etcd::MemberList members = MembersOf(view, known);
   const std::vector<etcd::ReachableVoter> voters =
       etcd::ReachableVoters(view, members, known ? std::optional(known->cluster_id) : std::nullopt);
@@ -132,7 +133,7 @@ HashCheck CheckOnce(const std::string& name, const HashTools& tools, const std::
   for (const etcd::ReachableVoter& voter : voters) {
     check.revision = std::min(check.revision, voter.endpoint->status.value->revision);
   }
-  AskVoters(name, tools, stop, voters, check);
+  AskVoters(name, context, stop, voters, check);
   return check;
 }
 
@@ -164,19 +165,19 @@ HashComparison CompareHashes(std::span<const etcd::KvHash> answers) {
   return comparison;
 }
 
-HashCheck CheckHashes(const std::string& name, const HashTools& tools,
+HashCheck CheckHashes(const std::string& name, const HashContext& context,
                       const std::stop_token& stop) {
-  HashCheck first = CheckOnce(name, tools, stop);
+  HashCheck first = CheckOnce(name, context, stop);
   if (!IsWorthAnother(first)) return first;
-  HashCheck second = CheckOnce(name, tools, stop);
+  HashCheck second = CheckOnce(name, context, stop);
   second.calls.merge(first.calls);
   if (second.compared >= first.compared) return second;
   first.calls = std::move(second.calls);
   return first;
 }
 
-HashChecker::HashChecker(std::string name, Seconds interval, HashTools tools, Logger& log)
-    : name_(std::move(name)), interval_(interval), tools_(std::move(tools)), log_(log) {}
+HashChecker::HashChecker(std::string name, Seconds interval, HashContext context, Logger& log)
+    : name_(std::move(name)), interval_(interval), context_(std::move(context)), log_(log) {}
 
 void HashChecker::Inherit(const HashChecker& predecessor) {
   HashCheckResult latest = predecessor.Latest();
@@ -196,15 +197,15 @@ void HashChecker::Start(const std::stop_token& stop) {
 }
 
 void HashChecker::CheckNow(const std::stop_token& stop) {
-  const SteadyTime started = tools_.clock.Steady();
-  const HashCheck check = CheckHashes(name_, tools_, stop);
+  const SteadyTime started = context_.env.clock.Steady();
+  const HashCheck check = CheckHashes(name_, context_, stop);
   if (check.outcome == Outcome::kCancelled) return;
   Report(check);
   MutexLock lock(mutex_);
   latest_.calls = check.calls;
   if (check.outcome != Outcome::kCompared) return;
-  latest_.finished = tools_.clock.Now();
-  latest_.duration = tools_.clock.Steady() - started;
+  latest_.finished = context_.env.clock.Now();
+  latest_.duration = context_.env.clock.Steady() - started;
   latest_.compared = check.compared;
   latest_.mismatched = static_cast<int>(check.mismatched.size());
   latest_.mismatched_ids.clear();

@@ -20,8 +20,7 @@
 #include <vector>
 
 #include "exporter/base/background.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/mutex.h"
 #include "exporter/collector/subject.h"
 #include "exporter/etcd/cluster.h"
@@ -74,9 +73,9 @@ struct HashCheck {
 };
 
 // What a check needs; all outlive the call.
-struct HashTools {
+struct HashContext {
+  Env env;
   etcd::Cluster& cluster;
-  const Clock& clock;
   metrics::Instruments& instruments;
   // What the scrapes remember of the cluster; called from the checking thread.
   std::function<std::optional<KnownMembers>()> known;
@@ -84,7 +83,8 @@ struct HashTools {
 
 // Checks once; blocks for kHashTimeout per voter at most, twice. Failed calls are counted under
 // `name`.
-HashCheck CheckHashes(const std::string& name, const HashTools& tools, const std::stop_token& stop);
+HashCheck CheckHashes(const std::string& name, const HashContext& context,
+                      const std::stop_token& stop);
 
 // Of the last check that compared, but for the calls.
 struct HashCheckResult {
@@ -99,8 +99,8 @@ struct HashCheckResult {
 // One thread that checks a cluster on schedule. Thread-safe.
 class HashChecker {
  public:
-  // What the tools refer to and `log` outlive the checker.
-  HashChecker(std::string name, Seconds interval, HashTools tools, Logger& log);
+  // What the context refers to and `log` outlive the checker.
+  HashChecker(std::string name, Seconds interval, HashContext context, Logger& log);
 
   // Shows the result of another checker of the same cluster, but not its calls: the endpoints may
   // be others. Call it before Start.
@@ -122,7 +122,7 @@ class HashChecker {
   void Report(const HashCheck& check);
   const std::string name_;
   const Seconds interval_;
-  const HashTools tools_;
+  const HashContext context_;
   Logger& log_;
   // Why the last check compared nothing, empty if it did; of the checking thread alone.
   std::string complaint_;

@@ -59,11 +59,11 @@ std::optional<Status> TrySnapshot(etcd::Cluster& cluster, const etcd::ClusterVie
 
 // The API server can run on other machines, so the keys count as well as the manifest.
 Findings CheckKubernetes(const config::ClusterConfig& cluster, const etcd::ClusterView& view,
-                         const Deadline& deadline, const Tools& tools) {
-  const machine::ApiServerFiles server = machine::ReadApiServer(tools.files);
+                         const Deadline& deadline, const Env& env) {
+  const machine::ApiServerFiles server = machine::ReadApiServer(env.files);
   const std::vector<snapshot::Source> sources = snapshot::RankSources(view);
   const auto has_namespace = [&] {
-    return etcd::MakeReads(etcd::OptionsOf(cluster), tools.clock)
+    return etcd::MakeReads(etcd::OptionsOf(cluster), env.clock)
         ->HasKey(sources.front().endpoint, "/registry/namespaces/kube-system",
                  {.consistency = etcd::Consistency::kSerializable}, deadline)
         .value.value_or(false);
@@ -92,25 +92,26 @@ Database FindDatabase(const etcd::ClusterView& view) {
 }  // namespace
 
 Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
-                        Milliseconds timeout, const Tools& tools) {
+                        Milliseconds timeout, const std::optional<DaemonFlags>& daemon,
+                        const Env& env) {
   const std::unique_ptr<etcd::Cluster> etcd =
-      etcd::MakeCluster(etcd::OptionsOf(cluster), tools.clock);
+      etcd::MakeCluster(etcd::OptionsOf(cluster), env.clock);
   const auto in_time = [&] {
-    return Deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
+    return Deadline{.at = env.clock.Steady() + timeout, .stop = env.stop};
   };
-  FullCheckup checkup(cluster, tools.daemon, tools.clock, in_time());
+  FullCheckup checkup(cluster, daemon, env.clock, in_time());
   checkup.Begin(cluster.endpoints);
   const std::shared_ptr<etcd::Observation> observation =
-      etcd::ObserveAll(*etcd, tools.clock, timeout, tools.stop);
+      etcd::ObserveAll(*etcd, env.clock, timeout, env.stop);
   const etcd::ClusterView& view = observation->Wait();
   collector::CertificateFiles certificates(cluster.tls);
   const std::unique_ptr<Logger> log = MakeStderrLogger(LogLevel::kError, LogFormat::kLogfmt);
   const health::Sources sources{.config = cluster,
-                                .files = tools.files,
-                                .clock = tools.clock,
+                                .files = env.files,
+                                .clock = env.clock,
                                 .log = *log,
                                 .certificates = certificates};
-  const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
+  const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
   health::EtcdFacts gathered = health::GatherEtcd(sources, view, installed);
   CheckupResult result = checkup.Finish(view);
   gathered.subject.verdict = std::move(result.verdict);
@@ -126,23 +127,21 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckRights(facts, TrySnapshot(*etcd, view, in_time(), timeout)));
   Append(checks, CheckClocks(facts));
   Append(checks, CheckSettings(gathered.local_members));
-  SystemResolver resolver(tools.clock);
   const upkeep::Look look{.view = view,
                           .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
-  Append(checks,
-         upkeep::CheckReadiness(look, installed, {tools.files, tools.clock, resolver, tools.stop}));
+  Append(checks, upkeep::CheckReadiness(look, installed, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
-  if (cluster.backup) Append(checks, CheckKubernetes(cluster, view, in_time(), tools));
+  if (cluster.backup) Append(checks, CheckKubernetes(cluster, view, in_time(), env));
   const Database database = FindDatabase(view);
   // Root could do what the daemon cannot.
   const Result<ActAsOwner> acting =
       cluster.backup ? ActAsOwner::Of(cluster.backup->directory) : Status(Code::kNotFound, "");
   Append(checks, CheckBackupPolicy(cluster, has_webhook));
   Append(checks, CheckCatalogue(sources, database.bytes));
-  Append(checks, CheckUpgrade(cluster, view, tools.files));
-  Append(checks, CheckDestinations(cluster, etcd::MainClusterId(view), tools.files, timeout,
-                                   tools.clock, tools.stop));
+  Append(checks, CheckUpgrade(cluster, view, env.files));
+  Append(checks, CheckDestinations(cluster, etcd::MainClusterId(view), env.files, timeout,
+                                   env.clock, env.stop));
   Append(checks, CheckDrills(cluster, database.version, in_time()));
   for (Finding& check : checks) check.cluster = cluster.name;
   return checks;

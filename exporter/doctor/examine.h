@@ -4,26 +4,19 @@
 
 #include <stop_token>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
+#include "exporter/base/env.h"
 #include "exporter/base/finding.h"
 #include "exporter/config/config.h"
 #include "exporter/doctor/running_daemon.h"
 
 namespace warden::doctor {
 
-struct Tools {
-  Files& files;
-  const Clock& clock;
-  std::stop_token stop;
-  std::optional<DaemonFlags> daemon = {};
-};
-
 // One cluster, from its endpoints to the drills of its backups. Changes nothing but that it writes
 // a small file to the backup directory and to each destination, and removes it again; begins a
 // snapshot of one member and leaves it. Blocks for `timeout` at most for the members, and for as
 // long again for each of login, snapshot, destinations and programs.
 Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
-                        Milliseconds timeout, const Tools& tools);
+                        Milliseconds timeout, const std::optional<DaemonFlags>& daemon,
+                        const Env& env);
 
 }  // namespace warden::doctor

@@ -33,7 +33,7 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   }
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
-  const archive::ArchiveStore here(tools_.files, request_.backup.directory);
+  const archive::ArchiveStore here(context_.env.files, request_.backup.directory);
   std::unique_ptr<archive::RemoteArchive> there;
   if (const auto* destination =
           recovery_point::FindDestination(request_.backup, chosen_.destination)) {
@@ -41,13 +41,13 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
     WARDEN_RETURN_IF_ERROR(
         offsite::AskForCopy(*destination, chosen_.backup.id, deadline_).status());
     WARDEN_ASSIGN_OR_RETURN(
-        there,
-        archive::RemoteArchive::Open(
-            tools_.files, {.destination = *destination,
-                           .keys = keys,
-                           .fetch = {request_.drill.age_identity_file, offsite::Unproven::kAccept},
-                           .scratch = scratch_->path(),
-                           .deadline = deadline_}));
+        there, archive::RemoteArchive::Open(
+                   context_.env.files,
+                   {.destination = *destination,
+                    .keys = keys,
+                    .fetch = {request_.drill.age_identity_file, offsite::Unproven::kAccept},
+                    .scratch = scratch_->path(),
+                    .deadline = deadline_}));
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
                           archive::ArchiveReader::Open(there ? nullptr : &here, there.get(), keys));
@@ -60,11 +60,11 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   if (is_scheduled && !there && newest > *receipt_.revision) {
     std::random_device random;
     revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
-  } else if (archive::AreLaterChangesAbandoned(reader, chosen_.backup, tools_.clock.Now())) {
+  } else if (archive::AreLaterChangesAbandoned(reader, chosen_.backup, context_.env.clock.Now())) {
     return Found();
   }
   WARDEN_ASSIGN_OR_RETURN(archive::OpenSnapshot snapshot,
-                          archive::OpenSnapshotFile(tools_.files, path_));
+                          archive::OpenSnapshotFile(context_.env.files, path_));
   WARDEN_ASSIGN_OR_RETURN(
       const archive::FoundMoment moment,
       archive::Replay(reader,
@@ -77,7 +77,7 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
 
 Result<DrillSteps::Found> DrillSteps::UseMoment(const archive::ArchiveReader& reader,
                                                 const archive::FoundMoment& moment) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools_.files.FreeBytes(scratch_->path()));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context_.env.files.FreeBytes(scratch_->path()));
   const std::uint64_t bytes = database_bytes_ + moment.bytes;
   if (free < bytes + EtcdDiskBytes(bytes) + database_bytes_) {
     receipt_.notes.emplace_back(
@@ -86,10 +86,11 @@ Result<DrillSteps::Found> DrillSteps::UseMoment(const archive::ArchiveReader& re
     return Found();
   }
   path_ = scratch_->path() / "moment.db";
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, tools_.files.Create(path_));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                          context_.env.files.Create(path_));
   WARDEN_RETURN_IF_ERROR(archive::WriteMoment(
       reader, moment,
-      {tools_.files, *file, path_, archive::ChoosePast(reader, moment, {}), deadline_.stop}));
+      {context_.env.files, *file, path_, archive::ChoosePast(reader, moment, {}), deadline_.stop}));
   WARDEN_RETURN_IF_ERROR(VerifyAndOpen().status());
   const std::string revision = "revision " + std::to_string(moment.revision);
   receipt_.notes.push_back("the drill restored " + revision + " with the continuous archive");

@@ -37,16 +37,16 @@ class TimeLimit {
 };
 
 // Goes through the steps up to the first that fails.
-Status GoThrough(DrillSteps& steps, const DrillTools& tools, DrillReceipt& receipt) {
+Status GoThrough(DrillSteps& steps, const DrillContext& context, DrillReceipt& receipt) {
   for (const DrillSteps::Step& each : DrillSteps::All()) {
-    const SteadyTime began = tools.clock.Steady();
+    const SteadyTime began = context.env.clock.Steady();
     const Result<DrillSteps::Found> found = (steps.*each.run)();
     if (found.ok() && !*found) continue;
     receipt.steps.push_back({.severity = found.ok() ? Severity::kOk : Severity::kError,
                              .subject = std::string(each.name),
                              .found = found.ok() ? **found : found.error().message(),
-                             .took = tools.clock.Steady() - began});
-    if (tools.on_step) tools.on_step(receipt.steps.back());
+                             .took = context.env.clock.Steady() - began});
+    if (context.on_step) context.on_step(receipt.steps.back());
     if (found.ok()) continue;
     receipt.failed_step = each.name;
     receipt.error = ToSingleLine(found.error().message());
@@ -98,25 +98,25 @@ std::string Header(const DrillReceipt& receipt) {
 
 }  // namespace
 
-Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillTools& tools,
+Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillContext& context,
                               const std::stop_token& stop) {
-  const DrillStore store(tools.files, request.backup.directory);
+  const DrillStore store(context.env.files, request.backup.directory);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, store.Lock());
   const TimeLimit limit(request.drill.timeout, stop);
-  const Deadline deadline{.at = tools.clock.Steady() + request.drill.timeout,
+  const Deadline deadline{.at = context.env.clock.Steady() + request.drill.timeout,
                           .stop = limit.token()};
-  DrillReceipt receipt{.id = backup::NewId(tools.clock),
+  DrillReceipt receipt{.id = backup::NewId(context.env.clock),
                        .cluster = request.cluster,
                        .backup_id = {},
                        .destination = {},
                        .trigger = request.trigger,
-                       .started = tools.clock.Now()};
-  DrillSteps steps(request, tools, store, deadline, receipt);
-  const Status failure = GoThrough(steps, tools, receipt);
+                       .started = context.env.clock.Now()};
+  DrillSteps steps(request, context, store, deadline, receipt);
+  const Status failure = GoThrough(steps, context, receipt);
   const std::string said = receipt.succeeded ? "" : steps.Evidence();
   const Status removed = steps.CleanUp();
   if (!failure.ok() && stop.stop_requested()) return Status(Code::kCancelled, "cancelled");
-  if (WasDeleted(request, tools.files, failure, receipt)) {
+  if (WasDeleted(request, context.env.files, failure, receipt)) {
     return Status(Code::kFailedPrecondition,
                   "backup " + receipt.backup_id + " was deleted during the drill");
   }
@@ -125,8 +125,9 @@ Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillTools& too
                     ": " + receipt.error;
   }
   AddNotes(request, removed, receipt);
-  if (receipt.damaged && receipt.destination.empty()) Quarantine(request, tools.files, receipt);
-  receipt.finished = tools.clock.Now();
+  if (receipt.damaged && receipt.destination.empty())
+    Quarantine(request, context.env.files, receipt);
+  receipt.finished = context.env.clock.Now();
   WARDEN_RETURN_IF_ERROR(store.Save(receipt, said.empty() ? "" : Header(receipt) + said)
                              .WithContext("store the receipt of the drill"));
   return receipt;

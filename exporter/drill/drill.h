@@ -30,9 +30,7 @@
 #include <string>
 
 #include "exporter/backup/manifest.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/config/backup_config.h"
 #include "exporter/drill/etcd.h"
@@ -52,10 +50,8 @@ struct DrillRequest {
 };
 
 // All outlive the drill.
-struct DrillTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct DrillContext {
+  Env env;
   // Told of each step when it is over, on the calling thread; may be empty.
   std::function<void(const Finding&)> on_step;
   EtcdStarter start = StartEtcd;  // another one in tests only
@@ -68,7 +64,7 @@ struct DrillTools {
 // removed), or what the directory of receipts says. A backup that proves damaged is put into
 // quarantine, unless it was a copy. Logged is only what is found of earlier drills: what came of
 // this one is told by whoever asked for it.
-Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillTools& tools,
+Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillContext& context,
                               const std::stop_token& stop);
 
 }  // namespace warden::drill

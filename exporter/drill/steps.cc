@@ -100,8 +100,8 @@ std::span<const DrillSteps::Step> DrillSteps::All() {
 
 Result<DrillSteps::Found> DrillSteps::Choose() {
   WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseBackup());
-  WARDEN_ASSIGN_OR_RETURN(chosen_.backup,
-                          backup::Complete(tools_.files, ManifestDirectory(), chosen_.backup));
+  WARDEN_ASSIGN_OR_RETURN(
+      chosen_.backup, backup::Complete(context_.env.files, ManifestDirectory(), chosen_.backup));
   receipt_.backup_id = chosen_.backup.id;
   receipt_.destination = chosen_.destination;
   receipt_.choice = chosen_.choice;
@@ -116,7 +116,7 @@ Result<DrillSteps::Found> DrillSteps::Choose() {
 
 // Notes which newer backups the drill cannot test.
 void DrillSteps::NoteNewer() {
-  const auto listing = backup::ListAbridged(tools_.files, request_.backup.directory);
+  const auto listing = backup::ListAbridged(context_.env.files, request_.backup.directory);
   if (!listing.ok()) return;
   for (const backup::Unusable& each : listing->UnusableAfter(chosen_.backup)) {
     receipt_.notes.push_back("backup " + each.id + " is newer, but " + each.fault);
@@ -126,7 +126,7 @@ void DrillSteps::NoteNewer() {
 Files::Path DrillSteps::ManifestDirectory() const {
   const Files::Path& catalogue = request_.backup.directory;
   if (chosen_.destination.empty()) return catalogue;
-  return offsite::DestinationStore(tools_.files, catalogue, chosen_.destination).directory();
+  return offsite::DestinationStore(context_.env.files, catalogue, chosen_.destination).directory();
 }
 
 // Refuses a forged manifest. A backup without proof is drilled, and the receipt says so.
@@ -134,8 +134,9 @@ Status DrillSteps::CheckManifest() {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
   const Files::Path directory = ManifestDirectory();
-  WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
-                          backup::ProveStored(tools_.files, directory, chosen_.backup.id, keys));
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::ManifestProof proof,
+      backup::ProveStored(context_.env.files, directory, chosen_.backup.id, keys));
   if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(chosen_.backup.id);
   if (proof == backup::ManifestProof::kUnsigned) {
     receipt_.notes.push_back(
@@ -148,34 +149,34 @@ Result<ChosenBackup> DrillSteps::ChooseBackup() {
   if (request_.backup_id.empty()) return ChooseByRota();
   if (request_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                            backup::ListAbridged(tools_.files, request_.backup.directory));
-    return ChooseNamed(listing.backups, request_.backup_id, tools_.clock.Now());
+                            backup::ListAbridged(context_.env.files, request_.backup.directory));
+    return ChooseNamed(listing.backups, request_.backup_id, context_.env.clock.Now());
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,
-                          FindCopies(tools_.files, request_.backup, request_.destination));
-  return ChooseNamedCopy(copies, request_.backup_id, tools_.clock.Now());
+                          FindCopies(context_.env.files, request_.backup, request_.destination));
+  return ChooseNamedCopy(copies, request_.backup_id, context_.env.clock.Now());
 }
 
 Result<ChosenBackup> DrillSteps::ChooseByRota() {
   WARDEN_ASSIGN_OR_RETURN(const DrillSources sources,
-                          FindSources(tools_.files, request_.backup, request_.drill));
-  WARDEN_ASSIGN_OR_RETURN(const KeptReceipts kept, store_.Load(tools_.log));
+                          FindSources(context_.env.files, request_.backup, request_.drill));
+  WARDEN_ASSIGN_OR_RETURN(const KeptReceipts kept, store_.Load(context_.env.log));
   if (!kept.unread.ok()) {
     receipt_.notes.push_back(
         "some receipts of drills cannot be read, so the choice of the backup ignores them: " +
         kept.unread.message());
   }
   return ChooseForSchedule(sources.backups, kept.receipts, sources.destinations,
-                           tools_.clock.Now());
+                           context_.env.clock.Now());
 }
 
 Result<DrillSteps::Found> DrillSteps::FindSpace() {
   const Files::Path scratch = ScratchDirectory(request_.backup, request_.drill);
-  RemoveLeftOvers(tools_.files, scratch, tools_.log, deadline_.stop);
-  auto made = DrillScratch::Make(tools_.files, scratch, receipt_.id);
+  RemoveLeftOvers(context_.env.files, scratch, context_.env.log, deadline_.stop);
+  auto made = DrillScratch::Make(context_.env.files, scratch, receipt_.id);
   if (!made.ok()) return made.error();
   scratch_.emplace(*std::move(made));
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools_.files.FreeBytes(scratch_->path()));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context_.env.files.FreeBytes(scratch_->path()));
   const std::uint64_t needed = BytesNeeded();
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t reserve, BytesToLeave());
   if (free < needed + reserve) {
@@ -197,9 +198,9 @@ std::uint64_t DrillSteps::BytesNeeded() const {
 
 // For the next backup, if it comes to the same disk.
 Result<std::uint64_t> DrillSteps::BytesToLeave() const {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t here, tools_.files.Device(scratch_->path()));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t here, context_.env.files.Device(scratch_->path()));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t there,
-                          tools_.files.Device(request_.backup.directory));
+                          context_.env.files.Device(request_.backup.directory));
   return here == there ? Bounded(chosen_.backup.size_bytes) : 0;
 }
 
@@ -209,9 +210,9 @@ Result<DrillSteps::Found> DrillSteps::Fetch() {
     return Found();
   }
   path_ = scratch_->backup();
-  const SteadyTime began = tools_.clock.Steady();
+  const SteadyTime began = context_.env.clock.Steady();
   WARDEN_RETURN_IF_ERROR(
-      FetchCopy(tools_.files, chosen_.backup,
+      FetchCopy(context_.env.files, chosen_.backup,
                 *recovery_point::FindDestination(request_.backup, chosen_.destination),
                 request_.drill.age_identity_file, path_, deadline_));
   receipt_.fetch_duration = Since(began);
@@ -247,13 +248,13 @@ Result<DrillSteps::Found> DrillSteps::Verify() {
 Result<snapshot::Verification> DrillSteps::VerifyAndOpen() {
   WARDEN_ASSIGN_OR_RETURN(
       snapshot::Verification verified,
-      snapshot::VerifyFile(tools_.files, path_, {.threads = 1, .stop = deadline_.stop}));
+      snapshot::VerifyFile(context_.env.files, path_, {.threads = 1, .stop = deadline_.stop}));
   if (!verified.ok()) return Status(Code::kDataLoss, verified.FirstFinding());
   inspection_ = verified.inspection;
   receipt_.revision = inspection_->revision();
   database_bytes_ = verified.database_bytes;
   keys_.reset();
-  WARDEN_ASSIGN_OR_RETURN(file_, tools_.files.Open(path_));
+  WARDEN_ASSIGN_OR_RETURN(file_, context_.env.files.Open(path_));
   WARDEN_ASSIGN_OR_RETURN(mvcc::KeySpace keys, mvcc::KeySpace::Open(*file_, database_bytes_));
   keys_.emplace(std::move(keys));
   return verified;
@@ -274,15 +275,15 @@ Status DrillSteps::ChooseProgram() {
 
 Result<DrillSteps::Found> DrillSteps::Write() {
   WARDEN_RETURN_IF_ERROR(ChooseProgram());
-  began_to_restore_ = tools_.clock.Steady();
+  began_to_restore_ = context_.env.clock.Steady();
   options_.path = scratch_->data();
   options_.name = kMemberName;
   options_.database.disable_auth = contents().auth_enabled;
   WARDEN_ASSIGN_OR_RETURN(options_.cluster,
                           datadir::ParseInitialCluster(options_.name + "=" + std::string(kPeerUrl),
                                                        "drill-" + receipt_.id));
-  const datadir::DirectoryOutcome written =
-      datadir::WriteDataDirectory(tools_.files, Snapshot(), options_, deadline_.stop, nullptr);
+  const datadir::DirectoryOutcome written = datadir::WriteDataDirectory(
+      context_.env.files, Snapshot(), options_, deadline_.stop, nullptr);
   WARDEN_RETURN_IF_ERROR(written.status);
   return Found("a database of " + FormatBytes(written.database.size_bytes) + " for etcd " +
                std::string(datadir::TargetName(options_.database.target)));
@@ -290,7 +291,7 @@ Result<DrillSteps::Found> DrillSteps::Write() {
 
 Result<DrillSteps::Found> DrillSteps::VerifyWritten() {
   WARDEN_ASSIGN_OR_RETURN(const datadir::DirectoryVerification verified,
-                          datadir::VerifyDirectory(tools_.files, Snapshot(), options_,
+                          datadir::VerifyDirectory(context_.env.files, Snapshot(), options_,
                                                    {.threads = 1, .stop = deadline_.stop}));
   if (!verified.ok()) return Status(Code::kInternal, FirstProblem(verified.checks));
   return Found(Count(verified.checks.size(), "check"));
@@ -304,14 +305,14 @@ Result<DrillSteps::Found> DrillSteps::Start() {
                              program_.error().message() + "; " + kGetEtcd);
     return Found();
   }
-  etcd_started_ = tools_.clock.Steady();
-  WARDEN_ASSIGN_OR_RETURN(etcd_, tools_.start({.program = *program_,
-                                               .data_directory = options_.path,
-                                               .working_directory = scratch_->path(),
-                                               .name = options_.name,
-                                               .peer_url = std::string(kPeerUrl),
-                                               .database_bytes = chosen_.backup.size_bytes},
-                                              deadline_));
+  etcd_started_ = context_.env.clock.Steady();
+  WARDEN_ASSIGN_OR_RETURN(etcd_, context_.start({.program = *program_,
+                                                 .data_directory = options_.path,
+                                                 .working_directory = scratch_->path(),
+                                                 .name = options_.name,
+                                                 .peer_url = std::string(kPeerUrl),
+                                                 .database_bytes = chosen_.backup.size_bytes},
+                                                deadline_));
   WARDEN_RETURN_IF_ERROR(etcd_->WaitUntilReady(deadline_));
   receipt_.restore_duration = Since(began_to_restore_);
   return Found("etcd " + program_->version + " answers, " + FormatTook(*receipt_.restore_duration) +

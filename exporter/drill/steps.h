@@ -35,9 +35,13 @@ class DrillSteps {
   static std::span<const Step> All();
 
   // All are there for as long as this is. The steps fill in the receipt.
-  DrillSteps(const DrillRequest& request, const DrillTools& tools, const DrillStore& store,
+  DrillSteps(const DrillRequest& request, const DrillContext& context, const DrillStore& store,
              const Deadline& deadline, DrillReceipt& receipt)
-      : request_(request), tools_(tools), store_(store), deadline_(deadline), receipt_(receipt) {}
+      : request_(request),
+        context_(context),
+        store_(store),
+        deadline_(deadline),
+        receipt_(receipt) {}
 
   // What etcd and the probe have said, for whoever looks into a failure.
   std::string Evidence() const;
@@ -71,14 +75,14 @@ class DrillSteps {
   // Verifies the file at path_ to level 2 and opens it.
   Result<snapshot::Verification> VerifyAndOpen();
   Status ChooseProgram();
-  Nanoseconds Since(SteadyTime time) const { return tools_.clock.Steady() - time; }
+  Nanoseconds Since(SteadyTime time) const { return context_.env.clock.Steady() - time; }
   datadir::SnapshotFile Snapshot() const {
     return {.file = *file_, .database_bytes = database_bytes_};
   }
   const mvcc::Contents& contents() const { return inspection_->contents; }
 
   const DrillRequest& request_;
-  const DrillTools& tools_;
+  const DrillContext& context_;
   const DrillStore& store_;
   const Deadline& deadline_;
   DrillReceipt& receipt_;

@@ -17,9 +17,7 @@
 
 #include "exporter/backup/schedule.h"
 #include "exporter/base/background.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/mutex.h"
 #include "exporter/base/permits.h"
 #include "exporter/config/backup_config.h"
@@ -28,10 +26,8 @@
 namespace warden::drill {
 
 // What drills need; all outlive them.
-struct DrillWorkerTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct DrillWorkerContext {
+  Env env;
   Permits& drills;  // one at a time over all clusters of a process
   // RunDrill and FindEtcdPrograms; others in tests only.
   std::function<Result<DrillReceipt>(const DrillRequest&, const std::stop_token&)> run;
@@ -44,7 +40,7 @@ struct DrillWorkerTools {
 class DrillWorker {
  public:
   // `backup.drill` is there.
-  DrillWorker(std::string cluster, config::BackupConfig backup, DrillWorkerTools tools);
+  DrillWorker(std::string cluster, config::BackupConfig backup, DrillWorkerContext context);
 
   // Reads when the last drill was and starts the thread, which first removes what drills of earlier
   // processes have left behind; without a schedule it then ends. Call it once. `stop` ends a drill
@@ -79,7 +75,7 @@ class DrillWorker {
 
   const std::string cluster_;
   const config::BackupConfig backup_;
-  const DrillWorkerTools tools_;
+  const DrillWorkerContext context_;
   const DrillStore store_;
   std::atomic<bool> running_ = false;
   bool said_waiting_ = false;  // of the thread

@@ -148,11 +148,11 @@ bool DataWatch::HasDataOfBackup(const DataLoss& loss, const std::stop_token& sto
   if (!file.ok() || !extent.ok()) return false;
   const Result<mvcc::KeySpace> keys = mvcc::KeySpace::Open(**file, extent->database_bytes);
   if (!keys.ok()) return false;
-  const snapshot::AttestTools tools{*cluster_, clock_, config::AttestPolicy::kAll,
-                                    loss.before.cluster_id};
+  const snapshot::AttestContext context{
+      {.clock = clock_}, *cluster_, config::AttestPolicy::kAll, loss.before.cluster_id};
   const std::int64_t revision = witness->revision.value_or(0);
   const Deadline deadline{.at = clock_.Steady() + 3 * snapshot::kAttestTimeout, .stop = stop};
-  const snapshot::Verdict by_hash = snapshot::Attest(tools, *keys, revision, deadline).verdict;
+  const snapshot::Verdict by_hash = snapshot::Attest(context, *keys, revision, deadline).verdict;
   if (by_hash != snapshot::Verdict::kUnattested) return by_hash == snapshot::Verdict::kAttested;
   // The first writes of a new cluster can be the same as those of the old one.
   const std::int64_t halfway = (loss.found.revision + revision) / 2;

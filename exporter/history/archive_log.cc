@@ -17,21 +17,19 @@ constexpr std::size_t kPrefetchedParts = 16;
 
 class ArchiveLog final : public ChangeLog {
  public:
-  ArchiveLog(ActAsOwner acting, recovery_point::Tools tools)
-      : acting_(std::move(acting)), tools_(std::move(tools)) {}
+  ArchiveLog(ActAsOwner acting, Env env) : acting_(std::move(acting)), env_(std::move(env)) {}
 
   // Returns false if there is no archive.
   Result<bool> Open(const recovery_point::Request& request) {
     if (!request.destination.empty()) {
-      WARDEN_ASSIGN_OR_RETURN(scratch_,
-                              TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+      WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(env_.files, ScratchDirectory()));
     }
     WARDEN_ASSIGN_OR_RETURN(
         states_, recovery_point::ArchivedStates::Open({.cluster = *request.cluster,
                                                        .destination = request.destination,
                                                        .fetch = request.fetch,
                                                        .scratch = scratch_ ? scratch_->path() : ""},
-                                                      tools_));
+                                                      env_));
     WARDEN_ASSIGN_OR_RETURN(backups_, states_->Backups());
     return !states_->empty();
   }
@@ -70,7 +68,7 @@ class ArchiveLog final : public ChangeLog {
     WARDEN_ASSIGN_OR_RETURN(
         const archive::Reading reading,
         history_->ForEachAfter({.cluster_id = era_.cluster_id, .revision = part.first - 1}, visit,
-                               tools_.stop));
+                               env_.stop));
     WARDEN_RETURN_IF_ERROR(parsed);
     if (reading.reached.revision >= part.last) return {};
     if (!reading.obstacle.ok() && !archive::IsFaultOfFile(reading.obstacle))
@@ -104,7 +102,7 @@ class ArchiveLog final : public ChangeLog {
   Status VisitBase(std::int64_t base, const KeyTest& keys, const ChangeVisitor& visitor) override {
     if (BaseBefore(base) == 0) return {};
     const Result<archive::Base> opened = states_->OpenBase(*base_);
-    if (opened.ok()) return VisitRecords(*opened->snapshot->keys, {}, keys, visitor, tools_.stop);
+    if (opened.ok()) return VisitRecords(*opened->snapshot->keys, {}, keys, visitor, env_.stop);
     if (!archive::IsFaultOfFile(opened.error())) return opened.error();
     remarks_.push_back("some earlier values are unknown: " + opened.error().message());
     return {};
@@ -154,7 +152,7 @@ class ArchiveLog final : public ChangeLog {
                          FormatTime(earlier->covered));
     }
     const WallTime end = chains.back()->covered;
-    if (until.value_or(tools_.clock.Now()) - end > kFreshEnd) {
+    if (until.value_or(env_.clock.Now()) - end > kFreshEnd) {
       remarks_.push_back("the archive has no changes after " + Absolute(end) + " UTC");
     }
     return {};
@@ -194,7 +192,7 @@ class ArchiveLog final : public ChangeLog {
   }
 
   const ActAsOwner acting_;
-  const recovery_point::Tools tools_;
+  const Env env_;
   std::unique_ptr<TemporaryDirectory> scratch_;
   std::unique_ptr<recovery_point::ArchivedStates> states_;
   const std::vector<backup::Manifest>* backups_ = nullptr;
@@ -209,11 +207,10 @@ class ArchiveLog final : public ChangeLog {
 }  // namespace
 
 Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,
-                                                  const Period& period,
-                                                  const recovery_point::Tools& tools) {
+                                                  const Period& period, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, recovery_point::EnterCatalogue(
-                                                 tools.files, request.cluster->backup->directory));
-  auto log = std::make_unique<ArchiveLog>(std::move(acting), tools);
+                                                 env.files, request.cluster->backup->directory));
+  auto log = std::make_unique<ArchiveLog>(std::move(acting), env);
   WARDEN_ASSIGN_OR_RETURN(const bool has_archive, log->Open(request));
   if (!has_archive) return std::unique_ptr<ChangeLog>();
   WARDEN_RETURN_IF_ERROR(log->Choose(period));

@@ -10,18 +10,17 @@ namespace warden::history {
 namespace {
 
 Result<std::unique_ptr<ChangeLog>> OpenLogUpTo(const recovery_point::Request& request,
-                                               std::int64_t revision,
-                                               const recovery_point::Tools& tools) {
+                                               std::int64_t revision, const Env& env) {
   const bool has_daemon = request.cluster != nullptr && request.cluster->backup &&
                           request.cluster->backup->archive && request.source == "latest";
-  const SteadyTime end = tools.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
+  const SteadyTime end = env.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, tools));
-    if (!has_daemon || log->LastRevision() >= revision || tools.clock.Steady() >= end ||
-        tools.stop.stop_requested()) {
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, env));
+    if (!has_daemon || log->LastRevision() >= revision || env.clock.Steady() >= end ||
+        env.stop.stop_requested()) {
       return log;
     }
-    Pause(Milliseconds(300), tools.stop);
+    Pause(Milliseconds(300), env.stop);
   }
 }
 
@@ -54,16 +53,15 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
 
 Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
                                     const EventSearch& search, kubernetes::Selector& selector,
-                                    const kubernetes::EncryptionKeys& encryption,
-                                    const recovery_point::Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const auto log, OpenLogUpTo(request, search.living_revision, tools));
+                                    const kubernetes::EncryptionKeys& encryption, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto log, OpenLogUpTo(request, search.living_revision, env));
   WARDEN_RETURN_IF_ERROR(DefineTypes(*log, encryption, selector));
   std::vector<std::string> remarks;
   Result<StateBefore> found = FindEvent(*log, request, search, selector, encryption, remarks);
   const Status named = found.status().code() == Code::kNotFound && search.incident.empty()
                            ? CheckNames(*log, kubernetes::NameCheck(selector))
                            : Status();
-  for (const std::string& remark : log->remarks()) tools.progress.Note(remark);
+  for (const std::string& remark : log->remarks()) env.progress.Note(remark);
   WARDEN_RETURN_IF_ERROR(log->damage());
   if (log->is_archive() && log->LastRevision() < search.living_revision) {
     const std::string ends = "the archive ends at revision " + std::to_string(log->LastRevision()) +
@@ -78,7 +76,7 @@ Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
     remarks.push_back(ends + ", so the incident can have more keys than are known");
   }
   WARDEN_RETURN_IF_ERROR(named);
-  for (const std::string& remark : remarks) tools.progress.Note(remark);
+  for (const std::string& remark : remarks) env.progress.Note(remark);
   return found;
 }
 

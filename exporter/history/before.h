@@ -25,7 +25,6 @@ struct StateBefore {
 // FindLastChange, and if the log is damaged.
 Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
                                     const EventSearch& search, kubernetes::Selector& selector,
-                                    const kubernetes::EncryptionKeys& encryption,
-                                    const recovery_point::Tools& tools);
+                                    const kubernetes::EncryptionKeys& encryption, const Env& env);
 
 }  // namespace warden::history

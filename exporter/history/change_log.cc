@@ -24,16 +24,15 @@ Status ChangeLog::Count(Revisions part, const KeyTest& keys, const CountVisitor&
 }
 
 Result<std::unique_ptr<ChangeLog>> OpenChangeLog(const recovery_point::Request& request,
-                                                 const Period& period,
-                                                 const recovery_point::Tools& tools) {
+                                                 const Period& period, const Env& env) {
   const bool can_have_archive = request.source == recovery_point::kLatest &&
                                 !request.is_plain_file && request.cluster != nullptr &&
                                 request.cluster->backup;
   if (can_have_archive) {
-    Result<std::unique_ptr<ChangeLog>> log = OpenArchiveLog(request, period, tools);
+    Result<std::unique_ptr<ChangeLog>> log = OpenArchiveLog(request, period, env);
     if (!log.ok() || *log != nullptr) return log;
   }
-  return OpenSnapshotLog(request, period, tools);
+  return OpenSnapshotLog(request, period, env);
 }
 
 Status VisitRecords(const mvcc::KeySpace& snapshot, Revisions revisions, const KeyTest& keys,

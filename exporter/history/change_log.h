@@ -79,18 +79,15 @@ class ChangeLog {
 };
 
 // "latest" is the archive, or the newest backup if there is no archive. The target of the request
-// is ignored. The request and the tools outlive the log. Fails as recovery_point::Open.
+// is ignored. The request and the environment outlive the log. Fails as recovery_point::Open.
 Result<std::unique_ptr<ChangeLog>> OpenChangeLog(const recovery_point::Request& request,
-                                                 const Period& period,
-                                                 const recovery_point::Tools& tools);
+                                                 const Period& period, const Env& env);
 
 // The two kinds of logs. The first returns null if there is no archive.
 Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,
-                                                  const Period& period,
-                                                  const recovery_point::Tools& tools);
+                                                  const Period& period, const Env& env);
 Result<std::unique_ptr<ChangeLog>> OpenSnapshotLog(recovery_point::Request request,
-                                                   const Period& period,
-                                                   const recovery_point::Tools& tools);
+                                                   const Period& period, const Env& env);
 
 // Visits the records of a snapshot in these revisions.
 Status VisitRecords(const mvcc::KeySpace& snapshot, Revisions revisions, const KeyTest& keys,

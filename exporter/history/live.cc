@@ -8,26 +8,25 @@
 
 namespace warden::history {
 
-Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration,
-                        const recovery_point::Tools& tools, UsageTable& table) {
+Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration, const Env& env,
+                        UsageTable& table) {
   constexpr Seconds kAnswerTime{5};
   constexpr Milliseconds kPoll{20};
-  const auto connection = etcd::MakeCluster(cluster, tools.clock);
+  const auto connection = etcd::MakeCluster(cluster, env.clock);
   WARDEN_ASSIGN_OR_RETURN(const std::vector<snapshot::Source> members,
-                          snapshot::FindSources({*connection, tools.files, tools.clock, tools.log},
-                                                tools.After(kAnswerTime)));
+                          snapshot::FindSources({env, *connection}, env.After(kAnswerTime)));
   // A member that does not work accepts a watch, and sends nothing.
   const auto member = std::ranges::find_if(
       members, [](const snapshot::Source& each) { return each.works && !each.status.is_learner; });
   if (member == members.end()) {
     return {Code::kUnavailable, "no voter works; run `etcd-warden status` for the cause"};
   }
-  const auto watcher = etcd::MakeWatcher(cluster, tools.clock);
+  const auto watcher = etcd::MakeWatcher(cluster, env.clock);
   const auto stream = watcher->Watch(member->endpoint, {});
   bool has_begun = false;
-  SteadyTime end = tools.clock.Steady() + kAnswerTime;
+  SteadyTime end = env.clock.Steady() + kAnswerTime;
   const auto count = [&](const etcd::WatchMessage& message) {
-    if (!std::exchange(has_begun, true)) end = tools.clock.Steady() + duration;
+    if (!std::exchange(has_begun, true)) end = env.clock.Steady() + duration;
     for (const etcd::KeyEvent& event : message.events) {
       const std::string_view key = archive::ArchivedRecord{.record = event.record}.key();
       const std::uint64_t deletions = event.is_delete ? 1 : 0;
@@ -36,11 +35,11 @@ Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds durati
     }
     return Status();
   };
-  while (tools.clock.Steady() < end && !tools.stop.stop_requested()) {
+  while (env.clock.Steady() < end && !env.stop.stop_requested()) {
     if (const auto ended = stream->Deliver(count, {})) {
       return etcd::ToStatus(*ended).WithContext(member->endpoint.url);
     }
-    Pause(kPoll, tools.stop);
+    Pause(kPoll, env.stop);
   }
   return has_begun ? Status()
                    : Status(Code::kUnavailable, member->endpoint.url + " did not accept the watch");

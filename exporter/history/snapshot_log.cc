@@ -57,8 +57,7 @@ class SnapshotLog final : public ChangeLog {
 }  // namespace
 
 Result<std::unique_ptr<ChangeLog>> OpenSnapshotLog(recovery_point::Request request,
-                                                   const Period& period,
-                                                   const recovery_point::Tools& tools) {
+                                                   const Period& period, const Env& env) {
   if (period.since.by_time() || period.until.by_time()) {
     return Status(Code::kFailedPrecondition,
                   "only the continuous archive knows the times of changes; use --since-revision "
@@ -66,9 +65,8 @@ Result<std::unique_ptr<ChangeLog>> OpenSnapshotLog(recovery_point::Request reque
   }
   request.target = {};
   request.opens_keys = true;
-  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
-                          recovery_point::Open(request, tools));
-  auto log = std::make_unique<SnapshotLog>(std::move(point), tools.stop);
+  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point, recovery_point::Open(request, env));
+  auto log = std::make_unique<SnapshotLog>(std::move(point), env.stop);
   WARDEN_RETURN_IF_ERROR(log->Prepare(period));
   return std::unique_ptr<ChangeLog>(std::move(log));
 }

@@ -57,7 +57,7 @@ Status CountSpace(const mvcc::KeySpace& snapshot, std::int64_t revision,
                   const std::stop_token& stop, UsageTable& table);
 
 // Watches the cluster for so long, or until it is stopped, and adds its changes.
-Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration,
-                        const recovery_point::Tools& tools, UsageTable& table);
+Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration, const Env& env,
+                        UsageTable& table);
 
 }  // namespace warden::history

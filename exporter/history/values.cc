@@ -79,11 +79,10 @@ Result<Values> ReadChosen(const State& state, const KeyTest& is_chosen,
 
 }  // namespace
 
-Result<State> State::Open(recovery_point::Request request, const recovery_point::Tools& tools) {
+Result<State> State::Open(recovery_point::Request request, const Env& env) {
   request.opens_keys = true;
-  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
-                          recovery_point::Open(request, tools));
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(tools));
+  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point, recovery_point::Open(request, env));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(env));
   WARDEN_RETURN_IF_ERROR(point.snapshot->CheckDigest());
   return State{.point = std::move(point), .revision = revision};
 }

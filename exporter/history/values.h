@@ -23,7 +23,7 @@ struct State {
   std::int64_t revision = 0;  // at which the snapshot is read
 
   // Fails as recovery_point::Open.
-  static Result<State> Open(recovery_point::Request request, const recovery_point::Tools& tools);
+  static Result<State> Open(recovery_point::Request request, const Env& env);
   std::string Name() const;
 };
 

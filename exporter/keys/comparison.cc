@@ -42,8 +42,8 @@ std::int64_t NextLimit(const etcd::KeyPage& page) {
 // for the range of the next keys of the snapshot.
 class LivingReader {
  public:
-  LivingReader(const CompareTools& tools, Comparison& comparison)
-      : tools_(tools), comparison_(comparison) {}
+  LivingReader(const CompareContext& context, Comparison& comparison)
+      : context_(context), comparison_(comparison) {}
 
   // `sought` is sorted by the keys. No range leaves its prefix, because the user may have no rights
   // outside of it.
@@ -85,10 +85,10 @@ class LivingReader {
   }
 
   Result<etcd::KeyPage> ReadPage(const etcd::KeyRange& range) {
-    if (tools_.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+    if (context_.env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
     WARDEN_ASSIGN_OR_RETURN(
         etcd::KeyPage page,
-        tools_.edits.Read(range, tools_.Within()).WithContext("read the keys of the cluster"));
+        context_.edits.Read(range, context_.Within()).WithContext("read the keys of the cluster"));
     if (comparison_.revision == 0) comparison_.revision = page.revision;
     comparison_.cluster_id = page.cluster_id;
     return page;
@@ -122,13 +122,13 @@ class LivingReader {
       std::string buffer;
       sought[next].is_being_deleted =
           kubernetes::ParseObjectKey(entry.key, entry.value) &&
-          kubernetes::IsBeingDeleted(tools_.encryption.Open(entry.key, entry.value, buffer));
+          kubernetes::IsBeingDeleted(context_.encryption.Open(entry.key, entry.value, buffer));
       sought[next++].value_hash = mvcc::HashOf(entry.value);
     }
     return next;
   }
 
-  const CompareTools& tools_;
+  const CompareContext& context_;
   Comparison& comparison_;
 };
 
@@ -141,7 +141,7 @@ struct Living {
 
 // Returns one element for each selected key, in the order of the snapshot.
 Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& selection,
-                                       const CompareTools& tools, Comparison& comparison) {
+                                       const CompareContext& context, Comparison& comparison) {
   std::vector<Sought> sought;
   const auto add = [&](const mvcc::Entry& entry) {
     if (selection.Contains(entry.record.key)) {
@@ -149,9 +149,9 @@ Result<std::vector<Living>> ReadLiving(const Past& past, const Selection& select
     }
     return Status();
   };
-  WARDEN_RETURN_IF_ERROR(past.ForEach(add, tools.stop));
+  WARDEN_RETURN_IF_ERROR(past.ForEach(add, context.env.stop));
   std::ranges::sort(sought, {}, &Sought::key);
-  WARDEN_RETURN_IF_ERROR(LivingReader(tools, comparison).Read(selection, sought));
+  WARDEN_RETURN_IF_ERROR(LivingReader(context, comparison).Read(selection, sought));
   std::vector<Living> living(sought.size());
   for (const Sought& each : sought) {
     living[each.place] = {each.mod_revision, each.create_revision, each.value_hash,
@@ -167,8 +167,8 @@ bool IsObject(const mvcc::Record& record) {
 
 // A restore can have written the living key, so its uid counts more than its creation.
 Result<bool> IsSameObject(const Difference& difference, std::string_view old,
-                          const CompareTools& tools) {
-  LivingObjects living(tools);
+                          const CompareContext& context) {
+  LivingObjects living(context);
   const std::string now = living.Read(difference.key).value_or("");
   WARDEN_RETURN_IF_ERROR(living.status());
   return !IsOtherObject(difference, old, now);
@@ -189,10 +189,10 @@ bool Difference::rescues_container() const {
 }
 
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
-                           const CompareTools& tools, bool with_dying) {
+                           const CompareContext& context, bool with_dying) {
   Comparison comparison;
   WARDEN_ASSIGN_OR_RETURN(const std::vector<Living> living,
-                          ReadLiving(past, selection, tools, comparison));
+                          ReadLiving(past, selection, context, comparison));
   std::size_t place = 0;
   WARDEN_RETURN_IF_ERROR(past.ForEach(
       [&](const mvcc::Entry& entry) -> Status {
@@ -217,10 +217,10 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
         bool is_to_write = difference.is_missing() || with_changed;
         if (found.is_being_deleted) {
           std::string buffer;
-          const std::string_view old = tools.encryption.Open(record.key, record.value, buffer);
+          const std::string_view old = context.encryption.Open(record.key, record.value, buffer);
           difference.is_dying = !kubernetes::IsBeingDeleted(old);
           if (with_dying && difference.is_dying && !is_to_write) {
-            WARDEN_ASSIGN_OR_RETURN(is_to_write, IsSameObject(difference, old, tools));
+            WARDEN_ASSIGN_OR_RETURN(is_to_write, IsSameObject(difference, old, context));
           }
         }
         AddTo(difference, is_to_write, prefix);
@@ -233,7 +233,7 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
         }
         return Status();
       },
-      tools.stop));
+      context.env.stop));
   return comparison;
 }
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/clock.h"
+#include "exporter/base/env.h"
 #include "exporter/etcd/edits.h"
 #include "exporter/keys/selection.h"
 #include "exporter/kubernetes/encryption.h"
@@ -55,14 +55,13 @@ struct Comparison {
   std::int64_t revision = 0;     // of the living cluster, when the comparison began
 };
 
-struct CompareTools {
+struct CompareContext {
+  Env env;
   etcd::Edits& edits;
-  const Clock& clock;
-  std::stop_token stop;
   Milliseconds call_timeout{10'000};
   kubernetes::EncryptionKeys encryption = {};
 
-  Deadline Within() const { return {.at = clock.Steady() + call_timeout, .stop = stop}; }
+  Deadline Within() const { return env.After(call_timeout); }
 };
 
 // Reads the selected keys of the cluster with their values: an equal revision proves nothing after
@@ -70,7 +69,7 @@ struct CompareTools {
 // write as well. `with_dying`: so are the objects whose deletion has begun. Fails as Edits::Read or
 // Past::ForEach.
 Result<Comparison> Compare(const Past& past, const Selection& selection, bool with_changed,
-                           const CompareTools& tools, bool with_dying = false);
+                           const CompareContext& context, bool with_dying = false);
 
 // Visits the objects of Kubernetes in the snapshot, each with its difference or nullptr. Visits
 // nothing if no difference is an object. Fails as Past::ForEach.

@@ -48,17 +48,17 @@ bool IsOtherObject(const Difference& difference, std::string_view old, std::stri
 }
 
 Result<std::map<std::string, std::string>> DescribeEffects(
-    const Past& past, const std::vector<Difference>& differences, const CompareTools& tools) {
+    const Past& past, const std::vector<Difference>& differences, const CompareContext& context) {
   std::map<std::string, std::string> effects;
-  LivingObjects living(tools);
+  LivingObjects living(context);
   const auto describe = [&](const mvcc::Record& record, const Difference* own) {
     const auto now = own == nullptr || own->is_missing() ? std::nullopt : living.Read(own->key);
     if (!now) return;
     std::string buffer;
     effects[own->key] =
-        DescribeEffect(*own, tools.encryption.Open(record.key, record.value, buffer), *now);
+        DescribeEffect(*own, context.encryption.Open(record.key, record.value, buffer), *now);
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, describe));
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, describe));
   WARDEN_RETURN_IF_ERROR(living.status());
   return effects;
 }

@@ -23,10 +23,10 @@ struct Release {
 // Helm takes the record with the highest number for the release, so old records would hide new
 // ones.
 Status CheckReleases(const Past& past, const std::vector<Difference>& differences,
-                     const CompareTools& tools, Work& work) {
+                     const CompareContext& context, Work& work) {
   const auto uid_of = [&](std::string_view key, std::string_view value) {
     std::string buffer;
-    const auto object = kubernetes::ParseObject(tools.encryption.Open(key, value, buffer));
+    const auto object = kubernetes::ParseObject(context.encryption.Open(key, value, buffer));
     return object ? object->uid : "";
   };
   std::map<std::string, Release> releases;  // by the prefix of their keys
@@ -37,8 +37,8 @@ Status CheckReleases(const Past& past, const std::vector<Difference>& difference
     release.uids.insert(uid_of(record.key, record.value));
     if (own != nullptr) release.written.push_back(own->key);
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, note));
-  LivingObjects living(tools);
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, note));
+  LivingObjects living(context);
   for (auto& each : releases) {
     Release& release = each.second;
     if (release.written.empty()) continue;
@@ -87,9 +87,9 @@ std::vector<std::string> Work::RemarkOn(const std::vector<Difference>& differenc
 }
 
 Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differences,
-                       const FindFinished& find_finished, const CompareTools& tools) {
+                       const FindFinished& find_finished, const CompareContext& context) {
   Work work;
-  LivingObjects living(tools);
+  LivingObjects living(context);
   std::set<std::string> running;
   std::set<std::string> finished;
   std::multimap<std::string, std::string> pods;  // by the keys of their owners
@@ -101,7 +101,7 @@ Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differen
           {own->key, "the pod is being stopped, and cannot start again with its uid", false});
     }
     std::string buffer;
-    const std::string_view value = tools.encryption.Open(record.key, record.value, buffer);
+    const std::string_view value = context.encryption.Open(record.key, record.value, buffer);
     if (key->Is("jobs") && own->is_missing() && HasFailedPods(value))
       work.failed_jobs.insert(own->key);
     if (kubernetes::IsFinished(*key, value)) return;
@@ -115,9 +115,9 @@ Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differen
       pods.emplace(owner.KeysFor(*key).front(), own->key);
     }
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, note));
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, note));
   WARDEN_RETURN_IF_ERROR(living.status());
-  WARDEN_RETURN_IF_ERROR(CheckReleases(past, differences, tools, work));
+  WARDEN_RETURN_IF_ERROR(CheckReleases(past, differences, context, work));
   if (find_finished && !running.empty()) {
     WARDEN_ASSIGN_OR_RETURN(std::set<std::string> known, find_finished(running));
     finished.merge(known);

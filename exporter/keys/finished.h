@@ -26,6 +26,6 @@ struct Work {
 // of such Jobs, pods that are being stopped, and the records of a release that Helm has installed
 // or upgraded since. `find_finished` may be empty.
 Result<Work> CheckWork(const Past& past, const std::vector<Difference>& differences,
-                       const FindFinished& find_finished, const CompareTools& tools);
+                       const FindFinished& find_finished, const CompareContext& context);
 
 }  // namespace warden::keys

@@ -26,8 +26,8 @@ bool IsEncrypted(std::string_view value) {
 class Forecaster {
  public:
   Forecaster(const Past& past, const std::vector<Difference>& differences,
-             const CompareTools& tools)
-      : past_(past), differences_(differences), tools_(tools), living_(tools) {}
+             const CompareContext& context)
+      : past_(past), differences_(differences), context_(context), living_(context) {}
 
   Result<Forecast> Run(bool drops_leases) {
     WARDEN_RETURN_IF_ERROR(ReadObjects());
@@ -38,7 +38,7 @@ class Forecaster {
     RemarkOnOwners();
     RemarkOnDeleted();
     RemarkOnNamespaces();
-    WARDEN_RETURN_IF_ERROR(LookBeyondSelection(past_, differences_, tools_, forecast_));
+    WARDEN_RETURN_IF_ERROR(LookBeyondSelection(past_, differences_, context_, forecast_));
     if (drops_leases) RemarkOnLeases();
     if (!living_.doubt().empty()) {
       forecast_.remarks.push_back("not all owners and namespaces could be checked: " +
@@ -55,7 +55,7 @@ class Forecaster {
       if (is_namespace) tenants_.emplace(key->Tenant());
       if (own == nullptr) return;
       const auto index = static_cast<std::size_t>(own - differences_.data());
-      const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
+      const std::string_view value = context_.encryption.Open(record.key, record.value, buffer_);
       if (std::optional<Object> object = kubernetes::ParseObject(value)) {
         restored_uids_.insert(object->uid);
         if (!object->owners.empty()) forecast_.owned.insert(own->key);
@@ -64,7 +64,7 @@ class Forecaster {
         encrypted_.push_back(index);
       }
     };
-    return ForEachObject(past_, differences_, tools_.stop, read);
+    return ForEachObject(past_, differences_, context_.env.stop, read);
   }
 
   // An owner is older than its objects, so the snapshot has each owner that can still exist.
@@ -78,12 +78,12 @@ class Forecaster {
     if (wanted.empty()) return {};
     bool has_encrypted = false;
     const auto find = [&](const mvcc::Record& record, const Difference* /*own*/) {
-      const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer_);
+      const std::string_view value = context_.encryption.Open(record.key, record.value, buffer_);
       const std::optional<Object> object = kubernetes::ParseObject(value);
       if (object && wanted.erase(object->uid) > 0) owner_keys_[object->uid] = record.key;
       has_encrypted = has_encrypted || IsEncrypted(value);
     };
-    WARDEN_RETURN_IF_ERROR(ForEachObject(past_, differences_, tools_.stop, find));
+    WARDEN_RETURN_IF_ERROR(ForEachObject(past_, differences_, context_.env.stop, find));
     // The other owners may be among the encrypted objects.
     if (has_encrypted) unclear_uids_.insert(wanted.begin(), wanted.end());
     return {};
@@ -254,15 +254,15 @@ class Forecaster {
 
   const Past& past_;
   const std::vector<Difference>& differences_;
-  const CompareTools& tools_;
+  const CompareContext& context_;
   LivingObjects living_;
   std::vector<RestoredObject> objects_;
-  std::vector<std::size_t> encrypted_;  // differences whose owners are unknown
+  std::vector<std::size_t> encrypted_;          // differences whose owners are unknown
   std::set<std::string, std::less<>> tenants_;  // those that have Namespaces
   Uids restored_uids_;
   std::map<std::string, std::string> owner_keys_;  // in the snapshot, by uid
   Uids lasting_uids_;
-  Uids unclear_uids_;  // owners that can be encrypted, in the snapshot or in the cluster
+  Uids unclear_uids_;   // owners that can be encrypted, in the snapshot or in the cluster
   std::string buffer_;  // for a decrypted value
   Forecast forecast_;
 };
@@ -278,8 +278,8 @@ std::string ListNames(const std::vector<std::string>& names) {
 }
 
 Result<Forecast> Foresee(const Past& past, const std::vector<Difference>& differences,
-                         bool drops_leases, const CompareTools& tools) {
-  return Forecaster(past, differences, tools).Run(drops_leases);
+                         bool drops_leases, const CompareContext& context) {
+  return Forecaster(past, differences, context).Run(drops_leases);
 }
 
 }  // namespace warden::keys

@@ -30,6 +30,6 @@ std::string ListNames(const std::vector<std::string>& names);
 // Looks for owners and namespaces among the differences, in the snapshot and in the cluster. If the
 // cluster refuses an answer, a remark says so. Fails as Past::ForEach.
 Result<Forecast> Foresee(const Past& past, const std::vector<Difference>& differences,
-                         bool drops_leases, const CompareTools& tools);
+                         bool drops_leases, const CompareContext& context);
 
 }  // namespace warden::keys

@@ -8,11 +8,11 @@ namespace warden::keys {
 
 std::optional<std::string> LivingObjects::Read(const std::string& key) {
   if (!doubt_.empty()) return std::nullopt;
-  const auto found = ReadKey(tools_.edits, key, tools_.Within());
+  const auto found = ReadKey(context_.edits, key, context_.Within());
   if (!found.ok()) doubt_ = found.error().message();
   if (!found.ok() || !*found) return std::nullopt;
   std::string buffer;
-  return std::string(tools_.encryption.Open(key, (*found)->value, buffer));
+  return std::string(context_.encryption.Open(key, (*found)->value, buffer));
 }
 
 void LivingObjects::ForEach(std::string_view prefix,
@@ -22,7 +22,7 @@ void LivingObjects::ForEach(std::string_view prefix,
   etcd::KeyRange range = etcd::RangeOfPrefix(prefix);
   range.limit = 1;  // most callers need only the first value
   while (doubt_.empty()) {
-    const Result<etcd::KeyPage> page = tools_.edits.Read(range, tools_.Within());
+    const Result<etcd::KeyPage> page = context_.edits.Read(range, context_.Within());
     if (page.status().code() == Code::kOutOfRange && range.limit > 1) {
       range.limit /= kGrowth;
       continue;
@@ -40,7 +40,7 @@ std::vector<std::string> LivingObjects::ListFolders(const std::string& root) {
   etcd::KeyRange range = etcd::RangeOfPrefix(root);
   range.limit = 1;
   while (doubt_.empty()) {
-    const Result<etcd::KeyPage> page = tools_.edits.Read(range, tools_.Within());
+    const Result<etcd::KeyPage> page = context_.edits.Read(range, context_.Within());
     if (!page.ok()) doubt_ = page.error().message();
     if (!page.ok() || page->entries.empty()) break;
     const std::string& name = page->entries.front().key;
@@ -62,7 +62,7 @@ void LivingObjects::ForEachNear(const std::vector<kubernetes::ObjectKey>& keys,
   const auto visit = [&](const etcd::KeyEntry& entry) {
     std::string buffer;
     if (const auto key = kubernetes::ParseKey(entry.key)) {
-      visitor(*key, entry.key, tools_.encryption.Open(entry.key, entry.value, buffer));
+      visitor(*key, entry.key, context_.encryption.Open(entry.key, entry.value, buffer));
     }
     return true;
   };

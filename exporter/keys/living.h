@@ -16,8 +16,8 @@ namespace warden::keys {
 // For one thread.
 class LivingObjects {
  public:
-  // `tools` outlives the object.
-  explicit LivingObjects(const CompareTools& tools) : tools_(tools) {}
+  // `context` outlives the object.
+  explicit LivingObjects(const CompareContext& context) : context_(context) {}
 
   // Returns the value, decrypted if that is possible. nullopt: the key is missing, or see doubt().
   std::optional<std::string> Read(const std::string& key);
@@ -38,7 +38,7 @@ class LivingObjects {
  private:
   std::vector<std::string> ListFolders(const std::string& root);
 
-  const CompareTools& tools_;
+  const CompareContext& context_;
   std::string doubt_;
 };
 

@@ -44,15 +44,15 @@ Loss JudgeReplacement(const std::string& name, const kubernetes::ObjectKey& key,
 }  // namespace
 
 Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Difference>& recreated,
-                                       bool after_deletion, const CompareTools& tools) {
+                                       bool after_deletion, const CompareContext& context) {
   std::vector<Loss> losses;
-  LivingObjects living(tools);
+  LivingObjects living(context);
   const auto check = [&](const mvcc::Record& record, const Difference* own) {
     const auto key = own == nullptr ? std::nullopt : ParseLastingKey(record.key);
     const std::optional<std::string> now = key ? living.Read(own->key) : std::nullopt;
     if (!now) return;
     std::string buffer;
-    const std::string_view value = tools.encryption.Open(record.key, record.value, buffer);
+    const std::string_view value = context.encryption.Open(record.key, record.value, buffer);
     const auto old = kubernetes::ParseObject(value);
     const auto current = kubernetes::ParseObject(*now);
     const bool is_hidden = !kubernetes::EncryptionMark(old ? *now : value).empty();
@@ -67,7 +67,7 @@ Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Diffe
     Loss& loss = losses.emplace_back(JudgeReplacement(own->key, *key, value, *now, living));
     loss.is_failure = key->is_claim() || (loss.is_failure && after_deletion);
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, recreated, tools.stop, check));
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, recreated, context.env.stop, check));
   WARDEN_RETURN_IF_ERROR(living.status());
   return losses;
 }
@@ -94,9 +94,9 @@ std::vector<Loss> ListOvertaken(const Restored& restored, const std::vector<Diff
 }
 
 Result<std::vector<Loss>> FindUndone(const Past& past, const Selection& selection,
-                                     const Restored& restored, const CompareTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const Comparison now, Compare(past, selection, true, tools));
-  LivingObjects living(tools);
+                                     const Restored& restored, const CompareContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(const Comparison now, Compare(past, selection, true, context));
+  LivingObjects living(context);
   std::vector<Loss> losses;
   for (const Difference& each : now.differences) {
     const auto written = restored.objects.find(each.key);

@@ -21,14 +21,14 @@ struct Loss {
 // With `after_deletion`, so is each object with other content that no controller derives. Fails as
 // ReadKey.
 Result<std::vector<Loss>> FindReplaced(const Past& past, const std::vector<Difference>& recreated,
-                                       bool after_deletion, const CompareTools& tools);
+                                       bool after_deletion, const CompareContext& context);
 
 // The objects that another client has created while the restore was running.
 std::vector<Loss> ListOvertaken(const Restored& restored, const std::vector<Difference>& planned);
 
 // After the restore: the written objects that are deleted or replaced. Fails as Compare.
 Result<std::vector<Loss>> FindUndone(const Past& past, const Selection& selection,
-                                     const Restored& restored, const CompareTools& tools);
+                                     const Restored& restored, const CompareContext& context);
 
 // Success if no loss is a failure. Otherwise says how to get the objects back.
 Status JudgeLosses(const std::vector<Loss>& losses);

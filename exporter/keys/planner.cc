@@ -33,12 +33,12 @@ bool LeaveOut(const std::vector<Loss>& losses, KeyPlan& planned) {
 }
 
 Result<std::vector<Loss>> FindEndedLeases(const std::vector<Difference>& differences,
-                                          const CompareTools& tools) {
+                                          const CompareContext& context) {
   std::vector<Loss> losses;
   if (std::ranges::none_of(differences, &Difference::lease)) return losses;
   WARDEN_ASSIGN_OR_RETURN(
       const auto leases,
-      tools.edits.Leases(tools.Within())
+      context.edits.Leases(context.Within())
           .WithContext("list the leases; --leases drop writes keys without their leases"));
   for (const Difference& each : differences) {
     if (each.lease == 0 || leases.contains(each.lease)) continue;
@@ -78,30 +78,30 @@ std::vector<Loss> FindFutile(const Forecast& forecast, const std::vector<Differe
 }  // namespace
 
 Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const PlanOptions& options,
-                         const CompareTools& tools) {
+                         const CompareContext& context) {
   KeyPlan planned;
-  WARDEN_ASSIGN_OR_RETURN(planned.comparison, Compare(past, selection, options.with_changed, tools,
-                                                      options.is_incident));
+  WARDEN_ASSIGN_OR_RETURN(planned.comparison, Compare(past, selection, options.with_changed,
+                                                      context, options.is_incident));
   std::vector<Difference>& differences = planned.plan.differences;
   differences = std::exchange(planned.comparison.differences, {});
   planned.plan.revision = planned.comparison.revision;
-  WARDEN_ASSIGN_OR_RETURN(
-      planned.losses, FindReplaced(past, planned.comparison.recreated, options.is_incident, tools));
+  WARDEN_ASSIGN_OR_RETURN(planned.losses, FindReplaced(past, planned.comparison.recreated,
+                                                       options.is_incident, context));
   if (options.keep_leases) {
-    WARDEN_ASSIGN_OR_RETURN(const auto ended, FindEndedLeases(differences, tools));
+    WARDEN_ASSIGN_OR_RETURN(const auto ended, FindEndedLeases(differences, context));
     LeaveOut(ended, planned);
   }
   WARDEN_ASSIGN_OR_RETURN(const Work work,
-                          CheckWork(past, differences, options.find_finished, tools));
+                          CheckWork(past, differences, options.find_finished, context));
   LeaveOut(work.left_out, planned);
   // An object that is left out can be the owner or the claim of another object.
   Forecast forecast;
   std::set<std::string> related;
   for (bool has_changed = true; has_changed;) {
     WARDEN_ASSIGN_OR_RETURN(const auto dangers,
-                            GuardVolumes(past, differences, options.is_incident, tools));
+                            GuardVolumes(past, differences, options.is_incident, context));
     has_changed = LeaveOut(dangers, planned);
-    WARDEN_ASSIGN_OR_RETURN(forecast, Foresee(past, differences, !options.keep_leases, tools));
+    WARDEN_ASSIGN_OR_RETURN(forecast, Foresee(past, differences, !options.keep_leases, context));
     related.merge(forecast.related);
     has_changed |= LeaveOut(FindFutile(forecast, differences, options.is_incident), planned);
   }
@@ -112,7 +112,7 @@ Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const Pla
   std::ranges::copy_if(related, std::back_inserter(planned.related), [&](const std::string& key) {
     return !selection.Contains(key) && !selection.keys.contains(key);
   });
-  WARDEN_ASSIGN_OR_RETURN(planned.effects, DescribeEffects(past, differences, tools));
+  WARDEN_ASSIGN_OR_RETURN(planned.effects, DescribeEffects(past, differences, context));
   return planned;
 }
 

@@ -32,6 +32,6 @@ struct KeyPlan {
 // Compares the selection with the cluster, and leaves out what a guard forbids. Fails as Compare,
 // and if the cluster does not answer a guard.
 Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const PlanOptions& options,
-                         const CompareTools& tools);
+                         const CompareContext& context);
 
 }  // namespace warden::keys

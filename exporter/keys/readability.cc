@@ -57,7 +57,7 @@ bool FitsKey(const kubernetes::ObjectKey& key, std::string_view value) {
 
 class ReadabilityCheck {
  public:
-  explicit ReadabilityCheck(const CompareTools& tools) : tools_(tools) {}
+  explicit ReadabilityCheck(const CompareContext& context) : context_(context) {}
 
   void Note(const mvcc::Record& record, bool is_restored) {
     const auto key = kubernetes::ParseKey(record.key);
@@ -65,7 +65,7 @@ class ReadabilityCheck {
       foreign_.Add(record.key);
     if (!key || (!is_restored && !key->IsIn(kubernetes::kDefinitions))) return;
     std::string buffer;
-    const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
+    const std::string_view value = context_.encryption.Open(record.key, record.value, buffer);
     if (is_restored && !FitsKey(*key, value)) foreign_.Add(record.key);
     if (key->IsIn(kubernetes::kDefinitions)) {
       definitions_[std::string(record.key)] = {.versions = ListVersions(value, false),
@@ -73,11 +73,11 @@ class ReadabilityCheck {
                                                .is_restored = is_restored};
     }
     if (!is_restored) return;
-    const std::string mark(tools_.encryption.MarkOf(record.value));
+    const std::string mark(context_.encryption.MarkOf(record.value));
     Alike& alike = by_mark_[{std::string(key->folder), mark}];
     alike.Add(record.key);
-    alike.is_configured = alike.is_configured && tools_.encryption.is_given() &&
-                          tools_.encryption.CanRead(record.key, record.value);
+    alike.is_configured = alike.is_configured && context_.encryption.is_given() &&
+                          context_.encryption.CanRead(record.key, record.value);
     if (!key->is_custom()) return;
     const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
     const std::string version = decoded.ok() ? kubernetes::TextAt(decoded->json, "apiVersion") : "";
@@ -116,13 +116,13 @@ class ReadabilityCheck {
 
   LivingMarks FindMark(std::string_view folder, const std::string& mark) const {
     LivingMarks found;
-    LivingObjects living(tools_);
+    LivingObjects living(context_);
     living.ForEach(folder, [&](const etcd::KeyEntry& entry) {
-      const std::string_view own = tools_.encryption.MarkOf(entry.value);
+      const std::string_view own = context_.encryption.MarkOf(entry.value);
       found.has_same = own == mark;
       if (!found.has_same) found.other = own;
       found.is_same_configured =
-          tools_.encryption.is_given() && tools_.encryption.CanRead(entry.key, entry.value);
+          context_.encryption.is_given() && context_.encryption.CanRead(entry.key, entry.value);
       found.are_configured = found.are_configured && found.is_same_configured;
       return !found.has_same;
     });
@@ -155,7 +155,7 @@ class ReadabilityCheck {
     }
     // A configuration that reads the living values is the current one, so it decides.
     const bool has_living = living.has_same || living.other;
-    const bool is_current = tools_.encryption.is_given() && living.are_configured;
+    const bool is_current = context_.encryption.is_given() && living.are_configured;
     const bool passes = is_current && (has_living || !mark.empty())
                             ? alike.is_configured && living.doubt.empty()
                             : living.has_same || (mark.empty() && !living.other);
@@ -178,7 +178,7 @@ class ReadabilityCheck {
   void CheckVersion(const std::string& key, const std::string& version, const Alike& alike) {
     const Definition& old = definitions_[key];
     if (old.is_restored) return;
-    LivingObjects living(tools_);
+    LivingObjects living(context_);
     const auto definition = living.Read(key);
     if (!definition && living.doubt().empty()) return;
     const std::optional<Versions> known = ListVersions(definition.value_or(""), false);
@@ -199,7 +199,7 @@ class ReadabilityCheck {
 
   // An old definition must not make the living objects unreadable.
   void CheckOldDefinition(const std::string& key, const Definition& old) {
-    const auto living = LivingObjects(tools_).Read(key);
+    const auto living = LivingObjects(context_).Read(key);
     const std::optional<Versions> stored = ListVersions(living.value_or(""), true);
     if (!stored || !old.versions || std::ranges::includes(*old.versions, *stored)) return;
     obstacles_.push_back(
@@ -215,7 +215,7 @@ class ReadabilityCheck {
     return ToSingleLine(Join({versions.begin(), versions.end()}, ", "));
   }
 
-  const CompareTools& tools_;
+  const CompareContext& context_;
   std::map<std::pair<std::string, std::string>, Alike> by_mark_;     // with the folder
   std::map<std::pair<std::string, std::string>, Alike> by_version_;  // with the definition
   std::map<std::string, Definition> definitions_;                    // of the snapshot
@@ -227,9 +227,9 @@ class ReadabilityCheck {
 
 Result<std::vector<Obstacle>> FindUnreadable(const Past& past,
                                              const std::vector<Difference>& differences,
-                                             const CompareTools& tools) {
-  ReadabilityCheck check(tools);
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop,
+                                             const CompareContext& context) {
+  ReadabilityCheck check(context);
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop,
                                        [&](const mvcc::Record& record, const Difference* own) {
                                          check.Note(record, own != nullptr);
                                        }));

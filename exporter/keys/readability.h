@@ -24,6 +24,6 @@ struct Obstacle {
 // A value of Kubernetes that no guard can judge does not pass. Fails as Past::ForEach.
 Result<std::vector<Obstacle>> FindUnreadable(const Past& past,
                                              const std::vector<Difference>& differences,
-                                             const CompareTools& tools);
+                                             const CompareContext& context);
 
 }  // namespace warden::keys

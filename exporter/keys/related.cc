@@ -39,14 +39,14 @@ std::set<std::string> ListAddresses(const ParsedJson& service) {
 
 class Surroundings {
  public:
-  Surroundings(const CompareTools& tools, Forecast& forecast)
-      : tools_(tools), living_(tools), forecast_(forecast) {}
+  Surroundings(const CompareContext& context, Forecast& forecast)
+      : context_(context), living_(context), forecast_(forecast) {}
 
   void Note(const mvcc::Record& record, bool is_restored) {
     const auto key = kubernetes::ParseKey(record.key);
     if (!key) return;
     std::string buffer;
-    const std::string_view value = tools_.encryption.Open(record.key, record.value, buffer);
+    const std::string_view value = context_.encryption.Open(record.key, record.value, buffer);
     const std::string name(record.key);
     if (key->IsIn(kubernetes::kDefinitions) || key->IsIn(kubernetes::kVolumes)) {
       const bool is_volume = key->IsIn(kubernetes::kVolumes);
@@ -154,7 +154,7 @@ class Surroundings {
     living_.ForEach(folder, [&](const etcd::KeyEntry& entry) {
       if (services_.contains(entry.key)) return true;
       std::string buffer;
-      const std::string_view value = tools_.encryption.Open(entry.key, entry.value, buffer);
+      const std::string_view value = context_.encryption.Open(entry.key, entry.value, buffer);
       if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
       for (const std::string& address : ListAddresses(DecodeOrNull(value))) {
         const auto own = addresses.find(address);
@@ -186,7 +186,7 @@ class Surroundings {
            ListNames(missing));
   }
 
-  const CompareTools& tools_;
+  const CompareContext& context_;
   LivingObjects living_;
   Forecast& forecast_;
   std::map<std::string, Saved> saved_;       // the definitions and volumes of the snapshot
@@ -203,9 +203,9 @@ class Surroundings {
 }  // namespace
 
 Status LookBeyondSelection(const Past& past, const std::vector<Difference>& differences,
-                           const CompareTools& tools, Forecast& forecast) {
-  Surroundings surroundings(tools, forecast);
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop,
+                           const CompareContext& context, Forecast& forecast) {
+  Surroundings surroundings(context, forecast);
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop,
                                        [&](const mvcc::Record& record, const Difference* own) {
                                          surroundings.Note(record, own != nullptr);
                                        }));

@@ -10,6 +10,6 @@ namespace warden::keys {
 
 // Adds remarks and related keys. Fails as Past::ForEach.
 Status LookBeyondSelection(const Past& past, const std::vector<Difference>& differences,
-                           const CompareTools& tools, Forecast& forecast);
+                           const CompareContext& context, Forecast& forecast);
 
 }  // namespace warden::keys

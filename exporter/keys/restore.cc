@@ -37,16 +37,16 @@ bool LacksAllNamespaces(const std::vector<Difference>& differences) {
 
 class Restorer {
  public:
-  Restorer(const RestorePlan& plan, const RestoreWishes& wishes, const RestoreTools& tools,
+  Restorer(const RestorePlan& plan, const RestoreWishes& wishes, const WriteContext& context,
            Restored& restored)
       : keep_leases_(wishes.keep_leases),
         encryption_(wishes.encryption),
         namespace_pause_(wishes.namespace_pause),
         lacks_namespaces_(LacksAllNamespaces(plan.differences)),
         call_timeout_(wishes.pace.call_timeout),
-        tools_(tools),
+        context_(context),
         bytes_total_(SumOfBytes(plan.differences)),
-        transactions_(tools.edits, tools.clock, wishes.pace),
+        transactions_(context.edits, context.env.clock, wishes.pace),
         restored_(restored),
         after_(plan.revision) {}
 
@@ -57,8 +57,9 @@ class Restorer {
     // The controllers must see owners before their objects, and all pods before they may create
     // more. Only a missing namespace keeps them from creating objects meanwhile.
     if (!restored_.objects.empty()) {
-      if (rank == kRankOfNamespaces) Pause(namespace_pause_, tools_.stop);
-      if (rank < kRankOfVolumes && lacks_namespaces_) Pause(namespace_pause_ / 3, tools_.stop);
+      if (rank == kRankOfNamespaces) Pause(namespace_pause_, context_.env.stop);
+      if (rank < kRankOfVolumes && lacks_namespaces_)
+        Pause(namespace_pause_ / 3, context_.env.stop);
     }
     rank_ = rank;
     return {};
@@ -79,16 +80,16 @@ class Restorer {
     std::vector<ReceiptKey> announced;
     WARDEN_RETURN_IF_ERROR(Prepare(edits, announced));
     if (!edits.empty()) {
-      const std::size_t first = tools_.receipt.size();
-      WARDEN_RETURN_IF_ERROR(tools_.receipt.Add(announced));
-      WARDEN_RETURN_IF_ERROR(
-          transactions_.Make(edits, rank_ == kRankByAge ? Order::kKept : Order::kAny, tools_.stop,
-                             [&](std::size_t place, Ending ending, std::int64_t revision) {
-                               return Take(edits[place], first + place, ending, revision);
-                             }));
+      const std::size_t first = context_.receipt.size();
+      WARDEN_RETURN_IF_ERROR(context_.receipt.Add(announced));
+      WARDEN_RETURN_IF_ERROR(transactions_.Make(
+          edits, rank_ == kRankByAge ? Order::kKept : Order::kAny, context_.env.stop,
+          [&](std::size_t place, Ending ending, std::int64_t revision) {
+            return Take(edits[place], first + place, ending, revision);
+          }));
     }
     bytes_done_ += bytes;
-    if (tools_.progress) tools_.progress(bytes_done_, bytes_total_);
+    if (context_.meter) context_.meter(bytes_done_, bytes_total_);
     return {};
   }
 
@@ -99,11 +100,11 @@ class Restorer {
     for (etcd::Edit& edit : edits) {
       std::optional<OldValue> old;
       if (edit.mod_revision != 0) {
-        if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-        WARDEN_ASSIGN_OR_RETURN(
-            const auto found,
-            ReadKey(tools_.edits, edit.key,
-                    {.at = tools_.clock.Steady() + call_timeout_, .stop = tools_.stop}));
+        if (context_.env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+        WARDEN_ASSIGN_OR_RETURN(const auto found,
+                                ReadKey(context_.edits, edit.key,
+                                        {.at = context_.env.clock.Steady() + call_timeout_,
+                                         .stop = context_.env.stop}));
         if (!found || found->mod_revision != edit.mod_revision) {
           restored_.left.push_back({edit.key, found ? Ending::kNewer : Ending::kGone});
           continue;
@@ -122,15 +123,15 @@ class Restorer {
 
   Status Take(const etcd::Edit& edit, std::size_t number, Ending ending, std::int64_t revision) {
     after_ = std::max(after_, revision);
-    if (ending == Ending::kUntried) return tools_.receipt.Left(number);
+    if (ending == Ending::kUntried) return context_.receipt.Left(number);
     if (ending != Ending::kDone) {
       restored_.left.push_back({edit.key, ending});
-      return tools_.receipt.Left(number);
+      return context_.receipt.Left(number);
     }
     ++restored_.written;
     if (kubernetes::ParseObjectKey(edit.key, *edit.value)) restored_.objects[edit.key] = revision;
     restored_.bytes += edit.key.size() + edit.value->size();
-    return tools_.receipt.Written(number, revision);
+    return context_.receipt.Written(number, revision);
   }
 
   const bool keep_leases_;
@@ -138,7 +139,7 @@ class Restorer {
   const Milliseconds namespace_pause_;
   const bool lacks_namespaces_;
   const Milliseconds call_timeout_;
-  const RestoreTools& tools_;
+  const WriteContext& context_;
   const std::uint64_t bytes_total_;
   Transactions transactions_;
   Restored& restored_;
@@ -146,7 +147,7 @@ class Restorer {
   std::vector<etcd::Edit> edits_;
   std::uint64_t bytes_ = 0;  // of `edits_`
   std::uint64_t bytes_done_ = 0;
-  std::int64_t after_;        // the highest revision that the cluster is known to have had
+  std::int64_t after_;  // the highest revision that the cluster is known to have had
 };
 
 using Wanted = std::vector<const Difference*>;
@@ -204,18 +205,20 @@ bool Restored::has_failed() const {
 }
 
 Status Restore(const Past& past, const RestorePlan& plan, const RestoreWishes& wishes,
-               const RestoreTools& tools, Restored& restored) {
+               const WriteContext& context, Restored& restored) {
   Wanted unordered;
   Wanted ordered;
   for (std::size_t i = 0; i < plan.differences.size(); ++i) {
     (plan.ranks[i] == 0 ? unordered : ordered).push_back(&plan.differences[i]);
   }
-  Restorer restorer(plan, wishes, tools, restored);
+  Restorer restorer(plan, wishes, context, restored);
   const auto add = [&](const Difference& each, std::string_view value) {
     return restorer.Add(each, std::string(value));
   };
-  if (!unordered.empty()) WARDEN_RETURN_IF_ERROR(ForEachValue(past, unordered, tools.stop, add));
-  WARDEN_RETURN_IF_ERROR(RestoreInOrder(past, plan, std::move(ordered), tools.stop, restorer));
+  if (!unordered.empty())
+    WARDEN_RETURN_IF_ERROR(ForEachValue(past, unordered, context.env.stop, add));
+  WARDEN_RETURN_IF_ERROR(
+      RestoreInOrder(past, plan, std::move(ordered), context.env.stop, restorer));
   return restorer.Flush();
 }
 

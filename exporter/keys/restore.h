@@ -9,18 +9,18 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/keys/comparison.h"
 #include "exporter/keys/receipt.h"
 #include "exporter/keys/transactions.h"
 
 namespace warden::keys {
 
-struct RestoreTools {
+struct WriteContext {
+  Env env;
   etcd::Edits& edits;
-  const Clock& clock;
   ReceiptWriter& receipt;
-  std::stop_token stop;
-  std::function<void(std::uint64_t done, std::uint64_t total)> progress;  // in bytes; may be empty
+  std::function<void(std::uint64_t done, std::uint64_t total)> meter;  // in bytes; may be empty
 };
 
 // A key that was not changed.
@@ -50,15 +50,15 @@ struct RestorePlan {
 
 struct RestoreWishes {
   Pace pace;
-  bool keep_leases = false;  // otherwise all keys are written without a lease
+  bool keep_leases = false;                    // otherwise all keys are written without a lease
   kubernetes::EncryptionKeys encryption = {};  // lets the receipt recognize encrypted objects
-  Milliseconds namespace_pause{};  // before the Namespaces are written
+  Milliseconds namespace_pause{};              // before the Namespaces are written
 };
 
 // `restored` also counts what was done before a failure. The receipt then says which keys were not
 // tried. Fails as Transactions::Make, Past::ForEach
 // or the receipt.
 Status Restore(const Past& past, const RestorePlan& plan, const RestoreWishes& wishes,
-               const RestoreTools& tools, Restored& restored);
+               const WriteContext& context, Restored& restored);
 
 }  // namespace warden::keys

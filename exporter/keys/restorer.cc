@@ -27,8 +27,9 @@ Pace MakePace(int keys_per_second, const Context& context) {
 
 etcd::ClusterView ObserveCluster(const Context& context) {
   etcd::ClusterView view =
-      etcd::ObserveAll(context.cluster, context.clock, context.call_timeout, context.stop)->Wait();
-  etcd::AddQuotas(context.cluster, context.clock, context.stop, view);
+      etcd::ObserveAll(context.cluster, context.env.clock, context.call_timeout, context.env.stop)
+          ->Wait();
+  etcd::AddQuotas(context.cluster, context.env.clock, context.env.stop, view);
   return view;
 }
 
@@ -102,7 +103,7 @@ KeyRestorer::KeyRestorer(Past past, std::string source_name, RestoreOptions opti
 
 Result<KeyRestorer> KeyRestorer::Prepare(const RestoreSource& source, const RestoreOptions& options,
                                          const Context& context) {
-  WARDEN_ASSIGN_OR_RETURN(Past past, Past::At(source.keys, source.revision, context.stop));
+  WARDEN_ASSIGN_OR_RETURN(Past past, Past::At(source.keys, source.revision, context.env.stop));
   if (source.later_values != nullptr) past.Overlay(*source.later_values);
   KeyRestorer restorer(std::move(past), source.name, options, context);
   WARDEN_RETURN_IF_ERROR(restorer.Plan(source));
@@ -117,7 +118,7 @@ Status KeyRestorer::Select(const RestoreSource& source) {
   if (!options_.lock_prefix.empty()) selection.never.push_back(options_.lock_prefix + "/");
   WARDEN_ASSIGN_OR_RETURN(
       const Unmatched unmatched,
-      ResolveNames(past_, options_.namespaces, options_.encryption, context_.stop, selection));
+      ResolveNames(past_, options_.namespaces, options_.encryption, context_.env.stop, selection));
   if (!unmatched.names.empty()) {
     const std::string newer = DescribeNewerValues(source, options_, {});
     return {
@@ -144,14 +145,14 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
                    .keep_leases = options_.keep_leases,
                    .is_incident = !source.incident.empty(),
                    .find_finished = source.find_finished};
-  const CompareTools tools = MakeCompareTools();
+  const CompareContext context = MakeCompareContext();
   // Related keys can have further related keys.
   KeyPlan planned;
   std::size_t related = 0;
   do {
     related += planned.related.size();
     options_.selection.keys.insert(planned.related.begin(), planned.related.end());
-    WARDEN_ASSIGN_OR_RETURN(planned, PlanKeys(past_, options_.selection, plan_options_, tools));
+    WARDEN_ASSIGN_OR_RETURN(planned, PlanKeys(past_, options_.selection, plan_options_, context));
   } while (options_.with_related && !planned.related.empty());
   report_ = {
       std::move(planned), options_.with_changed, !options_.is_preview, source.incident, "", {}};
@@ -165,20 +166,19 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
                                  (newer.empty() ? "" : "; " + newer)};
   }
   WARDEN_RETURN_IF_ERROR(CheckCluster(source));
-  return CheckReadability(tools);
+  return CheckReadability(context);
 }
 
-CompareTools KeyRestorer::MakeCompareTools() const {
-  return {.edits = context_.edits,
-          .clock = context_.clock,
-          .stop = context_.stop,
+CompareContext KeyRestorer::MakeCompareContext() const {
+  return {.env = context_.env,
+          .edits = context_.edits,
           .call_timeout = context_.call_timeout,
           .encryption = options_.encryption};
 }
 
-Status KeyRestorer::CheckReadability(const CompareTools& tools) {
+Status KeyRestorer::CheckReadability(const CompareContext& context) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<Obstacle> obstacles,
-                          FindUnreadable(past_, report_.plan.differences, tools));
+                          FindUnreadable(past_, report_.plan.differences, context));
   for (const Obstacle& each : obstacles) {
     const bool is_ignored = std::ranges::count(options_.ignored, each.check) > 0;
     std::string text = each.text;
@@ -238,7 +238,7 @@ Status KeyRestorer::LookAgain() {
   if (report_.restored.objects.empty()) return {};
   WARDEN_ASSIGN_OR_RETURN(
       const std::vector<Loss> undone,
-      FindUndone(past_, options_.selection, report_.restored, MakeCompareTools()));
+      FindUndone(past_, options_.selection, report_.restored, MakeCompareContext()));
   report_.losses.insert(report_.losses.end(), undone.begin(), undone.end());
   return {};
 }
@@ -249,11 +249,10 @@ Status KeyRestorer::WritePlan(const RestorePlan& plan, ReceiptWriter& receipt) {
                   .keep_leases = options_.keep_leases,
                   .encryption = options_.encryption,
                   .namespace_pause = options_.settle_time / 2},
-                 {.edits = context_.edits,
-                  .clock = context_.clock,
+                 {.env = context_.env,
+                  .edits = context_.edits,
                   .receipt = receipt,
-                  .stop = context_.stop,
-                  .progress = context_.progress.Measure("keys")},
+                  .meter = context_.env.progress.Measure("keys")},
                  report_.restored);
 }
 
@@ -267,7 +266,7 @@ Status KeyRestorer::FollowRescue(ReceiptWriter& receipt) {
   }
   if (containers.empty()) return {};
   if (plan_options_.is_incident) {
-    WARDEN_RETURN_IF_ERROR(AddContents(past_, containers, context_.stop, options_.selection));
+    WARDEN_RETURN_IF_ERROR(AddContents(past_, containers, context_.env.stop, options_.selection));
   }
   PlanOptions options = plan_options_;
   options.with_changed = false;
@@ -277,9 +276,9 @@ Status KeyRestorer::FollowRescue(ReceiptWriter& receipt) {
     return !key || !key->is_derived();
   };
   for (int round = 0; round < kRoundsMax; ++round) {
-    Pause(options_.settle_time, context_.stop);
+    Pause(options_.settle_time, context_.env.stop);
     WARDEN_ASSIGN_OR_RETURN(KeyPlan next,
-                            PlanKeys(past_, options_.selection, options, MakeCompareTools()));
+                            PlanKeys(past_, options_.selection, options, MakeCompareContext()));
     if (std::ranges::none_of(next.plan.differences, is_lasting)) {
       // This plan also judges the objects that a controller has won.
       std::erase_if(report_.restored.left,
@@ -296,7 +295,7 @@ Status KeyRestorer::FollowRescue(ReceiptWriter& receipt) {
 // Now it knows the owner, so a second write lasts. Controllers replace pods and the like.
 Status KeyRestorer::WriteCollected(ReceiptWriter& receipt) {
   if (report_.restored.objects.empty()) return {};
-  Pause(options_.settle_time, context_.stop);
+  Pause(options_.settle_time, context_.env.stop);
   Selection written;
   for (const std::string& name : report_.owned) {
     const auto key = kubernetes::ParseKey(name);
@@ -306,21 +305,21 @@ Status KeyRestorer::WriteCollected(ReceiptWriter& receipt) {
   if (written.keys.empty()) return {};
   const PlanOptions options{.keep_leases = options_.keep_leases};
   WARDEN_ASSIGN_OR_RETURN(const KeyPlan next,
-                          PlanKeys(past_, written, options, MakeCompareTools()));
+                          PlanKeys(past_, written, options, MakeCompareContext()));
   if (next.plan.differences.empty()) return {};
   WARDEN_RETURN_IF_ERROR(WritePlan(next.plan, receipt));
-  Pause(options_.settle_time, context_.stop);
+  Pause(options_.settle_time, context_.env.stop);
   return {};
 }
 
 Status KeyRestorer::WriteKeys() {
-  const Clock& clock = context_.clock;
+  const Clock& clock = context_.env.clock;
   const bool is_named = !options_.receipt.empty();
   const Files::Path path = std::filesystem::absolute(
       is_named ? options_.receipt.string() : "keys-restore-" + backup::NewId(clock) + ".json");
   const ReceiptHead head{
       .cluster_id = report_.comparison.cluster_id, .backup = source_name_, .started = clock.Now()};
-  WARDEN_ASSIGN_OR_RETURN(ReceiptWriter receipt, CreateReceipt(context_.files, path, head));
+  WARDEN_ASSIGN_OR_RETURN(ReceiptWriter receipt, CreateReceipt(context_.env.files, path, head));
   report_.receipt = path.string();
   Status restored = WritePlan(report_.plan, receipt);
   if (restored.ok()) restored = FollowRescue(receipt);
@@ -341,12 +340,13 @@ Status KeyRestorer::WriteKeys() {
 
 Result<UndoReport> UndoRestore(const Files::Path& receipt, int keys_per_second,
                                const Context& context, UndoWishes wishes) {
-  WARDEN_ASSIGN_OR_RETURN(const Receipt written, ReadReceipt(context.files, receipt));
+  WARDEN_ASSIGN_OR_RETURN(const Receipt written, ReadReceipt(context.env.files, receipt));
   UndoReport report;
   report.cluster_id = written.head.cluster_id;
   wishes.pace = MakePace(keys_per_second, context);
   wishes.deletes_first = IsFull(ObserveCluster(context));
-  report.status = Undo(written, context.edits, context.clock, wishes, context.stop, report.undone);
+  report.status =
+      Undo(written, context.edits, context.env.clock, wishes, context.env.stop, report.undone);
   // The receipt belongs to another cluster, so nothing was changed.
   if (report.status.code() == Code::kFailedPrecondition) return report;
   if (!written.ended) {

@@ -55,12 +55,9 @@ struct RestoreOptions {
 
 // All references outlive the call, or the KeyRestorer.
 struct Context {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Edits& edits;
-  Files& files;
-  const Clock& clock;
-  ProgressSink& progress;
-  std::stop_token stop;
   Milliseconds call_timeout{10'000};
 };
 
@@ -90,13 +87,13 @@ class KeyRestorer {
   KeyRestorer(Past past, std::string source_name, RestoreOptions options, Context context);
   Status Plan(const RestoreSource& source);
   Status Select(const RestoreSource& source);
-  Status CheckReadability(const CompareTools& tools);
+  Status CheckReadability(const CompareContext& context);
   Status WriteKeys();
   Status WritePlan(const RestorePlan& plan, ReceiptWriter& receipt);
   Status FollowRescue(ReceiptWriter& receipt);
   Status WriteCollected(ReceiptWriter& receipt);
   Status LookAgain();
-  CompareTools MakeCompareTools() const;
+  CompareContext MakeCompareContext() const;
   Status CheckCluster(const RestoreSource& source);
   Status RefuseOrRemark(const std::string& obstacle);
 

@@ -23,9 +23,9 @@ etcd::Edit MakeEdit(const UndoStep& step) {
 
 class Undoer {
  public:
-  Undoer(const CompareTools& tools, const Pace& pace, Order order, Undone& undone)
-      : tools_(tools),
-        transactions_(tools.edits, tools.clock, pace),
+  Undoer(const CompareContext& context, const Pace& pace, Order order, Undone& undone)
+      : context_(context),
+        transactions_(context.edits, context.env.clock, pace),
         order_(order),
         undone_(undone) {}
 
@@ -38,7 +38,7 @@ class Undoer {
       const auto take = [&](std::size_t place, Ending ending, std::int64_t /*revision*/) {
         return Take(*steps[place].key, ending, tries < kTriesMax ? &again : nullptr);
       };
-      WARDEN_RETURN_IF_ERROR(transactions_.Make(edits, order_, tools_.stop, take));
+      WARDEN_RETURN_IF_ERROR(transactions_.Make(edits, order_, context_.env.stop, take));
       steps = std::move(again);
     }
     return {};
@@ -48,12 +48,12 @@ class Undoer {
   Status Take(const ReceiptKey& key, Ending ending, std::vector<UndoStep>* again) {
     if (ending == Ending::kDone) ++(key.old ? undone_.put_back : undone_.deleted);
     if (ending == Ending::kDone || ending == Ending::kUntried) return {};
-    WARDEN_ASSIGN_OR_RETURN(const auto found,
-                            ReadKey(tools_.edits, key.key, {.at = tools_.Within().at, .stop = {}}));
+    WARDEN_ASSIGN_OR_RETURN(const auto found, ReadKey(context_.edits, key.key,
+                                                      {.at = context_.Within().at, .stop = {}}));
     if (found ? key.old && key.old->value == found->value : !key.old) {
       ++undone_.unneeded;
     } else if (again != nullptr && ending == Ending::kNewer && found &&
-               IsAsRestored(key, *found, tools_.encryption)) {
+               IsAsRestored(key, *found, context_.encryption)) {
       again->push_back({&key, found->mod_revision});
     } else {
       undone_.left.push_back({key.key, ending});
@@ -61,15 +61,15 @@ class Undoer {
     return {};
   }
 
-  const CompareTools& tools_;
+  const CompareContext& context_;
   Transactions transactions_;
   const Order order_;
   Undone& undone_;
 };
 
-Status CheckCluster(const Receipt& receipt, const CompareTools& tools) {
+Status CheckCluster(const Receipt& receipt, const CompareContext& context) {
   const etcd::KeyRange any{.from = receipt.keys.front().key, .end = {}, .limit = 1};
-  WARDEN_ASSIGN_OR_RETURN(const etcd::KeyPage page, tools.edits.Read(any, tools.Within()));
+  WARDEN_ASSIGN_OR_RETURN(const etcd::KeyPage page, context.edits.Read(any, context.Within()));
   if (page.cluster_id == receipt.head.cluster_id) return {};
   return {Code::kFailedPrecondition,
           "the receipt belongs to cluster " + FormatId(receipt.head.cluster_id) +
@@ -87,9 +87,10 @@ bool Undone::has_failed() const {
 Status Undo(const Receipt& receipt, etcd::Edits& edits, const Clock& clock,
             const UndoWishes& wishes, const std::stop_token& stop, Undone& undone) {
   if (receipt.keys.empty()) return {};
-  const CompareTools tools{edits, clock, stop, wishes.pace.call_timeout, wishes.encryption};
-  WARDEN_RETURN_IF_ERROR(CheckCluster(receipt, tools));
-  WARDEN_ASSIGN_OR_RETURN(UndoPlan plan, PlanUndo(receipt, tools));
+  const CompareContext context{
+      {.clock = clock, .stop = stop}, edits, wishes.pace.call_timeout, wishes.encryption};
+  WARDEN_RETURN_IF_ERROR(CheckCluster(receipt, context));
+  WARDEN_ASSIGN_OR_RETURN(UndoPlan plan, PlanUndo(receipt, context));
   undone.unneeded = plan.unneeded;
   undone.left = std::move(plan.left);
   const auto is_created = [](const UndoStep& step) { return !step.key->old; };
@@ -103,7 +104,7 @@ Status Undo(const Receipt& receipt, etcd::Edits& edits, const Clock& clock,
   if (wishes.deletes_first) std::ranges::stable_partition(plan.steps, is_created);
   // An object can get back an old list of owners, and must have it before the new owners vanish.
   const Order order = std::ranges::all_of(plan.steps, is_created) ? Order::kAny : Order::kKept;
-  Undoer undoer(tools, wishes.pace, order, undone);
+  Undoer undoer(context, wishes.pace, order, undone);
   for (auto first = plan.steps.begin(); first != plan.steps.end();) {
     auto end = first + std::min<std::ptrdiff_t>(kUndoneAtOnce, plan.steps.end() - first);
     if (wishes.deletes_first && is_created(*first)) end = std::find_if_not(first, end, is_created);

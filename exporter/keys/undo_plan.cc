@@ -35,8 +35,8 @@ struct Neighbour {
 // Finds the objects that must stay, because an object that stays needs them.
 class Needs {
  public:
-  Needs(Names deleted, const CompareTools& tools)
-      : deleted_(std::move(deleted)), tools_(tools), living_(tools) {}
+  Needs(Names deleted, const CompareContext& context)
+      : deleted_(std::move(deleted)), context_(context), living_(context) {}
 
   // Returns the reason for each key that must stay.
   Result<std::map<std::string, std::string>> Find() {
@@ -140,7 +140,7 @@ class Needs {
 
   Names deleted_;
   Names spaces_;  // of the deleted keys
-  const CompareTools& tools_;
+  const CompareContext& context_;
   LivingObjects living_;
   std::map<std::string, Neighbour> neighbours_;
   std::map<std::string, std::string> keys_;  // of the neighbours, by their uids
@@ -156,10 +156,10 @@ void Leave(const std::map<std::string, std::string>& reasons, UndoPlan& plan) {
 }
 
 ObjectWrite DescribePutBack(const etcd::KeyEntry& now, const OldValue& old,
-                            const CompareTools& tools) {
+                            const CompareContext& context) {
   std::string buffer;
-  ObjectWrite write{now.key, std::string(tools.encryption.Open(now.key, old.value, buffer))};
-  const std::string_view value = tools.encryption.Open(now.key, now.value, buffer);
+  ObjectWrite write{now.key, std::string(context.encryption.Open(now.key, old.value, buffer))};
+  const std::string_view value = context.encryption.Open(now.key, now.value, buffer);
   write.now = value;
   const auto before = kubernetes::ParseObject(write.old);
   const auto current = kubernetes::ParseObject(value);
@@ -183,10 +183,11 @@ bool HasOwner(const ObjectWrite& write, const Names& returning, LivingObjects& l
 }
 
 // The values that an undo puts back pass the guards of a restore.
-Status GuardOldValues(std::vector<ObjectWrite> writes, const CompareTools& tools, UndoPlan& plan) {
-  LivingObjects living(tools);
+Status GuardOldValues(std::vector<ObjectWrite> writes, const CompareContext& context,
+                      UndoPlan& plan) {
+  LivingObjects living(context);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const std::vector<Loss> dangers, GuardWrites(writes, false, tools));
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<Loss> dangers, GuardWrites(writes, false, context));
     std::map<std::string, std::string> reasons;
     for (const Loss& each : dangers) reasons.emplace(each.key, each.reason);
     Names returning;
@@ -221,20 +222,20 @@ bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
          (parsed->is_derived() && !parsed->is_data());
 }
 
-Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools) {
+Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context) {
   UndoPlan plan;
   std::vector<ObjectWrite> writes;
   std::set<std::string_view> seen;  // a rescue can write a key twice
   Names objects;
   for (auto key = receipt.keys.rbegin(); key != receipt.keys.rend(); ++key) {
     if (key->outcome == Outcome::kLeft || !seen.insert(key->key).second) continue;
-    if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
-    WARDEN_ASSIGN_OR_RETURN(const auto now, ReadKey(tools.edits, key->key, tools.Within()));
-    if (now && IsAsRestored(*key, *now, tools.encryption)) {
+    if (context.env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+    WARDEN_ASSIGN_OR_RETURN(const auto now, ReadKey(context.edits, key->key, context.Within()));
+    if (now && IsAsRestored(*key, *now, context.encryption)) {
       plan.steps.push_back({&*key, now->mod_revision});
       if (!kubernetes::ParseObjectKey(key->key, now->value)) continue;
       if (key->old) {
-        writes.push_back(DescribePutBack(*now, *key->old, tools));
+        writes.push_back(DescribePutBack(*now, *key->old, context));
       } else {
         objects.insert(key->key);
       }
@@ -246,8 +247,8 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools) {
       plan.left.push_back({key->key, now ? Ending::kNewer : Ending::kGone});
     }
   }
-  WARDEN_RETURN_IF_ERROR(GuardOldValues(std::move(writes), tools, plan));
-  WARDEN_ASSIGN_OR_RETURN(const auto needed, Needs(std::move(objects), tools).Find());
+  WARDEN_RETURN_IF_ERROR(GuardOldValues(std::move(writes), context, plan));
+  WARDEN_ASSIGN_OR_RETURN(const auto needed, Needs(std::move(objects), context).Find());
   Leave(needed, plan);
   return plan;
 }

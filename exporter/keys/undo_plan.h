@@ -25,7 +25,7 @@ struct UndoPlan {
 };
 
 // `receipt` outlives the plan. Fails if the cluster does not answer.
-Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareTools& tools);
+Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context);
 
 // Whether the living key is still what the restore has written. Controllers may have changed the
 // status of an object, and all of an object that they derive.

@@ -76,8 +76,8 @@ bool HasWorkedSince(const ObjectKey& key, std::string_view old, std::string_view
 
 class VolumeGuard {
  public:
-  VolumeGuard(bool is_incident, const CompareTools& tools)
-      : is_incident_(is_incident), living_(tools) {}
+  VolumeGuard(bool is_incident, const CompareContext& context)
+      : is_incident_(is_incident), living_(context) {}
 
   Result<std::vector<Loss>> Run(const std::vector<ObjectWrite>& writes) {
     for (const ObjectWrite& each : writes) Note(each);
@@ -286,27 +286,27 @@ std::string AdviseOnNewClaim(const ObjectKey& key, std::string_view old, std::st
 }
 
 Result<std::vector<Loss>> GuardWrites(const std::vector<ObjectWrite>& writes, bool is_incident,
-                                      const CompareTools& tools) {
-  return VolumeGuard(is_incident, tools).Run(writes);
+                                      const CompareContext& context) {
+  return VolumeGuard(is_incident, context).Run(writes);
 }
 
 Result<std::vector<Loss>> GuardVolumes(const Past& past, const std::vector<Difference>& differences,
-                                       bool is_incident, const CompareTools& tools) {
+                                       bool is_incident, const CompareContext& context) {
   std::vector<ObjectWrite> writes;
-  LivingObjects living(tools);
+  LivingObjects living(context);
   const auto add = [&](const mvcc::Record& record, const Difference* own) {
     const auto key = own == nullptr ? std::nullopt : kubernetes::ParseKey(record.key);
     if (!key || (own->is_missing() && !key->is_claim() && !key->IsIn(kubernetes::kVolumes))) return;
     std::string buffer;
     ObjectWrite write{own->key,
-                      std::string(tools.encryption.Open(record.key, record.value, buffer))};
+                      std::string(context.encryption.Open(record.key, record.value, buffer))};
     if (!own->is_missing()) write.now = living.Read(own->key);
     write.is_other = write.now && IsOtherObject(*own, write.old, *write.now);
     writes.push_back(std::move(write));
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, tools.stop, add));
+  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, add));
   WARDEN_RETURN_IF_ERROR(living.status());
-  return GuardWrites(writes, is_incident, tools);
+  return GuardWrites(writes, is_incident, context);
 }
 
 }  // namespace warden::keys

@@ -9,8 +9,8 @@ namespace {
 
 class ManualNode : public MemberNode {
  public:
-  ManualNode(std::string name, std::function<void(const std::string& line)> say)
-      : name_(std::move(name)), say_(std::move(say)) {}
+  ManualNode(std::string name, ProgressSink& progress)
+      : name_(std::move(name)), progress_(progress) {}
 
   Findings CheckStart(const StartConditions& /*conditions*/,
                       const std::string& /*initial_cluster*/) override {
@@ -24,13 +24,16 @@ class ManualNode : public MemberNode {
     return {};
   }
   Status Start() override {
-    say_("the cluster waits for the new " + name_ + ". Do this now, in another terminal:");
-    say_("  a. Give its etcd these settings. In a StatefulSet, they can be those of all pods.");
-    say_("       ETCD_INITIAL_CLUSTER_STATE=existing");
-    say_("       ETCD_INITIAL_CLUSTER=" + ShellWord(initial_cluster_));
-    say_("  b. Start it with an empty data directory.");
-    say_("       StatefulSet: kubectl delete pvc CLAIM --wait=false && kubectl delete pod POD");
-    say_(
+    progress_.Step("the cluster waits for the new " + name_ +
+                   ". Do this now, in another terminal:");
+    progress_.Step(
+        "  a. Give its etcd these settings. In a StatefulSet, they can be those of all pods.");
+    progress_.Step("       ETCD_INITIAL_CLUSTER_STATE=existing");
+    progress_.Step("       ETCD_INITIAL_CLUSTER=" + ShellWord(initial_cluster_));
+    progress_.Step("  b. Start it with an empty data directory.");
+    progress_.Step(
+        "       StatefulSet: kubectl delete pvc CLAIM --wait=false && kubectl delete pod POD");
+    progress_.Step(
         "       compose:     docker compose rm --stop SERVICE && docker volume rm VOLUME && docker "
         "compose up -d SERVICE");
     return {};
@@ -46,13 +49,13 @@ class ManualNode : public MemberNode {
 
  private:
   const std::string name_;
-  const std::function<void(const std::string& line)> say_;
+  ProgressSink& progress_;
   std::string initial_cluster_;
 };
 
 class StoppedNode final : public ManualNode {
  public:
-  StoppedNode() : ManualNode("", nullptr) {}
+  StoppedNode() : ManualNode("", NoProgress()) {}
   Status Start() override { return {}; }
 };
 
@@ -62,9 +65,8 @@ std::unique_ptr<MemberNode> MakeStoppedNode() {
   return std::make_unique<StoppedNode>();
 }
 
-std::unique_ptr<MemberNode> MakeManualNode(std::string name,
-                                           std::function<void(const std::string& line)> say) {
-  return std::make_unique<ManualNode>(std::move(name), std::move(say));
+std::unique_ptr<MemberNode> MakeManualNode(std::string name, ProgressSink& progress) {
+  return std::make_unique<ManualNode>(std::move(name), progress);
 }
 
 }  // namespace warden::machine

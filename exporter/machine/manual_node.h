@@ -10,8 +10,7 @@
 
 namespace warden::machine {
 
-std::unique_ptr<MemberNode> MakeManualNode(std::string name,
-                                           std::function<void(const std::string& line)> say);
+std::unique_ptr<MemberNode> MakeManualNode(std::string name, ProgressSink& progress);
 
 // A node that the operator has stopped before a restore or an undo, and starts afterwards.
 std::unique_ptr<MemberNode> MakeStoppedNode();

@@ -29,13 +29,12 @@ constexpr Milliseconds kPause{200};
 // Common to both: the settings are texts, and the machine's files tell whether a change was right.
 class TextNode : public MemberNode {
  public:
-  TextNode(InstalledEtcd etcd, InstalledOptions options, NodeTools tools)
-      : etcd_(std::move(etcd)), options_(std::move(options)), tools_(std::move(tools)) {}
+  TextNode(InstalledEtcd etcd, InstalledOptions options, NodeContext context)
+      : etcd_(std::move(etcd)), options_(std::move(options)), context_(std::move(context)) {}
 
   Findings CheckStart(const StartConditions& conditions,
                       const std::string& initial_cluster) override {
-    Findings findings = machine::CheckStart(
-        etcd_, conditions, {tools_.files, tools_.clock, tools_.resolver, tools_.stop});
+    Findings findings = machine::CheckStart(etcd_, conditions, context_.env);
     const Result<std::string> edit = TryEdit(initial_cluster);
     findings.push_back({.severity = edit.ok() ? Severity::kOk : Severity::kError,
                         .subject = "settings",
@@ -51,7 +50,7 @@ class TextNode : public MemberNode {
 
  protected:
   const InstalledEtcd& etcd() const { return etcd_; }
-  const NodeTools& tools() const { return tools_; }
+  const NodeContext& context() const { return context_; }
 
   // Lets the change of a file take effect for the next start.
   virtual Status Reload() const { return {}; }
@@ -59,9 +58,10 @@ class TextNode : public MemberNode {
   Status Set(const std::string& initial_cluster, std::string_view state) const {
     WARDEN_ASSIGN_OR_RETURN(const auto edit, FindEdit(initial_cluster, state));
     if (!edit) return {};
-    WARDEN_RETURN_IF_ERROR(EditAtomically(tools_.files, edit->file, edit->text));
+    WARDEN_RETURN_IF_ERROR(EditAtomically(context_.env.files, edit->file, edit->text));
     WARDEN_RETURN_IF_ERROR(Reload());
-    tools_.say("changed --initial-cluster and --initial-cluster-state in " + edit->file.string());
+    context_.env.progress.Step("changed --initial-cluster and --initial-cluster-state in " +
+                               edit->file.string());
     WARDEN_ASSIGN_OR_RETURN(const auto left, FindEdit(initial_cluster, state));
     if (!left) return {};
     return {Code::kFailedPrecondition, "etcd would not use the change in " + edit->file.string() +
@@ -71,35 +71,36 @@ class TextNode : public MemberNode {
  private:
   Result<std::optional<JoinEdit>> FindEdit(const std::string& initial_cluster,
                                            std::string_view state) const {
-    return FindJoinEdit(tools_.files, etcd_, options_, initial_cluster, state);
+    return FindJoinEdit(context_.env.files, etcd_, options_, initial_cluster, state);
   }
 
   Result<std::string> TryEdit(const std::string& initial_cluster) const {
     WARDEN_ASSIGN_OR_RETURN(const auto edit, FindEdit(initial_cluster, kJoin));
     if (!edit) return std::string("etcd joins the cluster with its settings as they are");
     // The kubelet ignores a file whose name begins with a dot.
-    const Path probe = FollowLinks(tools_.files, edit->file).parent_path() / ".etcd-warden-probe";
-    const Status created = tools_.files.Create(probe).status();
+    const Path probe =
+        FollowLinks(context_.env.files, edit->file).parent_path() / ".etcd-warden-probe";
+    const Status created = context_.env.files.Create(probe).status();
     if (!created.ok() && created.code() != Code::kAlreadyExists) {
       return created.WithContext(edit->file.string() + " cannot be changed");
     }
-    WARDEN_RETURN_IF_ERROR(tools_.files.Remove(probe));
+    WARDEN_RETURN_IF_ERROR(context_.env.files.Remove(probe));
     return "a copy of " + edit->file.string() + " was changed and read back";
   }
 
   const InstalledEtcd etcd_;
   const InstalledOptions options_;
-  const NodeTools tools_;
+  const NodeContext context_;
 };
 
 // The kubelet stops the pod when its manifest moves away.
 class PodNode final : public TextNode {
  public:
-  PodNode(const InstalledEtcd& etcd, const InstalledOptions& options, const NodeTools& tools,
+  PodNode(const InstalledEtcd& etcd, const InstalledOptions& options, const NodeContext& context,
           ControlPlane files, bool is_restoring = false)
-      : TextNode(etcd, options, tools),
+      : TextNode(etcd, options, context),
         files_(std::move(files)),
-        pods_(files_, {datadir::DatabaseIn(etcd.data_dir)}, tools),
+        pods_(files_, {datadir::DatabaseIn(etcd.data_dir)}, context),
         is_restoring_(is_restoring) {}
 
   Status Stop() override {
@@ -114,7 +115,7 @@ class PodNode final : public TextNode {
   Status SetJoined(const std::string& /*initial_cluster*/) override {
     return pods_.RemoveHolding();
   }
-  std::vector<std::string> DescribeLog() override { return DescribePodLog(tools().files); }
+  std::vector<std::string> DescribeLog() override { return DescribePodLog(context().env.files); }
   std::string StopCommand() const override {
     return "mv " + ShellWord((files_.manifests / files_.etcd().file).string()) + " " +
            ShellWord(files_.holding.string() + "/");
@@ -130,8 +131,8 @@ class PodNode final : public TextNode {
   Result<std::vector<std::string>> CheckRestore(const RestoredMember& member) override {
     const Path holding = is_restoring_ ? files_.holding : Path();
     WARDEN_ASSIGN_OR_RETURN(InspectedPods found,
-                            InspectPods(tools().files, member, files_.manifests, holding));
-    WARDEN_RETURN_IF_ERROR(tools().probes.CanCheckHealth(found.control_plane.client_url));
+                            InspectPods(context().env.files, member, files_.manifests, holding));
+    WARDEN_RETURN_IF_ERROR(context().probes.CanCheckHealth(found.control_plane.client_url));
     inspected_ = std::move(found.control_plane);
     return std::move(found.remarks);
   }
@@ -163,11 +164,11 @@ class PodNode final : public TextNode {
   Status AwaitQuorum(const RestoredMember& member) override {
     if (!is_restoring_) return {};
     const std::size_t count = member.members.size();
-    tools().say("wait for a linearizable read through " + files_.client_url + ", which needs " +
-                std::to_string(count / 2 + 1) + " of " + std::to_string(count) +
-                " restored members");
-    const Status healthy = WaitFor(tools(), [&]() -> Result<std::string> {
-      const Status read = tools().probes.CheckHealth(files_.client_url, tools().stop);
+    context().env.progress.Step("wait for a linearizable read through " + files_.client_url +
+                                ", which needs " + std::to_string(count / 2 + 1) + " of " +
+                                std::to_string(count) + " restored members");
+    const Status healthy = WaitFor(context(), [&]() -> Result<std::string> {
+      const Status read = context().probes.CheckHealth(files_.client_url, context().env.stop);
       if (read.ok()) return std::string();
       const std::string absent = ListAbsentPeers(member);
       if (absent.empty()) return "etcd is not healthy: " + read.message();
@@ -191,7 +192,7 @@ class PodNode final : public TextNode {
   }
   bool IsHeld() override {
     return std::ranges::any_of(files_.pods, [&](const Pod& pod) {
-      return tools().files.Stat(files_.holding / pod.file).ok();
+      return context().env.files.Stat(files_.holding / pod.file).ok();
     });
   }
   Status ClearUp() override { return pods_.RemoveHolding(); }
@@ -211,7 +212,7 @@ class PodNode final : public TextNode {
   // Reports the end of the log of etcd if its start has timed out.
   Status WithLog(const Status& start) {
     if (start.code() != Code::kDeadlineExceeded) return start;
-    for (const std::string& line : DescribeLog()) tools().say(line);
+    for (const std::string& line : DescribeLog()) context().env.progress.Step(line);
     return start;
   }
 
@@ -220,7 +221,7 @@ class PodNode final : public TextNode {
     for (const datadir::NewMember& peer : member.members) {
       if (peer.name == member.name) continue;
       for (const std::string& url : peer.peer_urls) {
-        const Result<TcpAnswer> answer = tools().probes.Ask(url, tools().stop);
+        const Result<TcpAnswer> answer = context().probes.Ask(url, context().env.stop);
         const bool listens = answer.ok() && *answer == TcpAnswer::kAccepted;
         if (!listens) absent.push_back(peer.name + " (" + url + ")");
       }
@@ -240,25 +241,25 @@ class ServiceNode final : public TextNode {
   using TextNode::TextNode;
 
   Status Stop() override {
-    tools().say("stop " + etcd().source);
-    WARDEN_RETURN_IF_ERROR(Systemctl({"stop", etcd().source}, tools().stop));
-    const SteadyTime end = tools().clock.Steady() + tools().timeout;
+    context().env.progress.Step("stop " + etcd().source);
+    WARDEN_RETURN_IF_ERROR(Systemctl({"stop", etcd().source}, context().env.stop));
+    const SteadyTime end = context().env.clock.Steady() + context().timeout;
     const Path database = datadir::DatabaseIn(etcd().data_dir);
     while (true) {
-      const Result<bool> is_locked = tools().files.IsLocked(database);
+      const Result<bool> is_locked = context().env.files.IsLocked(database);
       if (!is_locked.ok() && is_locked.error().code() != Code::kNotFound) return is_locked.error();
       if (!is_locked.ok() || !*is_locked) return {};
-      if (tools().stop.stop_requested()) return {Code::kCancelled, "stop etcd: interrupted"};
-      if (tools().clock.Steady() >= end) {
+      if (context().env.stop.stop_requested()) return {Code::kCancelled, "stop etcd: interrupted"};
+      if (context().env.clock.Steady() >= end) {
         return {Code::kDeadlineExceeded, "stop " + etcd().source + ": a process still locks " +
                                              database.string() + "; stop this process"};
       }
-      Pause(kPause, tools().stop);
+      Pause(kPause, context().env.stop);
     }
   }
   // Also after an interruption: then the old etcd must run again.
   Status Start() override {
-    tools().say("start " + etcd().source);
+    context().env.progress.Step("start " + etcd().source);
     WARDEN_RETURN_IF_ERROR(Reload());
     // A service that failed too often would not start. It may not have failed at all.
     Systemctl({"reset-failed", etcd().source}, {}).ok();
@@ -285,10 +286,10 @@ class ServiceNode final : public TextNode {
 
 Result<std::unique_ptr<MemberNode>> OpenPod(const InstalledEtcd& etcd,
                                             const InstalledOptions& options,
-                                            const NodeTools& tools) {
+                                            const NodeContext& context) {
   const Path manifest = etcd.source;
   WARDEN_ASSIGN_OR_RETURN(const std::string text,
-                          ReadTextFile(tools.files, manifest, kSettingsBytesMax));
+                          ReadTextFile(context.env.files, manifest, kSettingsBytesMax));
   WARDEN_ASSIGN_OR_RETURN(const StaticPod pod, ParseStaticPod(text, kEtcdPod, manifest));
   std::vector<std::string> addresses =
       ReachableUrls(pod, "listen-client-urls", "http://localhost:2379");
@@ -302,24 +303,24 @@ Result<std::unique_ptr<MemberNode>> OpenPod(const InstalledEtcd& etcd,
                  .file = manifest.filename().string(),
                  .addresses = std::move(addresses)}};
   return std::unique_ptr<MemberNode>(
-      std::make_unique<PodNode>(etcd, options, tools, std::move(files)));
+      std::make_unique<PodNode>(etcd, options, context, std::move(files)));
 }
 
 }  // namespace
 
-Status WaitFor(const NodeTools& tools, const std::function<Result<std::string>()>& missing) {
-  const SteadyTime end = tools.clock.Steady() + tools.timeout;
+Status WaitFor(const NodeContext& context, const std::function<Result<std::string>()>& missing) {
+  const SteadyTime end = context.env.clock.Steady() + context.timeout;
   std::string told;
   while (true) {
-    if (tools.stop.stop_requested()) return {Code::kCancelled, "stopped"};
+    if (context.env.stop.stop_requested()) return {Code::kCancelled, "stopped"};
     WARDEN_ASSIGN_OR_RETURN(const std::string what, missing());
     if (what.empty()) return {};
-    if (tools.clock.Steady() >= end) {
-      return {Code::kDeadlineExceeded, "after " + FormatDuration(tools.timeout) + ", " + what};
+    if (context.env.clock.Steady() >= end) {
+      return {Code::kDeadlineExceeded, "after " + FormatDuration(context.timeout) + ", " + what};
     }
-    if (what != told) tools.say("  waiting: " + what);
+    if (what != told) context.env.progress.Step("  waiting: " + what);
     told = what;
-    tools.probes.Wait(kPause, tools.stop);
+    context.probes.Wait(kPause, context.env.stop);
   }
 }
 
@@ -332,8 +333,8 @@ InstalledOptions MachineOptions(const Path& manifests) {
 
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
-                                             const NodeTools& tools) {
-  if (etcd.supervisor) return MakeSupervisedNode(etcd, tools);
+                                             const NodeContext& context) {
+  if (etcd.supervisor) return MakeSupervisedNode(etcd, context);
   if (etcd.settings_files.empty()) {
     return Status(
         Code::kFailedPrecondition,
@@ -341,21 +342,21 @@ Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
             (etcd.unknown.empty() ? "etcd runs inside of another program" : etcd.unknown) +
             "; add --manual to stop and start etcd yourself");
   }
-  if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, tools);
-  return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, tools));
+  if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, context);
+  return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, context));
 }
 
-std::unique_ptr<MemberNode> OpenControlPlane(const Path& manifests, const NodeTools& tools) {
+std::unique_ptr<MemberNode> OpenControlPlane(const Path& manifests, const NodeContext& context) {
   ControlPlane files;
   files.manifests = manifests;
-  return std::make_unique<PodNode>(InstalledEtcd(), InstalledOptions(), tools, std::move(files));
+  return std::make_unique<PodNode>(InstalledEtcd(), InstalledOptions(), context, std::move(files));
 }
 
-Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeTools& tools) {
+Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeContext& context) {
   if (record.is_null()) return MakeStoppedNode();
   WARDEN_ASSIGN_OR_RETURN(ControlPlane files, ParseControlPlane(record));
   return std::unique_ptr<MemberNode>(std::make_unique<PodNode>(InstalledEtcd(), InstalledOptions(),
-                                                               tools, std::move(files), true));
+                                                               context, std::move(files), true));
 }
 
 }  // namespace warden::machine

@@ -10,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
+#include "exporter/base/env.h"
 #include "exporter/base/json.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/membership.h"
@@ -115,19 +114,15 @@ class MemberNode {
 };
 
 // What the work on the machine needs; all outlive the node.
-struct NodeTools {
-  Files& files;
-  const Clock& clock;
+struct NodeContext {
+  Env env;
   NodeProbes& probes;
-  Resolver& resolver;
-  std::function<void(const std::string& line)> say;
-  std::stop_token stop;
   Milliseconds timeout{600'000};  // for etcd to stop
 };
 
 // Waits until `missing` returns an empty text, and reports each new text. kDeadlineExceeded ends
 // with the last text.
-Status WaitFor(const NodeTools& tools, const std::function<Result<std::string>()>& missing);
+Status WaitFor(const NodeContext& context, const std::function<Result<std::string>()>& missing);
 
 // Where to look for the etcd of this machine, also while its work is in progress.
 InstalledOptions MachineOptions(const Files::Path& manifests);
@@ -135,13 +130,14 @@ InstalledOptions MachineOptions(const Files::Path& manifests);
 // kFailedPrecondition: etcd is not a static pod, a systemd service or supervised.
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
-                                             const NodeTools& tools);
+                                             const NodeContext& context);
 
 // The static pods in this directory. The node serves only a restore, and CheckRestore comes first.
-std::unique_ptr<MemberNode> OpenControlPlane(const Files::Path& manifests, const NodeTools& tools);
+std::unique_ptr<MemberNode> OpenControlPlane(const Files::Path& manifests,
+                                             const NodeContext& context);
 
 // The node of a restore, from the record of BeginRestore. Without a record, the operator stops and
 // starts the node.
-Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeTools& tools);
+Result<std::unique_ptr<MemberNode>> ReopenNode(const Json& record, const NodeContext& context);
 
 }  // namespace warden::machine

@@ -16,16 +16,16 @@ namespace {
 
 constexpr Seconds kPeerPatience{3};
 
-Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const PreflightTools& tools) {
+Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const HostAndPort address, ParseHostAndPort(url));
   if (const Result<IpAddress> literal = ParseIpAddress(address.host); literal.ok()) {
     return std::vector{*literal};
   }
-  return tools.resolver.Resolve(address.host, tools.clock.Steady() + kPeerPatience);
+  return env.resolver.Resolve(address.host, env.clock.Steady() + kPeerPatience);
 }
 
-bool IsOfAnotherMachine(const std::string& url, const PreflightTools& tools) {
-  const auto addresses = ResolveUrl(url, tools);
+bool IsOfAnotherMachine(const std::string& url, const Env& env) {
+  const auto addresses = ResolveUrl(url, env);
   return addresses.ok() && std::ranges::all_of(*addresses, IsForeignAddress);
 }
 
@@ -36,7 +36,7 @@ Finding AddressFinding(Severity severity, std::string found, std::string advice 
           .advice = std::move(advice)};
 }
 
-std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const PreflightTools& tools) {
+std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const Env& env) {
   std::vector<std::string> listens = etcd.settings.GetList("listen-peer-urls");
   if (listens.empty()) listens = {"http://localhost:2380"};
   if (std::ranges::all_of(listens, IsLoopbackUrl) &&
@@ -46,7 +46,7 @@ std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const Prefligh
                           "set --listen-peer-urls to an address that they can reach");
   }
   for (const std::string& url : listens) {
-    if (etcd.is_in_container || !IsOfAnotherMachine(url, tools)) continue;
+    if (etcd.is_in_container || !IsOfAnotherMachine(url, env)) continue;
     return AddressFinding(
         Severity::kError,
         "etcd cannot listen at " + url + ", which is not an address of this machine",
@@ -64,10 +64,10 @@ Result<Certificates> ReadCertificates(Files& files, const Files::Path& path) {
 
 // Says what is wrong with the first certificate; empty if nothing is.
 std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd& etcd,
-                                 const PreflightTools& tools) {
+                                 const Env& env) {
   const Result<Validity> validity = ValidityOf(chain.front().get());
   if (!validity.ok()) return "has no readable dates";
-  const WallTime now = tools.clock.Now();
+  const WallTime now = env.clock.Now();
   if (validity->not_after <= now) return "expired on " + Absolute(validity->not_after) + " UTC";
   if (validity->not_before > now) return "is valid from " + Absolute(validity->not_before) + " UTC";
   for (const std::string& url : etcd.peer_urls) {
@@ -75,7 +75,7 @@ std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd&
     if (!url.starts_with("https://") || !address.ok()) continue;
     if (!CoversHost(chain.front(), address->host)) return "is not made for " + address->host;
   }
-  const Result<Certificates> trusted = ReadCertificates(tools.files, etcd.peer_ca_file);
+  const Result<Certificates> trusted = ReadCertificates(env.files, etcd.peer_ca_file);
   const auto followed =
       trusted.ok() ? FollowChain(chain.front(), chain, *trusted, now) : std::nullopt;
   return followed && followed->fault ? followed->why : "";
@@ -101,7 +101,7 @@ std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::st
   return IsLoopbackUrl(url) && is_alone ? "leads each other machine to itself" : "";
 }
 
-Finding CheckPeerCertificate(const InstalledEtcd& etcd, const PreflightTools& tools) {
+Finding CheckPeerCertificate(const InstalledEtcd& etcd, const Env& env) {
   Finding finding{.subject = kCertificateCheck};
   const auto has_tls = [](const std::string& url) { return url.starts_with("https://"); };
   if (std::ranges::none_of(etcd.peer_urls, has_tls) || etcd.settings.IsOn("peer-auto-tls")) {
@@ -110,14 +110,14 @@ Finding CheckPeerCertificate(const InstalledEtcd& etcd, const PreflightTools& to
   }
   const Result<Certificates> chain =
       etcd.peer_cert_file.empty() ? NotUnderstood("the settings show no file on this machine")
-                                  : ReadCertificates(tools.files, etcd.peer_cert_file);
+                                  : ReadCertificates(env.files, etcd.peer_cert_file);
   const Code code = chain.status().code();
   if (code == Code::kUnknown || code == Code::kPermissionDenied) {
     finding.severity = Severity::kNotChecked;
     finding.found = chain.error().message();
     return finding;
   }
-  const std::string fault = chain.ok() ? FindCertificateFault(*chain, etcd, tools)
+  const std::string fault = chain.ok() ? FindCertificateFault(*chain, etcd, env)
                                        : "cannot be read (" + chain.error().message() + ")";
   finding.found = "the peer certificate " + etcd.peer_cert_file.string() + " " +
                   (fault.empty() ? "is valid for " + Join(etcd.peer_urls, ", ") : fault);
@@ -128,7 +128,7 @@ Finding CheckPeerCertificate(const InstalledEtcd& etcd, const PreflightTools& to
 }
 
 Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& conditions,
-                           const PreflightTools& tools) {
+                           const Env& env) {
   if (etcd.peer_urls.empty()) {
     return AddressFinding(Severity::kNotChecked, "the settings have no peer URL");
   }
@@ -138,10 +138,10 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
     return AddressFinding(Severity::kError, Join({"the peer URL", url, fault}, " "),
                           "set --initial-advertise-peer-urls to an address of this machine");
   }
-  if (std::optional<Finding> fault = FindListenFault(etcd, tools)) return *std::move(fault);
+  if (std::optional<Finding> fault = FindListenFault(etcd, env)) return *std::move(fault);
   for (const std::string& url : conditions.live_peer_urls) {
-    const Deadline deadline{.at = tools.clock.Steady() + kPeerPatience, .stop = tools.stop};
-    const Result<TcpAnswer> answer = AskAddress(tools.resolver, url, deadline);
+    const Deadline deadline{.at = env.clock.Steady() + kPeerPatience, .stop = env.stop};
+    const Result<TcpAnswer> answer = AskAddress(env.resolver, url, deadline);
     if (answer.ok() ? *answer == TcpAnswer::kAccepted : url.starts_with("unix")) continue;
     return AddressFinding(Severity::kError, "this machine cannot connect to the member at " + url,
                           "check the firewalls; if that member has a new address, tell the cluster "
@@ -149,7 +149,7 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
   }
   for (const std::string& url : etcd.peer_urls) {
     if (url.starts_with("unix") || etcd.is_in_container) continue;
-    if (ResolveUrl(url, tools).ok() && !IsOfAnotherMachine(url, tools)) continue;
+    if (ResolveUrl(url, env).ok() && !IsOfAnotherMachine(url, env)) continue;
     return AddressFinding(Severity::kWarning, url + " does not lead to an address of this machine",
                           "correct the peer URL, unless a proxy or NAT passes it on");
   }
@@ -158,12 +158,12 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
 }
 
 bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::string>& other,
-                    const PreflightTools& tools) {
+                    const Env& env) {
   if (std::ranges::find_first_of(one, other) != one.end()) return true;
   const auto resolve = [&](const std::vector<std::string>& urls) {
     std::set<std::pair<IpAddress, std::uint16_t>> places;
     for (const std::string& url : urls) {
-      const auto addresses = ResolveUrl(url, tools);
+      const auto addresses = ResolveUrl(url, env);
       if (!addresses.ok()) continue;
       for (const IpAddress& each : *addresses) places.emplace(each, ParseHostAndPort(url)->port);
     }

@@ -18,8 +18,8 @@ Files::Path HoldingIn(const Files::Path& parent, const std::string& work) {
 }
 
 Result<Whereabouts> StaticPods::Find(const Pod& pod) const {
-  const Status here = tools_.files.Stat(node_.manifests / pod.file).status();
-  const Status held = tools_.files.Stat(node_.holding / pod.file).status();
+  const Status here = context_.env.files.Stat(node_.manifests / pod.file).status();
+  const Status held = context_.env.files.Stat(node_.holding / pod.file).status();
   for (const Status& status : {here, held}) {
     if (!status.ok() && status.code() != Code::kNotFound) return status;
   }
@@ -32,17 +32,17 @@ Result<Whereabouts> StaticPods::Find(const Pod& pod) const {
 }
 
 Status StaticPods::Move(const Files::Path& from, const Files::Path& to, const std::string& file) {
-  WARDEN_RETURN_IF_ERROR(tools_.files.RenameNew(from / file, to / file));
+  WARDEN_RETURN_IF_ERROR(context_.env.files.RenameNew(from / file, to / file));
   // The new name before the end of the old one: after a power cut there are two rather than none.
-  WARDEN_RETURN_IF_ERROR(tools_.files.SyncDirectory(to));
-  return tools_.files.SyncDirectory(from);
+  WARDEN_RETURN_IF_ERROR(context_.env.files.SyncDirectory(to));
+  return context_.env.files.SyncDirectory(from);
 }
 
 Status StaticPods::Stop(const Pod& pod, const std::function<Status()>& while_waiting) {
   WARDEN_ASSIGN_OR_RETURN(const Whereabouts where, Find(pod));
   if (where == Whereabouts::kInPlace) {
-    tools_.say("move " + pod.file + " to " + node_.holding.string());
-    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(node_.holding));
+    context_.env.progress.Step("move " + pod.file + " to " + node_.holding.string());
+    WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(node_.holding));
     WARDEN_RETURN_IF_ERROR(Move(node_.manifests, node_.holding, pod.file));
   }
   return WaitUntilGone(pod, while_waiting);
@@ -53,7 +53,7 @@ Status StaticPods::WaitUntilGone(const Pod& pod, const std::function<Status()>& 
     WARDEN_RETURN_IF_ERROR(while_waiting());
     return WhatIsLeft(pod);
   };
-  return WaitFor(tools_, left).WithContext("stop " + pod.name);
+  return WaitFor(context_, left).WithContext("stop " + pod.name);
 }
 
 Status StaticPods::CheckStopped() {
@@ -71,7 +71,7 @@ Status StaticPods::CheckStopped() {
 Status StaticPods::PutBack(const Pod& pod) {
   WARDEN_ASSIGN_OR_RETURN(const Whereabouts where, Find(pod));
   if (where == Whereabouts::kInPlace) return {};
-  tools_.say("move " + pod.file + " back to " + node_.manifests.string());
+  context_.env.progress.Step("move " + pod.file + " back to " + node_.manifests.string());
   return Move(node_.holding, node_.manifests, pod.file);
 }
 
@@ -86,14 +86,14 @@ Status StaticPods::PutAllBack() {
 }
 
 Status StaticPods::WaitUntilItListens(const Pod& pod) {
-  return WaitFor(tools_, [&] { return PortMissing(pod, Wanted::kListening); })
+  return WaitFor(context_, [&] { return PortMissing(pod, Wanted::kListening); })
       .WithContext("start " + pod.name);
 }
 
 Result<std::string> StaticPods::PortMissing(const Pod& pod, Wanted wanted) {
   const bool is_to_listen = wanted == Wanted::kListening;
   for (const std::string& address : pod.addresses) {
-    const Result<TcpAnswer> answer = tools_.probes.Ask(address, tools_.stop);
+    const Result<TcpAnswer> answer = context_.probes.Ask(address, context_.env.stop);
     if (!answer.ok()) {
       if (!MayPass(answer.error())) return answer.error();
       return "it is unknown whether " + pod.name + " listens at " + address + ": " +
@@ -108,7 +108,7 @@ Result<std::string> StaticPods::PortMissing(const Pod& pod, Wanted wanted) {
 
 Result<std::string> StaticPods::LockLeft() {
   for (const Files::Path& database : databases_) {
-    const Result<bool> locked = tools_.files.IsLocked(database);
+    const Result<bool> locked = context_.env.files.IsLocked(database);
     // No database, no lock: it may be what was lost.
     if (!locked.ok() && locked.error().code() != Code::kNotFound) return locked.error();
     if (locked.ok() && *locked) return "a process still locks " + database.string();
@@ -117,8 +117,8 @@ Result<std::string> StaticPods::LockLeft() {
 }
 
 Result<std::string> StaticPods::ContainerLeft(const Pod& pod) {
-  const SteadyTime asked = tools_.clock.Steady();
-  const auto containers = tools_.probes.Containers(pod.name, tools_.stop);
+  const SteadyTime asked = context_.env.clock.Steady();
+  const auto containers = context_.probes.Containers(pod.name, context_.env.stop);
   if (containers.ok()) {
     crictl_fails_since_.reset();
     not_looked_at_.erase(pod.name);
@@ -126,14 +126,15 @@ Result<std::string> StaticPods::ContainerLeft(const Pod& pod) {
     return runs ? "the container " + (*containers)->front() + " of " + pod.name + " still runs"
                 : std::string();
   }
-  if (tools_.stop.stop_requested()) return containers.error();
+  if (context_.env.stop.stop_requested()) return containers.error();
   if (!crictl_fails_since_) crictl_fails_since_ = asked;
   const std::string trouble = "crictl cannot list the containers of " + pod.name;
   const std::string& why = containers.error().message();
-  const Milliseconds patience = std::min<Milliseconds>(kCrictlPatience, tools_.timeout / 2);
-  if (tools_.clock.Steady() - *crictl_fails_since_ < patience) return trouble + ": " + why;
+  const Milliseconds patience = std::min<Milliseconds>(kCrictlPatience, context_.timeout / 2);
+  if (context_.env.clock.Steady() - *crictl_fails_since_ < patience) return trouble + ": " + why;
   if (not_looked_at_.insert_or_assign(pod.name, why).second) {
-    tools_.say("  " + trouble + " (" + why + "); only its ports and locks are checked");
+    context_.env.progress.Step("  " + trouble + " (" + why +
+                               "); only its ports and locks are checked");
   }
   return std::string();
 }
@@ -149,7 +150,7 @@ Result<std::string> StaticPods::WhatIsLeft(const Pod& pod) {
 }
 
 Status StaticPods::RemoveHolding() {
-  const Status removed = tools_.files.RemoveDirectory(node_.holding);
+  const Status removed = context_.env.files.RemoveDirectory(node_.holding);
   const bool stays = removed.code() == Code::kFailedPrecondition;
   return stays || removed.code() == Code::kNotFound ? Status() : removed;
 }

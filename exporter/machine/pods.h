@@ -55,8 +55,8 @@ class StaticPods {
 
   // `node` outlives it. `databases` are the files of which this node's etcd may lock one; not all
   // of them need be there.
-  StaticPods(const PodFiles& node, std::vector<Files::Path> databases, NodeTools tools)
-      : node_(node), databases_(std::move(databases)), tools_(std::move(tools)) {}
+  StaticPods(const PodFiles& node, std::vector<Files::Path> databases, NodeContext context)
+      : node_(node), databases_(std::move(databases)), context_(std::move(context)) {}
   void set_databases(std::vector<Files::Path> databases) { databases_ = std::move(databases); }
 
   // kFailedPrecondition if it is in both directories or in none: somebody else was at work.
@@ -96,7 +96,7 @@ class StaticPods {
 
   const PodFiles& node_;
   std::vector<Files::Path> databases_;
-  const NodeTools tools_;
+  const NodeContext context_;
   std::optional<SteadyTime> crictl_fails_since_;
   std::map<std::string, std::string> not_looked_at_;  // a pod, and what crictl said
 };

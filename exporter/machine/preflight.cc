@@ -42,9 +42,9 @@ Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& c
 }
 
 Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
-                            const PreflightTools& tools) {
+                            const Env& env) {
   Finding finding{.severity = Severity::kNotChecked, .subject = kVersionCheck};
-  const Result<std::string> version = FindProgramVersion(etcd, tools);
+  const Result<std::string> version = FindProgramVersion(etcd, env);
   if (!version.ok()) {
     finding.found = version.error().message();
     return finding;
@@ -70,22 +70,22 @@ Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& co
 
 }  // namespace
 
-Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools) {
+Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env) {
   if (!etcd.image_version.empty()) return etcd.image_version;
   if (etcd.program.empty()) return NotUnderstood("the settings do not show the version of etcd");
   const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
-  const Result<FileOwner> self = tools.files.Owner("/proc/self");
+  const Result<FileOwner> self = env.files.Owner("/proc/self");
   // Another user must not choose what runs with the rights of the caller, unless the machine itself
   // starts this program as root.
   const bool runs_as_root = !etcd.is_process && etcd.owner && etcd.owner->user == 0;
   for (const Files::Path& path : {program, program.parent_path()}) {
-    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, tools.files.Owner(path));
+    WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, env.files.Owner(path));
     if (runs_as_root || owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
     return NotUnderstood(path.string() + " belongs to another user, so etcd is not asked; run " +
                          "`chown root " + path.string() + "`");
   }
   WARDEN_ASSIGN_OR_RETURN(const std::string output,
-                          ReadOutput({program.string(), "--version"}, kVersionTimeout, tools.stop));
+                          ReadOutput({program.string(), "--version"}, kVersionTimeout, env.stop));
   constexpr std::string_view kLabel = "etcd Version: ";
   if (!output.starts_with(kLabel)) return NotUnderstood(program.string() + " tells no version");
   return output.substr(kLabel.size(), output.find('\n') - kLabel.size());
@@ -96,8 +96,7 @@ bool IsStartCheck(std::string_view name) {
          name == kCertificateCheck || name == kAddressCheck;
 }
 
-Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions,
-                    const PreflightTools& tools) {
+Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions, const Env& env) {
   const EtcdSettings& settings = etcd.settings;
   if (settings.flags.empty() && settings.environment.empty()) {
     return {{.severity = Severity::kNotChecked,
@@ -105,10 +104,10 @@ Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions
              .found = "the settings of the etcd in " + etcd.source + " are unknown"}};
   }
   Findings findings = {CheckConflicts(settings), CheckForceNewCluster(etcd, conditions),
-                       CheckProgramVersion(etcd, conditions, tools)};
+                       CheckProgramVersion(etcd, conditions, env)};
   if (conditions.other_peer_urls.empty()) return findings;
-  findings.push_back(CheckPeerCertificate(etcd, tools));
-  findings.push_back(CheckPeerAddresses(etcd, conditions, tools));
+  findings.push_back(CheckPeerCertificate(etcd, env));
+  findings.push_back(CheckPeerAddresses(etcd, conditions, env));
   return findings;
 }
 
@@ -134,15 +133,15 @@ Result<std::string> CheckRoom(Files& files, const Files::Path& directory, std::u
 }
 
 Status ReportPreflight(const Findings& findings, const std::vector<std::string>& ignored,
-                       const std::function<void(const std::string& line)>& say) {
+                       ProgressSink& progress) {
   std::vector<std::string> errors;
   for (const Finding& each : findings) {
     const bool has_failed = each.severity == Severity::kError;
     const bool is_ignored = std::ranges::count(ignored, each.subject) > 0;
     const std::string text = each.found + (each.advice.empty() ? "" : "; " + each.advice);
     const std::string_view failure = is_ignored ? "FAILED, and ignored" : "FAILED";
-    say("preflight " + each.subject + ": " +
-        std::string(has_failed ? failure : SeverityName(each.severity)) + ": " + text);
+    progress.Step("preflight " + each.subject + ": " +
+                  std::string(has_failed ? failure : SeverityName(each.severity)) + ": " + text);
     if (!has_failed || is_ignored) continue;
     const bool can_be_ignored = IsStartCheck(each.subject) || each.subject == kSpaceCheck;
     errors.push_back(can_be_ignored ? text + " (--ignore " + each.subject + " skips this check)"

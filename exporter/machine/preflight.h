@@ -9,9 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "exporter/base/files.h"
+#include "exporter/base/env.h"
 #include "exporter/base/finding.h"
-#include "exporter/base/resolver.h"
 #include "exporter/machine/installed.h"
 
 namespace warden::machine {
@@ -33,21 +32,12 @@ struct StartConditions {
   std::vector<std::string> live_peer_urls;   // those of them at which a member works now
 };
 
-// The references outlive the call.
-struct PreflightTools {
-  Files& files;
-  const Clock& clock;
-  Resolver& resolver;
-  std::stop_token stop;
-};
-
 // The version of the program or image that the settings name, such as "3.5.21".
-Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const PreflightTools& tools);
+Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env);
 
 // Checks whether etcd would start with its settings, and whether the other members would reach it.
 // Changes nothing. A check without evidence has the severity kNotChecked.
-Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions,
-                    const PreflightTools& tools);
+Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions, const Env& env);
 
 // Checks the disk of the directory, or of its nearest parent that exists. kResourceExhausted says
 // how much is needed. Otherwise the text has the free and the needed space.
@@ -57,6 +47,6 @@ Files::Path NearestDirectory(Files& files, Files::Path directory);
 
 // Reports one line for each finding. Fails with all errors whose checks are not ignored.
 Status ReportPreflight(const Findings& findings, const std::vector<std::string>& ignored,
-                       const std::function<void(const std::string& line)>& say);
+                       ProgressSink& progress);
 
 }  // namespace warden::machine

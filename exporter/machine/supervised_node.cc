@@ -16,13 +16,12 @@ namespace {
 
 class SupervisedNode final : public MemberNode {
  public:
-  SupervisedNode(InstalledEtcd etcd, NodeTools tools)
-      : etcd_(std::move(etcd)), tools_(std::move(tools)) {}
+  SupervisedNode(InstalledEtcd etcd, NodeContext context)
+      : etcd_(std::move(etcd)), context_(std::move(context)) {}
 
   Findings CheckStart(const StartConditions& conditions,
                       const std::string& /*initial_cluster*/) override {
-    Findings findings = machine::CheckStart(
-        etcd_, conditions, {tools_.files, tools_.clock, tools_.resolver, tools_.stop});
+    Findings findings = machine::CheckStart(etcd_, conditions, context_.env);
     const Status can_stop = Execute(Control::kCheckStop);
     findings.push_back(
         {.severity = can_stop.ok() ? Severity::kOk : Severity::kError,
@@ -36,17 +35,17 @@ class SupervisedNode final : public MemberNode {
   }
 
   Status Stop() override {
-    tools_.say("stop " + etcd_.source);
+    context_.env.progress.Step("stop " + etcd_.source);
     WARDEN_RETURN_IF_ERROR(Execute(Control::kStop));
     const Files::Path database = datadir::DatabaseIn(etcd_.data_dir);
-    return WaitFor(tools_, [&]() -> Result<std::string> {
-      const Result<bool> is_locked = tools_.files.IsLocked(database);
+    return WaitFor(context_, [&]() -> Result<std::string> {
+      const Result<bool> is_locked = context_.env.files.IsLocked(database);
       if (!is_locked.ok() && is_locked.error().code() != Code::kNotFound) return is_locked.error();
       return is_locked.ok() && *is_locked ? "a process still locks " + database.string() : "";
     });
   }
   Status Start() override {
-    tools_.say("start " + etcd_.source);
+    context_.env.progress.Step("start " + etcd_.source);
     WARDEN_RETURN_IF_ERROR(CorrectFilesOfScripts());
     return Execute(Control::kStart);
   }
@@ -67,9 +66,9 @@ class SupervisedNode final : public MemberNode {
                   "remove the learner with `etcd-warden member remove`"};
     }
     // Without the directory snap, a start script of Bitnami deletes the log.
-    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(etcd_.data_dir / "member/snap"));
-    WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(LogDirectory()));
-    return WriteAtomically(tools_.files, LogDirectory() / datadir::kWalFileName,
+    WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(etcd_.data_dir / "member/snap"));
+    WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(LogDirectory()));
+    return WriteAtomically(context_.env.files, LogDirectory() / datadir::kWalFileName,
                            datadir::EmptyWalBytes(ids));
   }
 
@@ -87,11 +86,11 @@ class SupervisedNode final : public MemberNode {
 
   // The ids with which etcd would start; nullopt without a log.
   std::optional<datadir::WalIds> ReadIdentity() const {
-    const auto entries = tools_.files.List(LogDirectory());
+    const auto entries = context_.env.files.List(LogDirectory());
     if (!entries.ok()) return std::nullopt;
     const auto log = std::ranges::find_if(*entries, datadir::IsWalFile, &DirectoryEntry::name);
     if (log == entries->end()) return std::nullopt;
-    const auto file = tools_.files.Open(LogDirectory() / log->name);
+    const auto file = context_.env.files.Open(LogDirectory() / log->name);
     std::string head(datadir::kWalHeadBytes, '\0');
     if (!file.ok() || !(*file)->ReadAt(0, std::as_writable_bytes(std::span(head))).ok())
       return std::nullopt;
@@ -104,7 +103,7 @@ class SupervisedNode final : public MemberNode {
   Status CorrectFilesOfScripts() const {
     const std::optional<datadir::WalIds> ids = ReadIdentity();
     if (!ids) return {};
-    Files& files = tools_.files;
+    Files& files = context_.env.files;
     const Files::Path removal = etcd_.data_dir.parent_path() / "member_removal.log";
     if (files.Stat(removal).ok())
       WARDEN_RETURN_IF_ERROR(files.Rename(removal, removal.string() + ".old"));
@@ -117,7 +116,7 @@ class SupervisedNode final : public MemberNode {
   }
 
   const InstalledEtcd etcd_;
-  const NodeTools tools_;
+  const NodeContext context_;
 };
 
 }  // namespace
@@ -128,8 +127,9 @@ std::string_view ControlName(Control control) {
   return kNames.at(static_cast<std::size_t>(control));
 }
 
-std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd, const NodeTools& tools) {
-  return std::make_unique<SupervisedNode>(etcd, tools);
+std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd,
+                                               const NodeContext& context) {
+  return std::make_unique<SupervisedNode>(etcd, context);
 }
 
 }  // namespace warden::machine

@@ -31,6 +31,7 @@ class Supervisor {
 };
 
 // `etcd` has a supervisor.
-std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd, const NodeTools& tools);
+std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd,
+                                               const NodeContext& context);
 
 }  // namespace warden::machine

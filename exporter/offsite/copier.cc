@@ -42,12 +42,12 @@ Seconds RetryPause(int failures) {
 }
 
 DestinationCopier::DestinationCopier(CopySource source, config::DestinationConfig destination,
-                                     CopyTools tools)
+                                     CopyContext context)
     : source_(std::move(source)),
       destination_(std::move(destination)),
-      tools_(tools),
-      store_(tools_.files, source_.directory, destination_.name),
-      local_(backup::SummaryCache::Of(tools_.files, source_.directory)) {}
+      context_(context),
+      store_(context_.env.files, source_.directory, destination_.name),
+      local_(backup::SummaryCache::Of(context_.env.files, source_.directory)) {}
 
 void DestinationCopier::Start(const std::stop_token& stop) {
   thread_.Start(stop, {.round = [this](const std::stop_token& own) { return Run(own); }});
@@ -59,22 +59,22 @@ Nanoseconds DestinationCopier::Run(const std::stop_token& stop) {
   if (now < next_try_) return next_try_ - now;
   const CopyState before = store_.State();
   const Nanoseconds since =
-      before.last_attempt ? tools_.clock.Now() - *before.last_attempt : Nanoseconds::max();
+      before.last_attempt ? context_.env.clock.Now() - *before.last_attempt : Nanoseconds::max();
   const Nanoseconds rest = RetryPause(before.failures) - since;
   if (before.failures > 0 && since >= Nanoseconds(0) && rest > Nanoseconds(0)) {
-    return std::min<Nanoseconds>(rest, tools_.poll);
+    return std::min<Nanoseconds>(rest, context_.poll);
   }
   const Status round = CopyPending({.at = SteadyTime::max(), .stop = stop});
   if (round.code() == Code::kFailedPrecondition) return kOtherProcessPause;
   failures_ = round.ok() ? 0 : failures_ + 1;
-  if (round.ok() || stop.stop_requested()) return tools_.poll;
+  if (round.ok() || stop.stop_requested()) return context_.poll;
   const int in_a_row = std::max(failures_, store_.State().failures);
-  tools_.log.Log(LogLevel::kError, "cannot copy backups",
-                 {{"etcd_cluster", source_.cluster},
-                  {"destination", destination_.name},
-                  {"next_try_in", Nanoseconds(RetryPause(in_a_row))},
-                  {"error", round}});
-  next_try_ = SystemClock().Steady() + std::min<Nanoseconds>(RetryPause(failures_), tools_.poll);
+  context_.env.log.Log(LogLevel::kError, "cannot copy backups",
+                       {{"etcd_cluster", source_.cluster},
+                        {"destination", destination_.name},
+                        {"next_try_in", Nanoseconds(RetryPause(in_a_row))},
+                        {"error", round}});
+  next_try_ = SystemClock().Steady() + std::min<Nanoseconds>(RetryPause(failures_), context_.poll);
   return {};
 }
 
@@ -99,7 +99,7 @@ std::vector<std::string> DestinationCopier::Pending(const backup::Summary& local
 
 std::size_t DestinationCopier::CountPending(const backup::SummaryPtr& local,
                                             const backup::SummaryPtr& there) const {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   {
     // Holds end with time, so the number can change although the files stay the same.
     const MutexLock lock(mutex_);
@@ -123,7 +123,7 @@ bool DestinationCopier::IsHeld(const backup::Brief& copy, const backup::Summary&
   if (may_be_base && store_.WasFound(copy.id)) return true;
   if (Marks::Of(copy.holds, "").IsPinned(now)) return true;
   if (const backup::Brief* here = local.Find(copy.id)) return here->pinned(now);
-  const auto here = backup::ReadManifest(tools_.files, source_.directory, copy.id);
+  const auto here = backup::ReadManifest(context_.env.files, source_.directory, copy.id);
   if (here.ok()) return here->pinned(now);
   return here.error().code() != Code::kNotFound || copy.pinned(now);
 }
@@ -132,7 +132,7 @@ std::vector<backup::RetentionDecision> DestinationCopier::Decide(
     const backup::Summary& local, const backup::Summary& there, const Ledger& ledger,
     const std::vector<const backup::Brief*>& more) const {
   if (!destination_.retention) return {};
-  const WallTime now = tools_.clock.Now();
+  const WallTime now = context_.env.clock.Now();
   std::vector<backup::Candidate> candidates;
   const Result<std::set<std::string>> kept = store_.ListKeptFromRetention();
   if (!kept.ok()) return {};
@@ -157,7 +157,7 @@ std::set<std::string> DestinationCopier::Doomed(
   }
   // Pending backups that would be deleted at once are not sent in any case.
   if (!doomed.empty() && more.empty() &&
-      !backup::CheckRetentionMayDelete(tools_.files, source_.directory).ok())
+      !backup::CheckRetentionMayDelete(context_.env.files, source_.directory).ok())
     doomed.clear();
   return doomed;
 }
@@ -183,7 +183,7 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   const Result<std::unique_ptr<FileLock>> lock = store_.Lock();
   if (!lock.ok() && lock.error().code() == Code::kFailedPrecondition) return lock.error();
   state = store_.State();
-  state.last_attempt = tools_.clock.Now();
+  state.last_attempt = context_.env.clock.Now();
   Round round = BeginRound(deadline);
   Status failure = lock.ok() ? Work(*local, state, round) : lock.error();
   // Without the file, the next round only does more work.
@@ -194,11 +194,11 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   state.failures = failure.ok() ? 0 : state.failures + 1;
   state.error = failure.ok() ? std::string() : ToSingleLine(failure.message(), 2048);
   if (!failure.ok()) {
-    backup::CountFailure(tools_.instruments, source_.cluster, snapshot::FailureStage::kUpload);
+    backup::CountFailure(context_.instruments, source_.cluster, snapshot::FailureStage::kUpload);
   }
   if (const Status saved = store_.SaveState(state); !saved.ok()) {
-    tools_.log.Log(LogLevel::kWarn, "cannot store the state of a destination",
-                   {{"destination", destination_.name}, {"error", saved}});
+    context_.env.log.Log(LogLevel::kWarn, "cannot store the state of a destination",
+                         {{"destination", destination_.name}, {"error", saved}});
   }
   // This code means that another process has the lock.
   return failure.code() == Code::kFailedPrecondition ? Status(Code::kAborted, failure.message())
@@ -218,14 +218,14 @@ Result<std::unique_ptr<FileLock>> DestinationCopier::AwaitLock(const Deadline& d
 
 DestinationCopier::Round DestinationCopier::BeginRound(const Deadline& deadline) const {
   return {.deadline = deadline,
-          .destination = {source_, destination_, tools_.files},
+          .destination = {source_, destination_, context_.env.files},
           .ledger = store_.ReadLedger()};
 }
 
 Deadline DestinationCopier::Limit(const Round& round, std::uint64_t bytes) const {
   constexpr std::uint64_t kBytesMax = std::uint64_t{1} << 40;
   const Nanoseconds limit = CopyTimeLimit(std::min(bytes, kBytesMax), destination_.bandwidth_limit);
-  return {.at = std::min(tools_.clock.Steady() + limit, round.deadline.at),
+  return {.at = std::min(context_.env.clock.Steady() + limit, round.deadline.at),
           .stop = round.deadline.stop};
 }
 
@@ -242,8 +242,8 @@ Status DestinationCopier::Prepare(const backup::Summary& local, CopyState& state
     round.ledger.inspected.reset();
     return admitted;
   }
-  RememberPlace(destination_, tools_.files, state);
-  return ClearSpool(source_, destination_, tools_.files).status();
+  RememberPlace(destination_, context_.env.files, state);
+  return ClearSpool(source_, destination_, context_.env.files).status();
 }
 
 Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, Round& round) {
@@ -274,15 +274,16 @@ Status DestinationCopier::CopyAll(const backup::Summary& local, CopyState& state
       continue;
     }
     // Gone by now, by retention or by hand.
-    if (!tools_.files.Stat(source_.directory / backup::ManifestName(id)).ok()) continue;
+    if (!context_.env.files.Stat(source_.directory / backup::ManifestName(id)).ok()) continue;
     // A store that only creates objects refuses for ever the name of an upload that was cut off.
     if (!round.destination.abilities().can_repair && has_copied &&
         (copied.code() == Code::kPermissionDenied || copied.code() == Code::kUnknown)) {
       round.ledger.skipped[id] = ToSingleLine(copied.message());
-      if (Marks::Of(local.Find(id)->holds, "").IsPinned(tools_.clock.Now()))
+      if (Marks::Of(local.Find(id)->holds, "").IsPinned(context_.env.clock.Now()))
         round.ledger.lost[id] = "was refused";
-      tools_.log.Log(LogLevel::kWarn, "the destination has refused a backup, and has a newer one",
-                     {{"etcd_cluster", source_.cluster}, {"backup", id}, {"error", copied}});
+      context_.env.log.Log(LogLevel::kWarn,
+                           "the destination has refused a backup, and has a newer one",
+                           {{"etcd_cluster", source_.cluster}, {"backup", id}, {"error", copied}});
       continue;
     }
     if (copied.code() != Code::kDataLoss) return copied;
@@ -293,19 +294,19 @@ Status DestinationCopier::CopyAll(const backup::Summary& local, CopyState& state
 
 Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Round& round) {
   WARDEN_ASSIGN_OR_RETURN(const backup::Manifest backup,
-                          backup::ReadManifest(tools_.files, source_.directory, id));
+                          backup::ReadManifest(context_.env.files, source_.directory, id));
   if (!backup.verified()) return {};  // it has gone into quarantine meanwhile
   const auto copy =
-      CopyBackup(source_, backup, destination_, store_, tools_, Limit(round, backup.size_bytes));
+      CopyBackup(source_, backup, destination_, store_, context_, Limit(round, backup.size_bytes));
   if (!copy.ok()) return copy.error().WithContext("copy backup " + backup.id);
-  state.last_success = tools_.clock.Now();
+  state.last_success = context_.env.clock.Now();
   state.failures = 0;
-  tools_.log.Log(LogLevel::kInfo, "backup copied",
-                 {{"etcd_cluster", source_.cluster},
-                  {"destination", destination_.name},
-                  {"backup", backup.id},
-                  {"bytes", copy->stored->size_bytes},
-                  {"proof", copy->stored->proof}});
+  context_.env.log.Log(LogLevel::kInfo, "backup copied",
+                       {{"etcd_cluster", source_.cluster},
+                        {"destination", destination_.name},
+                        {"backup", backup.id},
+                        {"bytes", copy->stored->size_bytes},
+                        {"proof", copy->stored->proof}});
   return {};
 }
 
@@ -326,10 +327,10 @@ Status DestinationCopier::ApplyRetention(Round& round) {
     WARDEN_RETURN_IF_ERROR(RemoveCopy(copy, destination_, store_, Limit(round, 0))
                                .WithContext("delete the copy of backup " + copy.id));
     WARDEN_RETURN_IF_ERROR(round.destination.RemoveMarks(id, Limit(round, 0)));
-    tools_.log.Log(LogLevel::kInfo, "deleted a copy that no retention rule keeps",
-                   {{"etcd_cluster", source_.cluster},
-                    {"destination", destination_.name},
-                    {"backup", copy.id}});
+    context_.env.log.Log(LogLevel::kInfo, "deleted a copy that no retention rule keeps",
+                         {{"etcd_cluster", source_.cluster},
+                          {"destination", destination_.name},
+                          {"backup", copy.id}});
   }
   return {};
 }
@@ -341,16 +342,16 @@ Status DestinationCopier::ForgetAnotherPlace(const CopyState& state, Ledger& led
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           store_.summary().Read(backup::Freshness::kNames));
   for (const backup::Brief& copy : copies->backups) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));
-  tools_.log.Log(
+  context_.env.log.Log(
       LogLevel::kInfo, "the destination is at a new place, so all copies are made again",
       {{"etcd_cluster", source_.cluster}, {"destination", destination_.name}, {"before", before}});
   return {};
 }
 
 Copier::Copier(const CopySource& source, const std::vector<config::DestinationConfig>& destinations,
-               const CopyTools& tools) {
+               const CopyContext& context) {
   for (const config::DestinationConfig& destination : destinations) {
-    destinations_.push_back(std::make_unique<DestinationCopier>(source, destination, tools));
+    destinations_.push_back(std::make_unique<DestinationCopier>(source, destination, context));
   }
 }
 

@@ -26,8 +26,8 @@ namespace warden::offsite {
 // One destination with its own rounds, so that a slow one delays no other.
 class DestinationCopier {
  public:
-  // What the tools refer to outlives it.
-  DestinationCopier(CopySource source, config::DestinationConfig destination, CopyTools tools);
+  // What the context refers to outlives it.
+  DestinationCopier(CopySource source, config::DestinationConfig destination, CopyContext context);
 
   // Starts the rounds; call it once. `stop`, or the end of this object, cancels the copy in flight,
   // which is begun again at the next start.
@@ -101,7 +101,7 @@ class DestinationCopier {
 
   const CopySource source_;
   const config::DestinationConfig destination_;
-  const CopyTools tools_;
+  const CopyContext context_;
   DestinationStore store_;
   const std::shared_ptr<backup::SummaryCache> local_;
   int failures_ = 0;  // of the rounds, in a row: what a full disk keeps from being stored
@@ -122,7 +122,7 @@ class DestinationCopier {
 class Copier {
  public:
   Copier(const CopySource& source, const std::vector<config::DestinationConfig>& destinations,
-         const CopyTools& tools);
+         const CopyContext& context);
   void Start(const std::stop_token& stop);
   void Wake();
   const std::vector<std::unique_ptr<DestinationCopier>>& destinations() const {

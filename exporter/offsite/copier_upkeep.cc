@@ -27,7 +27,7 @@ std::string DestinationCopier::DescriptionDigest(std::uint64_t cluster_id) const
 
 bool DestinationCopier::IsInspectionDue(const Ledger& ledger) const {
   return !ledger.inspected ||
-         std::chrono::abs(tools_.clock.Now() - *ledger.inspected) >= kInspectionInterval;
+         std::chrono::abs(context_.env.clock.Now() - *ledger.inspected) >= kInspectionInterval;
 }
 
 bool DestinationCopier::AreRecordsDue(const backup::Summary& local, const backup::Summary& there,
@@ -96,7 +96,7 @@ Result<std::string> DestinationCopier::HandleFault(const CopyFault& fault, bool 
   // later copy, which may be this machine before it was set back.
   WARDEN_ASSIGN_OR_RETURN(const std::set<std::string> only_read, store_.ListKeptFromRetention());
   const bool is_promised =
-      IsHeld(ledger.WithMarks(*copy), *local, tools_.clock.Now()) ||
+      IsHeld(ledger.WithMarks(*copy), *local, context_.env.clock.Now()) ||
       (destination_.retention && !has_other_writer && !only_read.contains(fault.id));
   // Only the record can show that a file which is there is not the copy.
   if (can_copy || fault.is_missing) WARDEN_RETURN_IF_ERROR(store_.Forget(fault.id));
@@ -111,20 +111,20 @@ Result<CopyInspection> DestinationCopier::Inspect(Round& round, std::uint64_t by
   Ledger& ledger = round.ledger;
   Result<CopyInspection> inspection =
       InspectCopies(source_, destination_, {.bytes_max = bytes_max, .after = ledger.last_read},
-                    tools_.files, Limit(round, bytes_max));
+                    context_.env.files, Limit(round, bytes_max));
   if (!inspection.ok()) return inspection;
   for (CopyFault& fault : inspection->faults) {
     WARDEN_ASSIGN_OR_RETURN(const std::string outcome,
                             HandleFault(fault, inspection->newest_unknown > fault.id, round));
     fault.fault += "; " + outcome;
-    tools_.log.Log(LogLevel::kWarn, "a copy is missing or damaged",
-                   {{"etcd_cluster", source_.cluster},
-                    {"destination", destination_.name},
-                    {"backup", fault.id},
-                    {"reason", "the copy " + fault.fault}});
+    context_.env.log.Log(LogLevel::kWarn, "a copy is missing or damaged",
+                         {{"etcd_cluster", source_.cluster},
+                          {"destination", destination_.name},
+                          {"backup", fault.id},
+                          {"reason", "the copy " + fault.fault}});
   }
   ledger.last_read = inspection->last_read;
-  ledger.inspected = tools_.clock.Now();
+  ledger.inspected = context_.env.clock.Now();
   ledger.can_read = true;
   return inspection;
 }
@@ -140,7 +140,7 @@ Status DestinationCopier::InspectInTurn(Round& round) {
     ledger.read_allowance = 0;
     ledger.can_read = false;
     if (!IsRefused(inspection.error())) return inspection.error().WithContext("check the copies");
-    ledger.inspected = tools_.clock.Now();
+    ledger.inspected = context_.env.clock.Now();
     return {};
   }
   // Only a copy that is larger than the rest needs the rest.

@@ -60,29 +60,30 @@ Status CheckSpace(const Files::Path& spool, Files& files, std::uint64_t bytes) {
 }
 
 Result<Package> MakePackage(const CopySource& source, const backup::Manifest& backup,
-                            const config::DestinationConfig& destination, const CopyTools& tools,
-                            const Deadline& deadline) {
+                            const config::DestinationConfig& destination,
+                            const CopyContext& context, const Deadline& deadline) {
   const Files::Path snapshot = source.directory / backup.file;
   const PackOptions options = PackOptionsOf(destination);
   if (!options.compress && !options.encrypts()) {
-    WARDEN_ASSIGN_OR_RETURN(Packed packed, Measure(tools.files, snapshot, backup.sha256, deadline));
-    return Package(tools.files, snapshot, std::move(packed), false);
+    WARDEN_ASSIGN_OR_RETURN(Packed packed,
+                            Measure(context.env.files, snapshot, backup.sha256, deadline));
+    return Package(context.env.files, snapshot, std::move(packed), false);
   }
   const Files::Path spool = source.directory / backup::kSpoolName / destination.name;
-  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(spool));
-  WARDEN_RETURN_IF_ERROR(CheckSpace(spool, tools.files, backup.size_bytes));
+  WARDEN_RETURN_IF_ERROR(context.env.files.MakeDirectories(spool));
+  WARDEN_RETURN_IF_ERROR(CheckSpace(spool, context.env.files, backup.size_bytes));
   const Files::Path path = spool / (backup.file + SuffixOf(options));
-  WARDEN_ASSIGN_OR_RETURN(Packed packed,
-                          Pack(tools.files, snapshot, backup.sha256, path, options, deadline));
+  WARDEN_ASSIGN_OR_RETURN(
+      Packed packed, Pack(context.env.files, snapshot, backup.sha256, path, options, deadline));
   if (options.compress) {
-    backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kCompress,
+    backup::ObserveStage(context.instruments, source.cluster, TimedStage::kCompress,
                          packed.compress_duration);
   }
   if (options.encrypts()) {
-    backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kEncrypt,
+    backup::ObserveStage(context.instruments, source.cluster, TimedStage::kEncrypt,
                          packed.encrypt_duration);
   }
-  return Package(tools.files, path, std::move(packed), true);
+  return Package(context.env.files, path, std::move(packed), true);
 }
 
 Status Contradiction(const std::string& name, const std::string& what) {
@@ -112,15 +113,15 @@ Result<std::string> ProveCopy(const Rclone& rclone, const std::string& name, con
 
 // The manifest as it is at the destination, where holds and notes may change no more.
 Status UploadManifest(const CopySource& source, const backup::Manifest& copy,
-                      const config::DestinationConfig& destination, const CopyTools& tools,
+                      const config::DestinationConfig& destination, const CopyContext& context,
                       const Deadline& deadline) {
   const Files::Path spool = source.directory / backup::kSpoolName / destination.name;
-  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(spool));
-  WARDEN_RETURN_IF_ERROR(backup::WriteManifest(tools.files, spool, copy));
+  WARDEN_RETURN_IF_ERROR(context.env.files.MakeDirectories(spool));
+  WARDEN_RETURN_IF_ERROR(backup::WriteManifest(context.env.files, spool, copy));
   const std::string name = backup::ManifestName(copy.id);
   const Status uploaded =
-      UploadFile(spool / name, name, destination, tools.files, deadline).status();
-  tools.files.Remove(spool / name).ok();
+      UploadFile(spool / name, name, destination, context.env.files, deadline).status();
+  context.env.files.Remove(spool / name).ok();
   return uploaded;
 }
 
@@ -233,11 +234,11 @@ bool IsIntact(const CopySource& source, const backup::Manifest& backup, Files& f
 
 Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Manifest& backup,
                                     const config::DestinationConfig& destination,
-                                    DestinationStore& store, const CopyTools& tools,
+                                    DestinationStore& store, const CopyContext& context,
                                     const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
   WARDEN_ASSIGN_OR_RETURN(const Package package,
-                          MakePackage(source, backup, destination, tools, deadline));
+                          MakePackage(source, backup, destination, context, deadline));
   const Packed& packed = package.packed();
   backup::Manifest copy = backup;
   if (destination.encrypts()) copy.contents = snapshot::WithoutNames(std::move(copy.contents));
@@ -249,15 +250,15 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                  .proof = {},
                  .recipients = ListRecipients(destination)};
   const Rclone rclone = MakeRclone(destination);
-  const SteadyTime start = tools.clock.Steady();
+  const SteadyTime start = context.env.clock.Steady();
   WARDEN_RETURN_IF_ERROR(rclone.Upload(package.path(), copy.stored->file, deadline));
   WARDEN_ASSIGN_OR_RETURN(copy.stored->proof,
                           ProveCopy(rclone, copy.stored->file, packed, destination, deadline));
-  WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, tools.files));
+  WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, context.env.files));
   backup::Sign(copy, is_ours ? keys : DigestKeys());
-  WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, tools, deadline));
-  backup::ObserveStage(tools.instruments, source.cluster, TimedStage::kUpload,
-                       tools.clock.Steady() - start);
+  WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, context, deadline));
+  backup::ObserveStage(context.instruments, source.cluster, TimedStage::kUpload,
+                       context.env.clock.Steady() - start);
   WARDEN_RETURN_IF_ERROR(store.Record(copy));
   return copy;
 }

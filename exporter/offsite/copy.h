@@ -6,9 +6,7 @@
 #include <vector>
 
 #include "exporter/backup/manifest.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/config/config.h"
 #include "exporter/metrics/instruments.h"
@@ -36,10 +34,8 @@ struct CopySource {
 CopySource CopySourceOf(const config::ClusterConfig& cluster);
 
 // What copies need; all outlive them.
-struct CopyTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct CopyContext {
+  Env env;
   metrics::Instruments& instruments;
   Milliseconds poll{60'000};  // between two looks for something to do
 };
@@ -82,7 +78,7 @@ PackOptions PackOptionsOf(const config::DestinationConfig& destination);
 // under the cluster's name.
 Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Manifest& backup,
                                     const config::DestinationConfig& destination,
-                                    DestinationStore& store, const CopyTools& tools,
+                                    DestinationStore& store, const CopyContext& context,
                                     const Deadline& deadline);
 
 // Removes the manifest first, then the file, there and from the store.

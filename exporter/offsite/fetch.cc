@@ -50,25 +50,25 @@ Status VerifyFetched(backup::Manifest& manifest, const Files::Path& path, Files&
 }
 
 Status Download(backup::Manifest& copy, const config::DestinationConfig& destination,
-                const FetchOptions& options, const Files::Path& unpacked, const CopyTools& tools,
-                const Deadline& deadline) {
+                const FetchOptions& options, const Files::Path& unpacked,
+                const CopyContext& context, const Deadline& deadline) {
   const Files::Path spool = unpacked.parent_path();
   // The size is what the manifest says; what comes is checked against it.
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, tools.files.FreeBytes(spool));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context.env.files.FreeBytes(spool));
   const std::uint64_t largest = std::max(copy.size_bytes, copy.stored->size_bytes);
   if (free / 2 < largest) {
     return Status(Code::kResourceExhausted, spool.string() + ": " + FormatBytes(free) +
                                                 " of free space are not enough to unpack " +
                                                 FormatBytes(largest));
   }
-  const TemporaryFile packed(tools.files, spool / ("fetched." + copy.stored->file));
+  const TemporaryFile packed(context.env.files, spool / ("fetched." + copy.stored->file));
   WARDEN_RETURN_IF_ERROR(MakeRclone(destination)
                              .Download(copy.stored->file, packed.path(), copy.stored->size_bytes,
                                        deadline, options.Measure("backup " + copy.id)));
   const std::string suffix = copy.stored->file.substr(copy.file.size());
-  WARDEN_RETURN_IF_ERROR(Unpack(tools.files, packed.path(), suffix, unpacked, options.identity_file,
-                                copy.size_bytes, deadline));
-  return VerifyFetched(copy, unpacked, tools.files, deadline);
+  WARDEN_RETURN_IF_ERROR(Unpack(context.env.files, packed.path(), suffix, unpacked,
+                                options.identity_file, copy.size_bytes, deadline));
+  return VerifyFetched(copy, unpacked, context.env.files, deadline);
 }
 
 // What only a destination has told is not believed further than it was verified here.
@@ -202,12 +202,12 @@ Status Replace(const CopySource& source, const backup::Manifest& manifest,
 // the manifest that the backup has then.
 Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manifest manifest,
                                         const DigestKeys& keys, const Files::Path& unpacked,
-                                        const CopyTools& tools) {
-  Files& files = tools.files;
+                                        const CopyContext& context) {
+  Files& files = context.env.files;
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
                           backup::LockChanges(files, source.directory));
   WARDEN_RETURN_IF_ERROR(CheckCluster(source, manifest, files));
-  const WallTime now = tools.clock.Now();
+  const WallTime now = context.env.clock.Now();
   const auto here = backup::ReadManifest(files, source.directory, manifest.id);
   if (here.ok()) {
     const bool is_forged = backup::IsForged(files, source.directory, manifest.id, keys);
@@ -239,11 +239,11 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
 
 Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string& id,
                                      const config::DestinationConfig& destination,
-                                     const FetchOptions& options, const CopyTools& tools,
+                                     const FetchOptions& options, const CopyContext& context,
                                      const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
-  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
-  DestinationStore store(tools.files, source.directory, destination.name);
+  WARDEN_RETURN_IF_ERROR(context.env.files.MakeDirectories(source.directory));
+  DestinationStore store(context.env.files, source.directory, destination.name);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
                           store.Lock().WithContext("destination " + destination.name));
   const Result<backup::Manifest> found = store.Find(id);
@@ -254,21 +254,22 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   }
   backup::Manifest copy = *found;
   WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
-                          backup::ProveStored(tools.files, store.directory(), id, keys));
+                          backup::ProveStored(context.env.files, store.directory(), id, keys));
   WARDEN_RETURN_IF_ERROR(CheckOrigin(copy, proof, destination, options.unproven));
-  WARDEN_RETURN_IF_ERROR(CheckIsNeeded(source, copy, keys, tools.files, deadline));
-  WARDEN_RETURN_IF_ERROR(CheckCluster(source, copy, tools.files));
-  WARDEN_ASSIGN_OR_RETURN(const Files::Path spool, ClearSpool(source, destination, tools.files));
-  const TemporaryFile unpacked(tools.files, spool / copy.file);
-  WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked.path(), tools, deadline)
+  WARDEN_RETURN_IF_ERROR(CheckIsNeeded(source, copy, keys, context.env.files, deadline));
+  WARDEN_RETURN_IF_ERROR(CheckCluster(source, copy, context.env.files));
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path spool,
+                          ClearSpool(source, destination, context.env.files));
+  const TemporaryFile unpacked(context.env.files, spool / copy.file);
+  WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked.path(), context, deadline)
                              .WithContext("fetch backup " + id + " from " + destination.name));
-  Destination there(source, destination, tools.files);
+  Destination there(source, destination, context.env.files);
   WARDEN_RETURN_IF_ERROR(there.Look(deadline));
   there.records().ApplyMarks(copy);
-  backup::Manifest manifest = AsFetched(copy, destination.name, tools.clock.Now());
+  backup::Manifest manifest = AsFetched(copy, destination.name, context.env.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());
-  return PublishFetched(source, std::move(manifest), keys, unpacked.path(), tools);
+  return PublishFetched(source, std::move(manifest), keys, unpacked.path(), context);
 }
 
 }  // namespace warden::offsite

@@ -38,7 +38,7 @@ struct FetchOptions {
 //                        another cluster; another process uses the destination
 Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string& id,
                                      const config::DestinationConfig& destination,
-                                     const FetchOptions& options, const CopyTools& tools,
+                                     const FetchOptions& options, const CopyContext& context,
                                      const Deadline& deadline);
 
 }  // namespace warden::offsite

@@ -265,13 +265,13 @@ Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination, const
 
 Status RecordFound(const CopySource& source, const FoundCopy& copy,
                    const config::DestinationConfig& destination, Unproven unproven,
-                   const CopyTools& tools) {
+                   const CopyContext& context) {
   const std::string& id = copy.manifest.id;
-  DestinationStore store(tools.files, source.directory, destination.name);
+  DestinationStore store(context.env.files, source.directory, destination.name);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
                           store.Lock().WithContext(NameOf(id, destination)));
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
-                          KnownCopies::Read(source, destination, tools.files));
+                          KnownCopies::Read(source, destination, context.env.files));
   WARDEN_RETURN_IF_ERROR(known.Check(copy, unproven).WithContext(NameOf(id, destination)));
   if (known.FindRecord(id).ok()) return {};
   WARDEN_RETURN_IF_ERROR(store.KeepFromRetention(id));
@@ -279,27 +279,28 @@ Status RecordFound(const CopySource& source, const FoundCopy& copy,
 }
 
 Result<Rebuilt> RebuildStore(const CopySource& source, const config::DestinationConfig& destination,
-                             const RebuildOptions& options, const CopyTools& tools,
+                             const RebuildOptions& options, const CopyContext& context,
                              const Deadline& deadline) {
-  DestinationStore store(tools.files, source.directory, destination.name);
+  DestinationStore store(context.env.files, source.directory, destination.name);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
                           store.Lock().WithContext("destination " + destination.name));
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
-                          KnownCopies::Read(source, destination, tools.files));
+                          KnownCopies::Read(source, destination, context.env.files));
   const Rclone rclone = MakeRclone(destination);
   SizesByName sizes;
-  if (!options.forget_all || !IsAbsent(destination, tools.files)) {
+  if (!options.forget_all || !IsAbsent(destination, context.env.files)) {
     WARDEN_ASSIGN_OR_RETURN(sizes, ListDestination(destination, deadline));
   }
   if (!options.forget_all) {
-    WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, tools.files));
+    WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, context.env.files));
     WARDEN_RETURN_IF_ERROR(known.CheckHasAny(sizes));
   }
   Rebuilt rebuilt;
   std::set<std::string> found;
   Status unread;  // why the first manifest could not be read
   bool has_read = false;
-  RemoteManifests manifests(rclone, tools.files, source.directory / backup::kSpoolName, deadline);
+  RemoteManifests manifests(rclone, context.env.files, source.directory / backup::kSpoolName,
+                            deadline);
   const std::vector<std::string> all = IdsIn(sizes);
   const std::vector<std::string> ids = options.only ? manifests.Choose(all, *options.only) : all;
   rebuilt.is_partial = ids.size() < all.size();
@@ -339,10 +340,10 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
   }
   rebuilt.found = found.size();
   if (options.updates_ledger)
-    WARDEN_RETURN_IF_ERROR(UpdateLedger(source, destination, store, tools.files, deadline));
+    WARDEN_RETURN_IF_ERROR(UpdateLedger(source, destination, store, context.env.files, deadline));
   // It is known to be of this place now.
   CopyState state = store.State();
-  RememberPlace(destination, tools.files, state);
+  RememberPlace(destination, context.env.files, state);
   WARDEN_RETURN_IF_ERROR(store.SaveState(state));
   return rebuilt;
 }

@@ -53,7 +53,7 @@ Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination, const
 // name the copy and the destination.
 Status RecordFound(const CopySource& source, const FoundCopy& copy,
                    const config::DestinationConfig& destination, Unproven unproven,
-                   const CopyTools& tools);
+                   const CopyContext& context);
 
 struct Rebuilt {
   std::size_t found = 0;                // copies that the destination has
@@ -78,7 +78,7 @@ struct RebuildOptions {
 // read, becomes a complaint. Copies that CheckOrigin (trust.h) refuses are not recorded. Changes
 // nothing if no manifest can be read, or if none of the recorded copies is there (kUnavailable).
 Result<Rebuilt> RebuildStore(const CopySource& source, const config::DestinationConfig& destination,
-                             const RebuildOptions& options, const CopyTools& tools,
+                             const RebuildOptions& options, const CopyContext& context,
                              const Deadline& deadline);
 
 }  // namespace warden::offsite

@@ -83,14 +83,14 @@ class Agent {
     const etcd::ClusterOptions access = AccessTo(request.members);
     switch (request.step) {
       case Step::kAsk: {
-        LiveView view = AskCluster(own_, clock_, stop_);
-        if (!request.members.empty()) AddPreflight(etcd_, request.members, Preflight(), view);
+        LiveView view = AskCluster(own_, env_.clock, stop_);
+        if (!request.members.empty()) AddPreflight(etcd_, request.members, env_, view);
         return WriteRecord(view);
       }
       case Step::kSample:
         return WriteRecord(inspector_->Sample(request.sample.value_or(SampleOrder())));
       case Step::kCompare:
-        return WriteRecord(CompareHashes(access, clock_, stop_));
+        return WriteRecord(CompareHashes(access, env_.clock, stop_));
       case Step::kCompareStopped:
         return WriteRecord(inspector_->CompareStopped(access));
       case Step::kCheckRepair:
@@ -109,7 +109,6 @@ class Agent {
   }
 
  private:
-  machine::PreflightTools Preflight() { return {files_, clock_, resolver_, stop_}; }
   Files::Path JournalFile() const { return places_.state / "journal.json"; }
   Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
   Files::Path Work() const { return places_.state / "work"; }
@@ -117,7 +116,7 @@ class Agent {
   Status Change(const Request& request, const etcd::ClusterOptions& access) {
     const MemberSteps steps{.etcd = etcd_,
                             .access = access,
-                            .tools = {files_, clock_, resolver_, progress_, stop_},
+                            .env = env_,
                             .snapshot = Work() / "snapshot.db",
                             .timeout = timeout_};
     switch (request.step) {
@@ -130,7 +129,7 @@ class Agent {
       case Step::kAwait:
         if (request.members.empty()) return RemoveIfThere(files_, AwaitedFile());
         WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.state));
-        return SaveRecord(files_, AwaitedFile(), AwaitedMembers{clock_.Now(), request.members});
+        return SaveRecord(files_, AwaitedFile(), AwaitedMembers{env_.clock.Now(), request.members});
       case Step::kRemove:
         return Remove(request.member, access);
       case Step::kReplace:
@@ -204,14 +203,14 @@ class Agent {
     }
     WARDEN_ASSIGN_OR_RETURN(copies_, credentials_.Apply(own_));
     credentials_.has_certificate = !own_.tls.cert_file.empty();
-    inspector_ = std::make_unique<Inspector>(etcd_, places_.failed_start, Preflight());
+    inspector_ = std::make_unique<Inspector>(etcd_, places_.failed_start, env_);
     MachineFacts facts = inspector_->Look(request.member, own_);
     is_running_ = facts.is_running;
     const Result<Journal> journal = LoadRecord<Journal>(files_, JournalFile());
     if (!journal.ok() && journal.error().code() != Code::kNotFound) return journal.error();
     if (journal.ok()) facts.journal = journal_ = *journal;
     const auto awaited = LoadRecord<AwaitedMembers>(files_, AwaitedFile());
-    if (awaited.ok() && clock_.Now() - awaited->since < kAwaitedAgeMax)
+    if (awaited.ok() && env_.clock.Now() - awaited->since < kAwaitedAgeMax)
       facts.awaited = awaited->members;
     return WriteRecord(facts);
   }
@@ -219,7 +218,7 @@ class Agent {
   // Waits for an agent that has lost its connection and does not know it yet.
   Status TakeLock(const Files::Path& path) {
     WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(path.parent_path()));
-    const SteadyTime end = clock_.Steady() + remote::kSilenceMax + Seconds(10);
+    const SteadyTime end = env_.clock.Steady() + remote::kSilenceMax + Seconds(10);
     for (int tries = 0;; ++tries) {
       auto lock = files_.Lock(path);
       if (lock.ok()) {
@@ -228,7 +227,7 @@ class Agent {
       }
       if (lock.error().code() != Code::kFailedPrecondition) return lock.error();
       if (tries == 0) progress_.Note("another recovery uses this machine; waiting for its end");
-      if (clock_.Steady() >= end || stop_.stop_requested()) {
+      if (env_.clock.Steady() >= end || stop_.stop_requested()) {
         return {Code::kAlreadyExists,
                 "another recovery uses this machine; run the command again when it has ended"};
       }
@@ -252,15 +251,11 @@ class Agent {
   }
 
   Status Remove(const Member& own, const etcd::ClusterOptions& access) {
-    const auto cluster = etcd::MakeCluster(access, clock_);
-    const auto calls = etcd::MakeUpkeep(access, clock_);
-    const upkeep::MemberTools tools{.cluster = *cluster,
-                                    .upkeep = *calls,
-                                    .clock = clock_,
-                                    .say = [&](const std::string& line) { progress_.Step(line); },
-                                    .stop = stop_,
-                                    .timeout = timeout_};
-    WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(tools).LookNow());
+    const auto cluster = etcd::MakeCluster(access, env_.clock);
+    const auto calls = etcd::MakeUpkeep(access, env_.clock);
+    const upkeep::MemberContext context{
+        .env = env_, .cluster = *cluster, .upkeep = *calls, .timeout = timeout_};
+    WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(context).LookNow());
     const etcd::Member* listed = look.FindAt(own.peer_urls);
     if (listed == nullptr) return {};
     // A member that has begun empty can catch up once the quorum is back. The plan replaces it all
@@ -268,8 +263,8 @@ class Agent {
     const upkeep::MemberChange change{.member = FormatId(listed->id),
                                       .ignored = {std::string(upkeep::kToleranceCheck)}};
     WARDEN_ASSIGN_OR_RETURN(const upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
-    const auto lock = upkeep::MakeMemberLock(access, clock_);
-    return upkeep::ExecuteChange(change, plan, tools, *lock, progress_).status();
+    const auto lock = upkeep::MakeMemberLock(access, env_.clock);
+    return upkeep::ExecuteChange(change, plan, context, *lock, progress_).status();
   }
 
   Status Replace(const Request& request, const etcd::ClusterOptions& access) {
@@ -290,7 +285,7 @@ class Agent {
       command.options.snapshot_dir = places_.snapshots;
       if (!is_preview) WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
     }
-    return upkeep::RunReplacement(std::move(command), clock_, progress_, stop_).status();
+    return upkeep::RunReplacement(std::move(command), env_).status();
   }
 
   Readiness CheckAllWays(const Members& members) {
@@ -298,7 +293,7 @@ class Agent {
     Status salvage = Clear(places_.scratch);
     if (salvage.ok())
       salvage = restore::FindOldData(files_, {"", etcd_.data_dir, etcd_.wal_dir}).status();
-    if (salvage.ok()) salvage = CheckSalvage(etcd_, places_.scratch, timeout_, Preflight());
+    if (salvage.ok()) salvage = CheckSalvage(etcd_, places_.scratch, timeout_, env_);
     if (!salvage.ok()) readiness.rebuild = {salvage.message()};
     return readiness;
   }
@@ -312,20 +307,18 @@ class Agent {
   Status SendSalvaged(bool uses_log) {
     WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
     WARDEN_ASSIGN_OR_RETURN(const Files::Path snapshot,
-                            Salvage(etcd_, uses_log, places_.scratch, timeout_, Preflight()));
+                            Salvage(etcd_, uses_log, places_.scratch, timeout_, env_));
     WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Open(snapshot));
     return link_.SendFile(*file);
   }
 
   Result<Json> SaveCluster(const etcd::ClusterOptions& access) {
     WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
-    const Files::Path path = places_.snapshots / (backup::MakeId(clock_.Now(), 0) + ".db");
-    const auto cluster = etcd::MakeCluster(access, clock_);
-    const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+    const Files::Path path = places_.snapshots / (backup::MakeId(env_.clock.Now(), 0) + ".db");
+    const auto cluster = etcd::MakeCluster(access, env_.clock);
     WARDEN_RETURN_IF_ERROR(
-        backup::SaveSnapshot({.path = path},
-                             {.cluster = *cluster, .files = files_, .clock = clock_, .log = *log},
-                             {.at = clock_.Steady() + timeout_, .stop = stop_})
+        backup::SaveSnapshot({.path = path}, {.env = env_, .cluster = *cluster},
+                             {.at = env_.clock.Steady() + timeout_, .stop = stop_})
             .status);
     return Json{{"path", path.string()}};
   }
@@ -356,8 +349,7 @@ class Agent {
   const std::stop_token stop_;
   LinkProgress progress_;
   PosixFiles files_{PosixFiles::NewFiles::kOfCaller};
-  SystemClock clock_;
-  SystemResolver resolver_{clock_};
+  const Env env_{.files = files_, .progress = progress_, .stop = stop_};
   Milliseconds timeout_{};
   machine::InstalledEtcd etcd_;
   etcd::ClusterOptions own_;

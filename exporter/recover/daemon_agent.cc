@@ -19,7 +19,7 @@ class DaemonAgent {
       : link_(link),
         config_(std::move(config)),
         progress_(link),
-        tools_{files_, clock_, *log_, progress_, std::move(stop)} {}
+        env_{.progress = progress_, .stop = std::move(stop)} {}
 
   Result<Json> Run(const ParsedJson& head) {
     WARDEN_ASSIGN_OR_RETURN(DaemonRequest request, ReadRecord<DaemonRequest>(head));
@@ -45,7 +45,7 @@ class DaemonAgent {
         break;
     }
     WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(request.plan));
-    WARDEN_RETURN_IF_ERROR(AdoptPlan(plan, options_, tools_));
+    WARDEN_RETURN_IF_ERROR(AdoptPlan(plan, options_, env_));
     return Json::object();
   }
 
@@ -65,16 +65,16 @@ class DaemonAgent {
     if (found == config_->clusters.end()) return Status(Code::kNotFound, "no cluster is " + name);
     options_.cluster = *found;
     WARDEN_ASSIGN_OR_RETURN(const Credentials credentials,
-                            Credentials::Read(files_, etcd::OptionsOf(*found)));
+                            Credentials::Read(env_.files, etcd::OptionsOf(*found)));
     return WriteRecord(credentials);
   }
 
   Result<Json> FindDifference(const StoredState& state) {
-    const auto scratch = TemporaryDirectory::Create(files_, ScratchDirectory());
+    const auto scratch = TemporaryDirectory::Create(env_.files, ScratchDirectory());
     const Files::Path file = scratch.ok() ? (*scratch)->path() / "records.json" : "";
-    WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, file));
+    WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(env_.files, file));
     WARDEN_ASSIGN_OR_RETURN(const std::string text,
-                            files_.ReadAll(file, std::numeric_limits<std::uint32_t>::max()));
+                            env_.files.ReadAll(file, std::numeric_limits<std::uint32_t>::max()));
     WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseJson(text));
     WARDEN_ASSIGN_OR_RETURN(const mvcc::Samples samples, ReadRecord<mvcc::Samples>(json));
     return Json{{"revision", WriteValue(stored_.FindDifference(state, samples.records))}};
@@ -88,7 +88,7 @@ class DaemonAgent {
       wanted.cluster.quota_bytes = *quota;
     wanted.current = etcd::OptionsOf(options_.cluster);
     wanted.on_verified = [&](const Files::Path& path) {
-      WARDEN_ASSIGN_OR_RETURN(const auto file, files_.Open(path));
+      WARDEN_ASSIGN_OR_RETURN(const auto file, env_.files.Open(path));
       WARDEN_RETURN_IF_ERROR(link_.Send({{"file_follows", true}}));
       return link_.SendFile(*file);
     };
@@ -98,13 +98,10 @@ class DaemonAgent {
 
   remote::Link& link_;
   const config::ValidConfig config_;
-  PosixFiles files_;
-  SystemClock clock_;
-  const std::unique_ptr<Logger> log_ = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
   LinkProgress progress_;
-  const Tools tools_;
+  const Env env_;
   Options options_;
-  StoredStates stored_{options_, tools_};
+  StoredStates stored_{options_, env_};
 };
 
 }  // namespace

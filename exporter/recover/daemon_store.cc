@@ -11,15 +11,15 @@ namespace warden::recover {
 
 std::unique_ptr<DaemonStore> DaemonStore::Find(const workload::Workload& workload,
                                                const std::string& version, Milliseconds timeout,
-                                               const recovery_point::Tools& tools) {
+                                               const Env& env) {
   const Result<std::vector<workload::Daemon>> daemons = workload.ListDaemons();
   if (!daemons.ok()) {
     return std::make_unique<DaemonStore>(
-        workload::Daemon{"etcd-warden", {}, daemons.error().message()}, timeout, tools);
+        workload::Daemon{"etcd-warden", {}, daemons.error().message()}, timeout, env);
   }
   std::unique_ptr<DaemonStore> unknown;
   for (const workload::Daemon& daemon : *daemons) {
-    auto store = std::make_unique<DaemonStore>(daemon, timeout, tools);
+    auto store = std::make_unique<DaemonStore>(daemon, timeout, env);
     const Result<bool> watches = store->Connect(workload, version);
     if (watches.ok() && *watches) return store;
     if (watches.ok() || unknown) continue;
@@ -36,7 +36,7 @@ Status DaemonStore::failure() const {
 
 Result<bool> DaemonStore::Connect(const workload::Workload& workload, const std::string& version) {
   if (!daemon_.failure.empty()) return Status(Code::kUnavailable, daemon_.failure);
-  WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+  WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(env_.files, ScratchDirectory()));
   std::vector<std::string> command = daemon_.command;
   command.insert(command.end(), {remote::kAgentCommand, "--backups", workload::kDaemonConfig});
   WARDEN_ASSIGN_OR_RETURN(connection_, remote::Connection::Start(std::move(command), timeout_));
@@ -71,8 +71,8 @@ Result<ParsedJson> DaemonStore::Ask(const DaemonRequest& request, const Readable
     const ParsedJson& head = message->head;
     if (const ParsedJson* result = FindField(head, "result"))
       return stored.ok() ? Result<ParsedJson>(*result) : stored;
-    if (head.contains("file_follows")) stored = link.ReceiveFile(tools_.files, SnapshotFile());
-    if (const auto note = FindString(head, "note")) tools_.progress.Note(*note);
+    if (head.contains("file_follows")) stored = link.ReceiveFile(env_.files, SnapshotFile());
+    if (const auto note = FindString(head, "note")) env_.progress.Note(*note);
   }
   return connection_->Explain(status);
 }
@@ -110,20 +110,20 @@ std::optional<std::int64_t> DaemonStore::FindDifference(
   const auto compare = [&]() -> Result<ParsedJson> {
     WARDEN_ASSIGN_OR_RETURN(const auto text,
                             MemoryFile::Create(DumpJson(WriteRecord(mvcc::Samples{records, {}}))));
-    WARDEN_ASSIGN_OR_RETURN(const auto file, tools_.files.Open(text->path()));
+    WARDEN_ASSIGN_OR_RETURN(const auto file, env_.files.Open(text->path()));
     return Ask({.step = DaemonStep::kFindDifference, .state = state}, file.get());
   };
   const Result<ParsedJson> answer = compare();
   if (answer.ok()) return FindInteger(*answer, "revision");
-  tools_.progress.Note("RISK the data was not compared with the backups: " +
-                       answer.error().message());
+  env_.progress.Note("RISK the data was not compared with the backups: " +
+                     answer.error().message());
   return std::nullopt;
 }
 
 Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted) {
   // A file is on this machine.
   if (!recovery_point::NamesBackup(wanted.source.source))
-    return restore::CreatePlan(std::move(wanted), tools_);
+    return restore::CreatePlan(std::move(wanted), env_);
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer,
                           Ask({.step = DaemonStep::kPlan, .wanted = wanted}));
   WARDEN_ASSIGN_OR_RETURN(restore::Plan plan,

@@ -20,12 +20,12 @@ namespace warden::recover {
 class DaemonStore final : public BackupStore {
  public:
   // Finds the daemon whose endpoints lead to the workload. If a daemon cannot be asked, the result
-  // lists its backups as unknown. nullptr: there is no daemon. The tools outlive the result.
+  // lists its backups as unknown. nullptr: there is no daemon. `env` outlives the result.
   static std::unique_ptr<DaemonStore> Find(const workload::Workload& workload,
                                            const std::string& version, Milliseconds timeout,
-                                           const recovery_point::Tools& tools);
-  DaemonStore(workload::Daemon daemon, Milliseconds timeout, recovery_point::Tools tools)
-      : daemon_(std::move(daemon)), timeout_(timeout), tools_(std::move(tools)) {}
+                                           const Env& env);
+  DaemonStore(workload::Daemon daemon, Milliseconds timeout, Env env)
+      : daemon_(std::move(daemon)), timeout_(timeout), env_(std::move(env)) {}
 
   // Why the daemon cannot be asked.
   Status failure() const;
@@ -50,7 +50,7 @@ class DaemonStore final : public BackupStore {
 
   workload::Daemon daemon_;
   const Milliseconds timeout_;
-  const recovery_point::Tools tools_;
+  const Env env_;
   std::unique_ptr<TemporaryDirectory> scratch_;
   std::unique_ptr<remote::Connection> connection_;
   std::string cluster_;

@@ -11,17 +11,17 @@
 namespace warden::recover {
 
 Result<std::unique_ptr<Fleet>> Fleet::Create(const Options& options, std::string version,
-                                             const Tools& tools) {
-  auto fleet = std::make_unique<Fleet>(options, std::move(version), tools);
+                                             const Env& env) {
+  auto fleet = std::make_unique<Fleet>(options, std::move(version), env);
   fleet->situation_.has_workload = options.workload != nullptr;
   if (!options.workload) {
-    WARDEN_ASSIGN_OR_RETURN(fleet->program_, remote::OwnProgram::Read(tools.files));
+    WARDEN_ASSIGN_OR_RETURN(fleet->program_, remote::OwnProgram::Read(env.files));
   }
   // Each machine finds its own certificates unless the operator has named some.
   etcd::ClusterOptions access = etcd::OptionsOf(options.cluster);
   const bool has_certificate = !access.tls.cert_file.empty();
   if (!options.is_cluster_named) access.tls = {};
-  WARDEN_ASSIGN_OR_RETURN(fleet->credentials_, Credentials::Read(tools.files, access));
+  WARDEN_ASSIGN_OR_RETURN(fleet->credentials_, Credentials::Read(env.files, access));
   Credentials& credentials = fleet->credentials_;
   if (options.daemon && credentials.user.empty() && credentials.certificate.empty())
     credentials = options.daemon->credentials();
@@ -37,7 +37,7 @@ Fleet::~Fleet() {
       const Status removed = options_.workload->RemoveHelper(place);
       const MutexLock lock(mutex_);
       if (!removed.ok())
-        tools_.progress.Note("the helper of " + place + " is left: " + removed.message());
+        env_.progress.Note("the helper of " + place + " is left: " + removed.message());
     });
   }
 }
@@ -60,8 +60,7 @@ Result<std::optional<machine::WorkloadEtcd>> Fleet::StartAgent(std::size_t index
         Code::kFailedPrecondition,
         "this etcd-warden does not run there, and the installed program has another version");
   }
-  WARDEN_ASSIGN_OR_RETURN(workload::Helper helper,
-                          options_.workload->StartHelper(host, tools_.stop));
+  WARDEN_ASSIGN_OR_RETURN(workload::Helper helper, options_.workload->StartHelper(host, env_.stop));
   {
     const MutexLock lock(mutex_);
     helpers_.insert(host);
@@ -81,7 +80,7 @@ Result<std::string> Fleet::Supervise(std::size_t index, const ParsedJson& head) 
   if (!options_.workload || (changes && options_.is_preview))
     return Status(Code::kPermissionDenied, "the agent must not stop or start etcd now");
   return options_.workload->Execute(request.control, member(index).host,
-                                    situation_.Works(member(index)), tools_.stop);
+                                    situation_.Works(member(index)), env_.stop);
 }
 
 Status Fleet::Connect(std::size_t index) {
@@ -177,12 +176,12 @@ Status Fleet::Open(const Indexes& members) {
 
 void Fleet::Say(const std::string& line) {
   const MutexLock lock(mutex_);
-  transcript_.push_back(FormatTime(tools_.clock.Now()) + " " + line);
-  tools_.progress.Step(line);
+  transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
+  env_.progress.Step(line);
 }
 
 Status Fleet::Begin(const std::string& title) {
-  if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+  if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   Say(title);
   return {};
 }
@@ -190,10 +189,10 @@ Status Fleet::Begin(const std::string& title) {
 Status Fleet::RunOnAll(const std::string& title, const Indexes& members,
                        const std::function<Status(std::size_t)>& action) {
   WARDEN_RETURN_IF_ERROR(Begin(title));
-  const SteadyTime began = tools_.clock.Steady();
+  const SteadyTime began = env_.clock.Steady();
   return ForAll(members, [&](std::size_t i) {
     Status done = action(i);
-    const auto took = std::chrono::ceil<Seconds>(tools_.clock.Steady() - began);
+    const auto took = std::chrono::ceil<Seconds>(env_.clock.Steady() - began);
     Say("  " + member(i).Label() + (done.ok() ? ": done in " : ": FAILED after ") +
         FormatDuration(took));
     return done;
@@ -205,8 +204,8 @@ void Fleet::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
   const std::string text = note.value_or(FindString(head, "step").value_or(""));
   const std::string line = "  " + member(index).Label() + ": " + text;
   const MutexLock lock(mutex_);
-  transcript_.push_back(FormatTime(tools_.clock.Now()) + " " + line);
-  if (shows_steps || note) tools_.progress.Step(line);
+  transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
+  if (shows_steps || note) env_.progress.Step(line);
 }
 
 Result<ParsedJson> Fleet::Exchange(std::size_t index, const Request& request, const Call& call) {
@@ -214,7 +213,7 @@ Result<ParsedJson> Fleet::Exchange(std::size_t index, const Request& request, co
   remote::Link& link = connection.link();
   Status status = link.Send(WriteRecord(request));
   if (status.ok() && call.send) status = call.send(link);
-  if (status.ok() && !call.receive.empty()) status = link.ReceiveFile(tools_.files, call.receive);
+  if (status.ok() && !call.receive.empty()) status = link.ReceiveFile(env_.files, call.receive);
   while (status.ok()) {
     const Result<remote::Message> message = link.Receive();
     status = message.status();

@@ -19,11 +19,11 @@ namespace warden::recover {
 // Each machine is used by one thread at a time.
 class Fleet {
  public:
-  // `version` is that of this program; each agent must have the same. The tools outlive the fleet.
+  // `version` is that of this program; each agent must have the same. `env` outlives the fleet.
   static Result<std::unique_ptr<Fleet>> Create(const Options& options, std::string version,
-                                               const Tools& tools);
-  Fleet(const Options& options, std::string version, const Tools& tools)
-      : options_(options), version_(std::move(version)), tools_(tools) {}
+                                               const Env& env);
+  Fleet(const Options& options, std::string version, const Env& env)
+      : options_(options), version_(std::move(version)), env_(env) {}
   ~Fleet();  // removes the helpers
   Fleet(const Fleet&) = delete;
   Fleet& operator=(const Fleet&) = delete;
@@ -82,7 +82,7 @@ class Fleet {
 
   const Options& options_;
   const std::string version_;
-  const Tools tools_;
+  const Env env_;
   remote::OwnProgram program_;
   Credentials credentials_;
   Situation situation_;

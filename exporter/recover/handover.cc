@@ -37,35 +37,35 @@ std::vector<MemberFacts> ListStayingMembers(const Situation& situation, const De
 }
 
 Result<std::unique_ptr<restore::SnapshotSource>> OpenPlanned(
-    const restore::Plan& plan, const Options& options, const Tools& tools,
+    const restore::Plan& plan, const Options& options, const Env& env,
     std::optional<offsite::UnpackedFile>& unpacked) {
   const Files::Path file = options.SnapshotOf(plan);
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
   WARDEN_ASSIGN_OR_RETURN(
-      unpacked, recovery_point::Unpack(tools.files, file, options.source.fetch.identity_file,
-                                       tools.progress, tools.stop));
-  return restore::SnapshotSource::Open(tools.files, unpacked.value().path(), plan, tools.stop);
+      unpacked, recovery_point::Unpack(env.files, file, options.source.fetch.identity_file,
+                                       env.progress, env.stop));
+  return restore::SnapshotSource::Open(env.files, unpacked.value().path(), plan, env.stop);
 }
 
 // The database is written and proven as for any restore, in a directory that is then removed.
 Status WriteProvenSnapshot(const restore::Plan& plan, const Files::Path& file,
-                           const Options& options, const Tools& tools) {
+                           const Options& options, const Env& env) {
   std::optional<offsite::UnpackedFile> unpacked;
-  WARDEN_ASSIGN_OR_RETURN(const auto source, OpenPlanned(plan, options, tools, unpacked));
+  WARDEN_ASSIGN_OR_RETURN(const auto source, OpenPlanned(plan, options, env, unpacked));
   WARDEN_ASSIGN_OR_RETURN(const auto scratch,
-                          TemporaryDirectory::Create(tools.files, file.parent_path()));
+                          TemporaryDirectory::Create(env.files, file.parent_path()));
   const std::string& name = plan.cluster.members.front().name;
   const datadir::DirectoryOptions data =
       restore::OptionsOf(plan, name, {name, scratch->path() / "data", std::nullopt});
   WARDEN_RETURN_IF_ERROR(
-      datadir::WriteDataDirectory(tools.files, source->file(), data, tools.stop, nullptr).status);
+      datadir::WriteDataDirectory(env.files, source->file(), data, env.stop, nullptr).status);
   WARDEN_RETURN_IF_ERROR(source->CheckDigest());
   WARDEN_ASSIGN_OR_RETURN(
       const datadir::DirectoryVerification verified,
-      datadir::VerifyDirectory(tools.files, source->file(), data,
-                               {.stop = tools.stop, .known_hash = plan.RestoredFacts().hash}));
+      datadir::VerifyDirectory(env.files, source->file(), data,
+                               {.stop = env.stop, .known_hash = plan.RestoredFacts().hash}));
   if (!verified.ok()) return {Code::kDataLoss, FirstProblem(verified.checks)};
-  return CopyAsSnapshot(tools.files, datadir::DatabaseIn(data.path), file);
+  return CopyAsSnapshot(env.files, datadir::DatabaseIn(data.path), file);
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ std::string FindDistribution(const Situation& situation, const Options& options)
 }
 
 Status ProposeHandover(const Situation& situation, const Decision& decision,
-                       const restore::Plan& plan, const Options& options, const Tools& tools,
+                       const restore::Plan& plan, const Options& options, const Env& env,
                        Proposal& proposal) {
   const std::string distribution = FindDistribution(situation, options);
   const std::string title = DistributionTitle(distribution);
@@ -106,7 +106,7 @@ Status ProposeHandover(const Situation& situation, const Decision& decision,
   }
   WARDEN_RETURN_IF_ERROR(CheckWritable(file.parent_path()));
   const std::uint64_t needed = 2 * plan.snapshot.size_bytes + datadir::kWalFileBytes;
-  WARDEN_RETURN_IF_ERROR(machine::CheckRoom(tools.files, file.parent_path(), needed).status());
+  WARDEN_RETURN_IF_ERROR(machine::CheckRoom(env.files, file.parent_path(), needed).status());
   proposal.next_steps = ListRestoreSteps(distribution, members, file, plan.id);
   proposal.next_steps.insert(
       proposal.next_steps.end(),
@@ -139,13 +139,13 @@ void AddHandoverRehearsal(const Situation& situation, const Indexes& members, Pr
 }
 
 Status WriteHandover(const restore::Plan& plan, const std::string& distribution,
-                     const Options& options, const Tools& tools) {
+                     const Options& options, const Env& env) {
   const Files::Path file = HandoverFile(plan, distribution);
-  WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(file.parent_path()));
+  WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(file.parent_path()));
   // The plan has shown the name, so another user can have made the directory.
   WARDEN_RETURN_IF_ERROR(CheckIsOurs(file.parent_path()));
-  const Status written = WriteProvenSnapshot(plan, file, options, tools);
-  if (!written.ok()) tools.files.RemoveTree(file.parent_path()).ok();
+  const Status written = WriteProvenSnapshot(plan, file, options, env);
+  if (!written.ok()) env.files.RemoveTree(file.parent_path()).ok();
   return written.WithContext("write " + file.string());
 }
 

@@ -16,7 +16,7 @@ std::string FindDistribution(const Situation& situation, const Options& options)
 
 // Turns the proposal of a rebuild or a restore into a handover. Changes nothing.
 Status ProposeHandover(const Situation& situation, const Decision& decision,
-                       const restore::Plan& plan, const Options& options, const Tools& tools,
+                       const restore::Plan& plan, const Options& options, const Env& env,
                        Proposal& proposal);
 
 // Says for the members of a healthy cluster what a handover could read.
@@ -25,6 +25,6 @@ void AddHandoverRehearsal(const Situation& situation, const Indexes& members, Pr
 // Writes the snapshot. It has the moment, the raised revision and the keys of the plan, because the
 // distribution restores a file as it is.
 Status WriteHandover(const restore::Plan& plan, const std::string& distribution,
-                     const Options& options, const Tools& tools);
+                     const Options& options, const Env& env);
 
 }  // namespace warden::recover

@@ -11,13 +11,11 @@ namespace warden::recover {
 
 Status Inspector::WithNode(const std::function<void(machine::MemberNode&)>& action) const {
   WARDEN_RETURN_IF_ERROR(CheckIsManaged(etcd_));
-  const auto probes = machine::MakeNodeProbes({}, "crictl", tools_.clock);
-  const auto keep_quiet = [](const std::string& /*line*/) {};
+  const auto probes = machine::MakeNodeProbes({}, "crictl", env_.clock);
   WARDEN_ASSIGN_OR_RETURN(
       const auto node,
-      machine::OpenNode(
-          etcd_, machine::MachineOptions("/etc/kubernetes/manifests"),
-          {tools_.files, tools_.clock, *probes, tools_.resolver, keep_quiet, tools_.stop}));
+      machine::OpenNode(etcd_, machine::MachineOptions("/etc/kubernetes/manifests"),
+                        {env_.WithProgress(NoProgress()), *probes}));
   action(*node);
   return {};
 }
@@ -29,21 +27,21 @@ std::vector<std::string> Inspector::ReadEtcdLog() const {
 }
 
 std::string Inspector::DescribeLogEnd() const {
-  const Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  const Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
   return log.ok() ? std::to_string(log->last_term) + "-" + std::to_string(log->last_index())
                   : "none";
 }
 
 MachineFacts Inspector::Look(const Member& listed, const etcd::ClusterOptions& own) {
-  MachineFacts facts = LookAtMachine(etcd_, own, reader_, tools_);
+  MachineFacts facts = LookAtMachine(etcd_, own, reader_, env_);
   const Members& known = facts.data.members;
   const auto itself = std::ranges::find(known, facts.data.member_id, &Member::id);
-  AdoptPeerUrls(itself == known.end() ? listed : *itself, tools_, etcd_);
+  AdoptPeerUrls(itself == known.end() ? listed : *itself, env_, etcd_);
   facts.member = MemberOf(etcd_);
   // Only the files of a member that does not work have been read with their log.
   if (facts.data.state != DataState::kWhole || !facts.data.history.log) return facts;
   facts.end = machine::FindEtcdEnd(ReadEtcdLog());
-  const Result<std::string> failed_at = tools_.files.ReadAll(failed_start_file_, 100);
+  const Result<std::string> failed_at = env_.files.ReadAll(failed_start_file_, 100);
   facts.has_failed_start = failed_at.ok() && *failed_at == DescribeLogEnd();
   return facts;
 }
@@ -54,20 +52,20 @@ const mvcc::HistorySummary& Inspector::Sample(const SampleOrder& order) {
 }
 
 HashVerdict Inspector::CompareStopped(const etcd::ClusterOptions& cluster) {
-  if (!DiffersFromCluster(etcd_, reader_.data().history, cluster, tools_)) return {};
+  if (!DiffersFromCluster(etcd_, reader_.data().history, cluster, env_)) return {};
   return {.mismatched = {MemberOf(etcd_)}};
 }
 
 Readiness Inspector::CheckRepair(const Members& members, const Credentials& credentials) {
   Readiness readiness{.start = FindFaultsOfStart(etcd_)};
   const Status opened = WithNode([&](machine::MemberNode& node) {
-    readiness.replace = FindFaultsOfJoin(etcd_, members, node, tools_.files);
+    readiness.replace = FindFaultsOfJoin(etcd_, members, node, env_.files);
   });
   if (!opened.ok()) readiness.start = readiness.replace = {opened.message()};
-  const auto database = Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir));
+  const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   const Status login =
-      database.ok() ? database->CheckLogin(credentials, tools_.clock.Now(), tools_.stop) : Status();
-  const Result<std::string> version = machine::FindProgramVersion(etcd_, tools_);
+      database.ok() ? database->CheckLogin(credentials, env_.clock.Now(), env_.stop) : Status();
+  const Result<std::string> version = machine::FindProgramVersion(etcd_, env_);
   if (database.ok() && version.ok() && IsTooOld(*version, database->keys().contents())) {
     readiness.start.push_back("etcd " + *version + " cannot start on data of etcd " +
                               database->keys().contents().cluster_version +
@@ -82,12 +80,12 @@ void Inspector::NoteStart() {
 }
 
 StartResult Inspector::CheckStart(bool is_late) {
-  if (IsRunning(tools_.files, etcd_)) return {};
+  if (IsRunning(env_.files, etcd_)) return {};
   const std::vector<std::string> log = ReadEtcdLog();
   StartResult result{.end = machine::FindEtcdEnd(log)};
   result.has_ended = is_late || (result.end && log != log_before_start_);
-  if (result.has_ended && tools_.files.MakeDirectories(failed_start_file_.parent_path()).ok())
-    WriteAtomically(tools_.files, failed_start_file_, DescribeLogEnd()).ok();
+  if (result.has_ended && env_.files.MakeDirectories(failed_start_file_.parent_path()).ok())
+    WriteAtomically(env_.files, failed_start_file_, DescribeLogEnd()).ok();
   return result;
 }
 

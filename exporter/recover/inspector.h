@@ -15,12 +15,11 @@ namespace warden::recover {
 class Inspector {
  public:
   // `failed_start_file` keeps a failed start in mind until the machine boots or the data changes.
-  Inspector(machine::InstalledEtcd& etcd, Files::Path failed_start_file,
-            machine::PreflightTools tools)
+  Inspector(machine::InstalledEtcd& etcd, Files::Path failed_start_file, Env env)
       : etcd_(etcd),
         failed_start_file_(std::move(failed_start_file)),
-        tools_(std::move(tools)),
-        reader_(etcd, tools_) {}
+        env_(std::move(env)),
+        reader_(etcd, env_) {}
 
   // Also corrects the peer URLs of the etcd. `listed` is the member as other machines list it.
   MachineFacts Look(const Member& listed, const etcd::ClusterOptions& own);
@@ -43,7 +42,7 @@ class Inspector {
 
   machine::InstalledEtcd& etcd_;
   const Files::Path failed_start_file_;
-  const machine::PreflightTools tools_;
+  const Env env_;
   MemberDataReader reader_;
   std::vector<std::string> log_before_start_;
 };

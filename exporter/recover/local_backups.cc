@@ -35,28 +35,28 @@ Result<backup::Manifest> ReadNewest(Files& files, const Files::Path& directory) 
 
 }  // namespace
 
-void UseLocalBackups(Options& options, const Tools& tools) {
+void UseLocalBackups(Options& options, const Env& env) {
   if (options.cluster.backup || options.is_cluster_named || options.plan) return;
-  const auto entries = tools.files.List(kUsualBackups);
+  const auto entries = env.files.List(kUsualBackups);
   if (!entries.ok()) return;
-  const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
+  const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
   std::vector<std::string> found;
   std::string name;
   for (const DirectoryEntry& entry : *entries) {
     const Files::Path directory = Files::Path(kUsualBackups) / entry.name;
-    const Result<backup::Manifest> newest = ReadNewest(tools.files, directory);
+    const Result<backup::Manifest> newest = ReadNewest(env.files, directory);
     if (!newest.ok() || !HasLocalMember(*newest, options, installed)) continue;
     found.push_back(directory.string());
     name = newest->cluster_name;
   }
   if (found.size() > 1) {
-    tools.progress.Note("several directories have backups of this member, so none is used: " +
-                        Join(found, ", ") + "; name one in a configuration, with --config.file");
+    env.progress.Note("several directories have backups of this member, so none is used: " +
+                      Join(found, ", ") + "; name one in a configuration, with --config.file");
   }
   if (found.size() != 1) return;
-  tools.progress.Note("using the backups in " + found.front() +
-                      "; without their configuration, no key proves their origin, and their "
-                      "copies at destinations are unknown");
+  env.progress.Note("using the backups in " + found.front() +
+                    "; without their configuration, no key proves their origin, and their "
+                    "copies at destinations are unknown");
   options.cluster.name = name;
   options.cluster.backup.emplace().directory = found.front();
   options.cluster.backup->archive.emplace();

@@ -155,14 +155,13 @@ HashVerdict CompareHashes(const etcd::ClusterOptions& options, const Clock& cloc
 }
 
 bool DiffersFromCluster(const machine::InstalledEtcd& etcd, const mvcc::HistorySummary& history,
-                        const etcd::ClusterOptions& options, const machine::PreflightTools& tools) {
-  const auto database = Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir));
+                        const etcd::ClusterOptions& options, const Env& env) {
+  const auto database = Database::Open(env.files, datadir::DatabaseIn(etcd.data_dir));
   if (!database.ok() || !history.revision || !history.cluster_id) return false;
-  const auto cluster = etcd::MakeCluster(options, tools.clock);
-  const snapshot::Attestation compared =
-      snapshot::Attest({*cluster, tools.clock, config::AttestPolicy::kAll, *history.cluster_id},
-                       database->keys(), *history.revision,
-                       {.at = tools.clock.Steady() + snapshot::kAttestTimeout, .stop = tools.stop});
+  const auto cluster = etcd::MakeCluster(options, env.clock);
+  const snapshot::Attestation compared = snapshot::Attest(
+      {env, *cluster, config::AttestPolicy::kAll, *history.cluster_id}, database->keys(),
+      *history.revision, {.at = env.clock.Steady() + snapshot::kAttestTimeout, .stop = env.stop});
   return compared.verdict == snapshot::Verdict::kMismatch;
 }
 
@@ -172,8 +171,8 @@ bool IsRunning(Files& files, const machine::InstalledEtcd& etcd) {
 }
 
 MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::ClusterOptions& own,
-                           MemberDataReader& reader, const machine::PreflightTools& tools) {
-  Files& files = tools.files;
+                           MemberDataReader& reader, const Env& env) {
+  Files& files = env.files;
   MachineFacts facts{.member = MemberOf(etcd),
                      .source = etcd.source,
                      .initial_cluster = etcd.initial_cluster,
@@ -181,7 +180,7 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
                      .wal_dir = etcd.wal_dir,
                      .missing_mount = FindMissingMount(files, etcd)};
   facts.distribution = etcd.distribution;
-  if (const auto version = machine::FindProgramVersion(etcd, tools); version.ok()) {
+  if (const auto version = machine::FindProgramVersion(etcd, env); version.ok()) {
     facts.version = *version;
   }
   if (const auto free = files.FreeBytes(machine::NearestDirectory(files, etcd.data_dir));
@@ -193,8 +192,7 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
                             (*replacement)->step >= upkeep::ReplaceStep::kRemoving;
   reader.ReadHead();
   MemberData& data = reader.data();
-  const LiveView view =
-      IsRunning(files, etcd) ? AskCluster(own, tools.clock, tools.stop) : LiveView();
+  const LiveView view = IsRunning(files, etcd) ? AskCluster(own, env.clock, env.stop) : LiveView();
   const auto live = std::ranges::find_if(view.members, [&](const LiveMember& each) {
     return IsSameMember(each.member, facts.member) ||
            (each.member.id == data.member_id && each.member.name == facts.member.name);
@@ -215,12 +213,11 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
   return facts;
 }
 
-void AdoptPeerUrls(const Member& listed, const machine::PreflightTools& tools,
-                   machine::InstalledEtcd& etcd) {
+void AdoptPeerUrls(const Member& listed, const Env& env, machine::InstalledEtcd& etcd) {
   if (listed.name != MemberOf(etcd).name || listed.peer_urls.empty()) return;
   machine::InstalledEtcd adopted = etcd;
   adopted.peer_urls = listed.peer_urls;
-  const bool fits = machine::CheckPeerAddresses(adopted, {}, tools).severity == Severity::kOk;
+  const bool fits = machine::CheckPeerAddresses(adopted, {}, env).severity == Severity::kOk;
   if (etcd.peer_urls.empty() || fits) etcd.peer_urls = listed.peer_urls;
 }
 
@@ -233,14 +230,13 @@ machine::StartConditions ConditionsOf(const machine::InstalledEtcd& etcd, const 
   return conditions;
 }
 
-void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
-                  const machine::PreflightTools& tools, LiveView& view) {
+void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, const Env& env,
+                  LiveView& view) {
   const machine::StartConditions conditions = ConditionsOf(etcd, members);
-  const auto listeners = restore::AskUrls(conditions.other_peer_urls,
-                                          {tools.files, tools.resolver, tools.clock, tools.stop});
+  const auto listeners = restore::AskUrls(conditions.other_peer_urls, env);
   if (listeners.ok()) view.listening = listeners->answered;
   if (listeners.ok()) view.silent = listeners->silent;
-  for (const Finding& each : machine::CheckStart(etcd, conditions, tools)) {
+  for (const Finding& each : machine::CheckStart(etcd, conditions, env)) {
     if (each.subject == machine::kCertificateCheck) {
       view.certificate = etcd.peer_cert_file.empty() && each.severity == Severity::kOk
                              ? "none"
@@ -252,7 +248,7 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
   }
   // etcd reserves the next file of its log when it starts.
   const Result<std::string> room =
-      machine::CheckRoom(tools.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);
+      machine::CheckRoom(env.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);
   if (room.status().code() == Code::kResourceExhausted) {
     view.obstacles.push_back(room.error().message());
   }

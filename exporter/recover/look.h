@@ -28,22 +28,21 @@ HashVerdict CompareHashes(const etcd::ClusterOptions& options, const Clock& cloc
                           const std::stop_token& stop);
 // Whether the database of the stopped etcd has another hash than a quorum of the working members.
 bool DiffersFromCluster(const machine::InstalledEtcd& etcd, const mvcc::HistorySummary& history,
-                        const etcd::ClusterOptions& options, const machine::PreflightTools& tools);
+                        const etcd::ClusterOptions& options, const Env& env);
 
 bool IsRunning(Files& files, const machine::InstalledEtcd& etcd);
 
 // Verifies the files unless the member works. `own` has the endpoint of this etcd.
 MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::ClusterOptions& own,
-                           MemberDataReader& reader, const machine::PreflightTools& tools);
+                           MemberDataReader& reader, const Env& env);
 
 // etcd reads its peer URLs from the settings only at its first start, so they can be missing or
 // stale. Takes those of the listed member instead, if they lead to this etcd.
-void AdoptPeerUrls(const Member& listed, const machine::PreflightTools& tools,
-                   machine::InstalledEtcd& etcd);
+void AdoptPeerUrls(const Member& listed, const Env& env, machine::InstalledEtcd& etcd);
 
 machine::StartConditions ConditionsOf(const machine::InstalledEtcd& etcd, const Members& members);
 // Adds which peers listen, and what keeps this etcd from starting in a cluster with these members.
-void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members,
-                  const machine::PreflightTools& tools, LiveView& view);
+void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, const Env& env,
+                  LiveView& view);
 
 }  // namespace warden::recover

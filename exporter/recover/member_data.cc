@@ -94,14 +94,14 @@ std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
 void MemberDataReader::ReadHead() {
   const Files::Path directory = LogDirectoryOf(etcd_);
   std::vector<Files::Path> logs;
-  if (const auto entries = tools_.files.List(directory); entries.ok()) {
+  if (const auto entries = env_.files.List(directory); entries.ok()) {
     for (const DirectoryEntry& entry : *entries) {
       if (datadir::IsWalFile(entry.name)) logs.push_back(directory / entry.name);
     }
   }
   std::ranges::sort(logs);
   for (const Files::Path& path : logs) {
-    const auto file = tools_.files.Open(path);
+    const auto file = env_.files.Open(path);
     std::string head(kLogHeadBytes, '\0');
     if (!file.ok() || !(*file)->ReadAt(0, std::as_writable_bytes(std::span(head))).ok()) continue;
     const Result<datadir::WalIds> ids = datadir::ReadWalIds(head);
@@ -113,17 +113,15 @@ void MemberDataReader::ReadHead() {
   }
   logs.push_back(datadir::DatabaseIn(etcd_.data_dir));
   data_.age = AgeOfNewest(logs);
-  data_.history.has_v2_keys = datadir::HasV2KeysInSnapFile(tools_.files, etcd_.data_dir);
+  data_.history.has_v2_keys = datadir::HasV2KeysInSnapFile(env_.files, etcd_.data_dir);
 }
 
 void MemberDataReader::Verify(const std::string& version) {
-  const auto read = [&] {
-    return upkeep::ReadMemberFiles(tools_.files, etcd_, version, tools_.stop);
-  };
+  const auto read = [&] { return upkeep::ReadMemberFiles(env_.files, etcd_, version, env_.stop); };
   Result<upkeep::MemberFiles> found = read();
   // An etcd that ends after each start changes its files for a moment.
   for (int tries = 1; found.status().code() == Code::kAborted && tries < kReadTries; ++tries) {
-    Pause(Milliseconds(300), tools_.stop);
+    Pause(Milliseconds(300), env_.stop);
     found = read();
   }
   if (!found.ok()) {
@@ -142,7 +140,7 @@ void MemberDataReader::Verify(const std::string& version) {
   }
   if (data_.state == DataState::kWhole) return SetLog(std::move(found->log));
   // A whole log counts as a copy, although no etcd can start on it.
-  Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
   if (log.ok() && log->last_index() > data_.history.applied_index) SetLog(*std::move(log));
 }
 
@@ -172,10 +170,10 @@ void MemberDataReader::SetLog(datadir::LogState log) {
 // This read comes after the looks at all other copies, so the member is never behind them.
 void MemberDataReader::FollowWorkingMember() {
   is_followed_ = true;
-  const auto database = Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir));
+  const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   if (database.ok()) SetContents(database->keys().contents());
   data_.history.log.reset();
-  Result<datadir::LogState> log = datadir::ReadLog(tools_.files, LogDirectoryOf(etcd_));
+  Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
   if (log.ok()) SetLog(*std::move(log));
 }
 
@@ -184,8 +182,8 @@ Result<mvcc::Samples> MemberDataReader::SampleDatabase(
     const std::vector<std::int64_t>& revisions) const {
   const auto read = [&]() -> Result<mvcc::Samples> {
     WARDEN_ASSIGN_OR_RETURN(const Database database,
-                            Database::Open(tools_.files, datadir::DatabaseIn(etcd_.data_dir)));
-    return mvcc::SampleRecords(database.keys(), revisions, tools_.stop);
+                            Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir)));
+    return mvcc::SampleRecords(database.keys(), revisions, env_.stop);
   };
   Result<mvcc::Samples> before = read();
   for (int tries = 0; tries < kReadTries; ++tries) {

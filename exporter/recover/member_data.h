@@ -19,8 +19,8 @@ std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd);
 // The arguments outlive the reader.
 class MemberDataReader {
  public:
-  MemberDataReader(const machine::InstalledEtcd& etcd, machine::PreflightTools tools)
-      : etcd_(etcd), tools_(std::move(tools)) {}
+  MemberDataReader(const machine::InstalledEtcd& etcd, Env env)
+      : etcd_(etcd), env_(std::move(env)) {}
 
   // Reads the ids at the beginning of the log, and the age of the files.
   void ReadHead();
@@ -40,7 +40,7 @@ class MemberDataReader {
   Result<mvcc::Samples> SampleDatabase(const std::vector<std::int64_t>& revisions) const;
 
   const machine::InstalledEtcd& etcd_;
-  const machine::PreflightTools tools_;
+  const Env env_;
   MemberData data_;
   std::vector<datadir::LogEntry> entries_;
   bool is_followed_ = false;

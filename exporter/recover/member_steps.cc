@@ -20,16 +20,15 @@ constexpr const char* kManifests = "/etc/kubernetes/manifests";
 Status WithMember(const MemberSteps& steps, const restore::Journal& journal,
                   const std::function<Status(restore::MemberRun&)>& action) {
   WARDEN_RETURN_IF_ERROR(restore::CheckWriter(journal));
-  const restore::RunTools tools = steps.tools.ForSteps();
-  const auto probes = machine::MakeNodeProbes(steps.access.tls, "crictl", tools.clock);
-  const machine::NodeTools node_tools{tools.files, tools.clock, *probes,      tools.resolver,
-                                      tools.say,   tools.stop,  steps.timeout};
+  const Env& env = steps.env;
+  const auto probes = machine::MakeNodeProbes(steps.access.tls, "crictl", env.clock);
+  const machine::NodeContext node_context{env, *probes, steps.timeout};
   WARDEN_ASSIGN_OR_RETURN(
       const auto node,
       journal.procedure.is_null()
-          ? machine::OpenNode(steps.etcd, machine::MachineOptions(kManifests), node_tools)
-          : machine::ReopenNode(journal.procedure, node_tools));
-  restore::MemberRun member{.node = *node, .tools = tools, .journal = journal};
+          ? machine::OpenNode(steps.etcd, machine::MachineOptions(kManifests), node_context)
+          : machine::ReopenNode(journal.procedure, node_context));
+  restore::MemberRun member{.node = *node, .env = env, .journal = journal};
   return action(member);
 }
 
@@ -40,7 +39,7 @@ Result<restore::Plan> PlanOf(const Request& request) {
 // Returns the newest journal of the plan on this machine, or else a journal without an id.
 Result<restore::Journal> FindRun(const MemberSteps& steps, const Request& request) {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
-  auto journals = restore::FindJournals(steps.tools.files, steps.etcd.data_dir);
+  auto journals = restore::FindJournals(steps.env.files, steps.etcd.data_dir);
   if (journals.status().code() == Code::kNotFound) return restore::Journal();
   if (!journals.ok()) return journals.error();
   const auto own = std::ranges::find(*journals, plan.id, &restore::Journal::plan_id);
@@ -59,7 +58,7 @@ Result<restore::RunOptions> RunOf(const MemberSteps& steps, const Request& reque
 // A member whose restore is done must also start where the lock cannot be written.
 Result<std::unique_ptr<FileLock>> LockIf(bool is_needed, const MemberSteps& steps) {
   if (!is_needed) return std::unique_ptr<FileLock>();
-  return restore::LockRuns(steps.tools.files, steps.etcd.data_dir, steps.etcd.wal_dir);
+  return restore::LockRuns(steps.env.files, steps.etcd.data_dir, steps.etcd.wal_dir);
 }
 
 restore::PlacementOptions PlacementOf(const MemberSteps& steps, bool is_preview) {
@@ -79,7 +78,7 @@ Status MemberSteps::Start() const {
 
 void MemberSteps::ShowLog() const {
   WithMember(*this, {}, [&](restore::MemberRun& member) {
-    for (const std::string& line : member.node.DescribeLog()) tools.progress.Note(line);
+    for (const std::string& line : member.node.DescribeLog()) env.progress.Note(line);
     return Status();
   }).ok();
 }
@@ -89,8 +88,8 @@ Status MemberSteps::Preview(const Request& request) const {
   WARDEN_ASSIGN_OR_RETURN(restore::Journal journal, FindRun(*this, request));
   if (journal.is_over()) journal = {};
   return WithMember(*this, journal, [&](restore::MemberRun& member) {
-    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, true), tools));
-    WARDEN_RETURN_IF_ERROR(restore::PreviewMember(run, tools));
+    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, true), env));
+    WARDEN_RETURN_IF_ERROR(restore::PreviewMember(run, env));
     return restore::CheckNode(run, member);
   });
 }
@@ -102,13 +101,13 @@ Status MemberSteps::Advance(const Request& request) const {
   if (stage == Stage::kPrepared && journal.state == restore::RunState::kUndone) journal = {};
   const bool needs_place = stage == Stage::kPrepared || stage == Stage::kSwapping;
   if (needs_place && !journal.ended_well()) {
-    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, false), tools));
+    WARDEN_RETURN_IF_ERROR(restore::PlaceMember(run, PlacementOf(*this, false), env));
   }
   const bool can_write = stage == Stage::kPrepared || !journal.id.empty();
   WARDEN_ASSIGN_OR_RETURN(const auto lock, LockIf(can_write && !journal.ended_well(), *this));
   // A member that is not in the plan can still serve the old data.
   if (stage == Stage::kSwapping && !journal.is_swapped()) {
-    WARDEN_RETURN_IF_ERROR(restore::CheckAllIsDown(run, tools.ForSteps()));
+    WARDEN_RETURN_IF_ERROR(restore::CheckAllIsDown(run, env));
   }
   return WithMember(*this, journal, [&](restore::MemberRun& member) {
     if (stage == Stage::kStarting) member.node.StartManager();
@@ -119,23 +118,22 @@ Status MemberSteps::Advance(const Request& request) const {
 Status MemberSteps::Check(const Request& request) const {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
   const Files::Path plan_file = snapshot.parent_path() / "plan.json";
-  WARDEN_RETURN_IF_ERROR(WriteAtomically(tools.files, plan_file, request.journal->plan));
-  const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+  WARDEN_RETURN_IF_ERROR(WriteAtomically(env.files, plan_file, request.journal->plan));
   // The plan has the hash, unless the revision is raised.
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Reference reference,
       restore::LoadReference(
           {.plan_file = plan_file.string(), .snapshot_file = plan.bump ? snapshot.string() : ""},
-          {tools.files, tools.clock, *log, tools.progress, tools.stop}));
-  const auto cluster = etcd::MakeCluster(access, tools.clock);
-  const auto reads = etcd::MakeReads(access, tools.clock);
+          env));
+  const auto cluster = etcd::MakeCluster(access, env.clock);
+  const auto reads = etcd::MakeReads(access, env.clock);
   const Findings report = restore::CompareWithReference(
-      reference, {.cluster = *cluster, .reads = *reads, .clock = tools.clock, .wanted_hash = {}},
-      {.at = tools.clock.Steady() + timeout, .stop = tools.stop}, tools.progress);
+      reference, {.env = env, .cluster = *cluster, .reads = *reads, .wanted_hash = {}},
+      {.at = env.clock.Steady() + timeout, .stop = env.stop}, env.progress);
   for (const Finding& each : report) {
     const std::string line = "check " + each.subject + ": " +
                              std::string(restore::VerdictName(each.severity)) + ": " + each.found;
-    tools.progress.Step(line);
+    env.progress.Step(line);
   }
   if (AllOk(report)) return {};
   return {Code::kFailedPrecondition, "the check has failed: " + FirstProblem(report)};
@@ -150,9 +148,9 @@ Status MemberSteps::PreviewUndo(const Request& request) const {
   if (journal.id.empty() || journal.state == restore::RunState::kUndone) return {};
   if (etcd.supervisor)
     WARDEN_RETURN_IF_ERROR(etcd.supervisor->Execute(machine::Control::kCheckStop).status());
-  const auto probes = machine::MakeNodeProbes({}, "crictl", tools.clock);
+  const auto probes = machine::MakeNodeProbes({}, "crictl", env.clock);
   return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = journal.id, .is_preview = true},
-                                  *probes, tools)
+                                  *probes, env)
       .status();
 }
 

@@ -15,7 +15,7 @@ namespace warden::recover {
 struct MemberSteps {
   const machine::InstalledEtcd& etcd;
   const etcd::ClusterOptions& access;
-  restore::RestoreTools tools;
+  Env env;
   Files::Path snapshot;  // this machine's copy
   Milliseconds timeout;
 

@@ -60,6 +60,4 @@ struct Options {
   }
 };
 
-using Tools = recovery_point::Tools;
-
 }  // namespace warden::recover

@@ -53,19 +53,19 @@ void SetBump(const Situation& situation, const Options& options, restore::PlanWi
 
 }  // namespace
 
-Planner::Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Tools& tools)
+Planner::Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Env& env)
     : fleet_(fleet),
       situation_(fleet.situation()),
       stored_(stored),
       options_(options),
-      tools_(tools),
-      sampler_(fleet, stored, tools.stop) {}
+      env_(env),
+      sampler_(fleet, stored, env.stop) {}
 
 Status Planner::Run() {
   const Wishes wishes = options_.wishes();
   decision_ = {.members = AssessMembers(situation_, ListCopies(situation_))};
   WARDEN_RETURN_IF_ERROR(sampler_.Complete());
-  while (!tools_.stop.stop_requested()) {
+  while (!env_.stop.stop_requested()) {
     plan_.reset();
     decision_ = Decide(situation_, wishes);
     const Way way = decision_.way;
@@ -88,7 +88,7 @@ Result<bool> Planner::TryRepair() {
 
 Status Planner::CheckUsers(const Database& snapshot) {
   decision_.kept.holders.front().history.auth = mvcc::AuthSummary::Of(snapshot.keys().contents());
-  return snapshot.CheckLogin(fleet_.credentials(), situation_.now, tools_.stop);
+  return snapshot.CheckLogin(fleet_.credentials(), situation_.now, env_.stop);
 }
 
 Status Planner::SalvageSource(const Files::Path& file) {
@@ -96,8 +96,8 @@ Status Planner::SalvageSource(const Files::Path& file) {
   const Step step = decision_.uses_log ? Step::kSalvage : Step::kSalvageDatabase;
   WARDEN_RETURN_IF_ERROR(fleet_.Ask(decision_.source, {.step = step}, {.receive = file}).status());
   if (!decision_.uses_log) return {};
-  WARDEN_ASSIGN_OR_RETURN(Database database, Database::Open(tools_.files, file));
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, database.ReadRevision(tools_.stop));
+  WARDEN_ASSIGN_OR_RETURN(Database database, Database::Open(env_.files, file));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, database.ReadRevision(env_.stop));
   mvcc::HistorySummary& applied =
       member.salvage.applied.emplace(member.machine.value().data.history);
   applied.confirmed_revision = std::min(applied.WithoutUnconfirmed().reach(), revision);
@@ -108,7 +108,7 @@ Status Planner::SalvageSource(const Files::Path& file) {
 
 // A database has no checksums, and a rebuild would give a wrong value to all members.
 Result<std::string> Planner::FindWrongRecord(const Copy& source, const Database& snapshot) const {
-  WARDEN_ASSIGN_OR_RETURN(const auto records, mvcc::DigestAllRecords(snapshot.keys(), tools_.stop));
+  WARDEN_ASSIGN_OR_RETURN(const auto records, mvcc::DigestAllRecords(snapshot.keys(), env_.stop));
   for (const StoredState& state : situation_.states) {
     const bool is_same_history =
         mvcc::IsSameCluster(source.history, state.history) == mvcc::Answer::kYes &&
@@ -122,7 +122,7 @@ Result<std::string> Planner::FindWrongRecord(const Copy& source, const Database&
 
 Result<bool> Planner::TryRebuild() {
   if (!scratch_) {
-    WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+    WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(env_.files, ScratchDirectory()));
   }
   MemberFacts& member = situation_.members[decision_.source];
   SalvageAttempts& attempts = member.salvage;
@@ -202,9 +202,9 @@ Result<Database> Planner::OpenGivenPlan() {
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
   WARDEN_ASSIGN_OR_RETURN(
       const offsite::UnpackedFile unpacked,
-      recovery_point::Unpack(tools_.files, file, options_.source.fetch.identity_file,
-                             tools_.progress, tools_.stop));
-  return Database::Open(tools_.files, unpacked.path());
+      recovery_point::Unpack(env_.files, file, options_.source.fetch.identity_file, env_.progress,
+                             env_.stop));
+  return Database::Open(env_.files, unpacked.path());
 }
 
 Status Planner::TryNamedState() {
@@ -220,7 +220,7 @@ Status Planner::TryNamedState() {
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
   const restore::Plan& plan = plan_.value();
   if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation_, plan));
-  WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), situation_.now, tools_.stop));
+  WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(fleet_.credentials(), situation_.now, env_.stop));
   named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
                   .revision = plan.RestoredFacts().revision,
                   .auth = mvcc::AuthSummary::Of(snapshot.keys().contents())};
@@ -259,7 +259,7 @@ restore::PlanOptions Planner::MakePlanOptions() const {
 Result<Database> Planner::CreatePlan(restore::PlanOptions wanted) {
   std::optional<Database> snapshot;
   wanted.on_verified = [&](const Files::Path& file) {
-    WARDEN_ASSIGN_OR_RETURN(Database opened, Database::Open(tools_.files, file));
+    WARDEN_ASSIGN_OR_RETURN(Database opened, Database::Open(env_.files, file));
     snapshot.emplace(std::move(opened));
     return Status();
   };
@@ -267,20 +267,20 @@ Result<Database> Planner::CreatePlan(restore::PlanOptions wanted) {
   return std::move(snapshot.value());
 }
 
-Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Tools& tools) {
+Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Env& env) {
   constexpr Seconds kDescribeTime{60};
   if (options.place_flags.empty() || !restore::TakesOldPlace(plan)) return {};
   if (plan.snapshot.cluster_id == 0) return {Code::kNotFound, "the restored cluster is unknown"};
   offsite::Destination there(offsite::CopySourceOf(options.cluster),
-                             options.cluster.backup.value().destinations.front(), tools.files);
-  WARDEN_RETURN_IF_ERROR(there.Look(tools.After(kDescribeTime)));
-  return there.Adopt(plan.cluster.id, plan.snapshot.cluster_id, tools.After(kDescribeTime));
+                             options.cluster.backup.value().destinations.front(), env.files);
+  WARDEN_RETURN_IF_ERROR(there.Look(env.After(kDescribeTime)));
+  return there.Adopt(plan.cluster.id, plan.snapshot.cluster_id, env.After(kDescribeTime));
 }
 
-Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools) {
+Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& env) {
   if (!options.cluster.backup || !restore::TakesOldPlace(plan)) return {};
   const Files::Path& catalogue = options.cluster.backup->directory;
-  if (!tools.files.Stat(catalogue).ok()) return {};
+  if (!env.files.Stat(catalogue).ok()) return {};
   if (plan.snapshot.cluster_id == 0) {
     return {Code::kFailedPrecondition,
             "the cluster of the restored data is unknown; if it is the cluster of these backups, "
@@ -288,8 +288,8 @@ Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools&
                 FormatId(plan.cluster.id) + "`"};
   }
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
-                          recovery_point::EnterCatalogue(tools.files, catalogue));
-  return backup::AddRestored(tools.files, catalogue, restore::SuccessorOf(plan, plan.created));
+                          recovery_point::EnterCatalogue(env.files, catalogue));
+  return backup::AddRestored(env.files, catalogue, restore::SuccessorOf(plan, plan.created));
 }
 
 }  // namespace warden::recover

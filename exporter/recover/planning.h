@@ -14,7 +14,7 @@ namespace warden::recover {
 // The references outlive the planner, and the planner must outlive the restore of its plan.
 class Planner {
  public:
-  Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Tools& tools);
+  Planner(Fleet& fleet, BackupStore& stored, const Options& options, const Env& env);
 
   // Fails if the snapshot of a named state cannot be used, or if a connection breaks.
   Status Run();
@@ -43,7 +43,7 @@ class Planner {
   Situation& situation_;
   BackupStore& stored_;
   const Options& options_;
-  const Tools& tools_;
+  const Env& env_;
   Sampler sampler_;
   Decision decision_;
   std::optional<restore::Plan> plan_;
@@ -52,9 +52,9 @@ class Planner {
 };
 
 // Records at the place of the backups that the cluster of the plan continues the restored cluster.
-Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Tools& tools);
+Status DescribeSuccessor(const restore::Plan& plan, const Options& options, const Env& env);
 
 // Lets the backups of the new cluster continue in the backup directory, if there is one.
-Status AdoptPlan(const restore::Plan& plan, const Options& options, const Tools& tools);
+Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& env);
 
 }  // namespace warden::recover

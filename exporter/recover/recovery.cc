@@ -116,27 +116,27 @@ Status WithWaysOn(const Status& status) {
 }  // namespace
 
 Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const std::string& version,
-                                                 const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<Fleet> fleet, Fleet::Create(options, version, tools));
-  auto recovery = std::make_unique<Recovery>(options, tools, std::move(fleet));
+                                                 const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<Fleet> fleet, Fleet::Create(options, version, env));
+  auto recovery = std::make_unique<Recovery>(options, env, std::move(fleet));
   Situation& situation = recovery->fleet_->situation();
   recovery->backups_.List(situation);
-  WARDEN_RETURN_IF_ERROR(Survey(*recovery->fleet_, options, tools));
-  if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+  WARDEN_RETURN_IF_ERROR(Survey(*recovery->fleet_, options, env));
+  if (env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   recovery->decision_ = {.members = AssessMembers(situation, ListCopies(situation))};
   recovery->FindJournal();
   return recovery;
 }
 
-Recovery::Recovery(const Options& options, const Tools& tools, std::unique_ptr<Fleet> fleet)
+Recovery::Recovery(const Options& options, const Env& env, std::unique_ptr<Fleet> fleet)
     : options_(options),
-      tools_(tools),
+      env_(env),
       fleet_(std::move(fleet)),
-      stored_(options, tools),
+      stored_(options, env),
       backups_(options.daemon && !options.cluster.backup
                    ? static_cast<BackupStore&>(*options.daemon)
                    : stored_),
-      planner_(*fleet_, backups_, options, tools) {}
+      planner_(*fleet_, backups_, options, env) {}
 
 void Recovery::FindJournal() {
   std::vector<Journal> all;
@@ -175,7 +175,7 @@ Status Recovery::FindParticipants(bool is_undo) {
 
 Status Recovery::CheckUndo() {
   WARDEN_RETURN_IF_ERROR(FindParticipants(true));
-  return Stages(*fleet_, options_, tools_).CheckUndo(participants_, journal_);
+  return Stages(*fleet_, options_, env_).CheckUndo(participants_, journal_);
 }
 
 bool Recovery::IsUndoStuck() {
@@ -242,7 +242,7 @@ Status Recovery::PreviewRestore() {
               .old_cluster_id = plan.snapshot.cluster_id,
               .plan = DumpJson(restore::ToJson(plan)),
               .choice = DescribeChoice(options_)};
-  return Stages(*fleet_, options_, tools_).Preview(participants_, decision_, journal_);
+  return Stages(*fleet_, options_, env_).Preview(participants_, decision_, journal_);
 }
 
 Status Recovery::Rehearse() {
@@ -261,7 +261,7 @@ Status Recovery::ProposeNewWay() {
   if (!planned.ok()) proposal_.way = WayName(Way::kNone);
   WARDEN_RETURN_IF_ERROR(planned);
   if (plan_ && proposal_.changes() && !FindDistribution(fleet_->situation(), options_).empty())
-    return ProposeHandover(fleet_->situation(), decision_, *plan_, options_, tools_, proposal_);
+    return ProposeHandover(fleet_->situation(), decision_, *plan_, options_, env_, proposal_);
   if (plan_ && proposal_.changes()) return PreviewRestore();
   const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
   return is_healthy && options_.is_preview ? Rehearse() : Status();
@@ -340,7 +340,7 @@ Status Recovery::Remaining() const {
 // The operator can have read the plan for a long time.
 Status Recovery::CheckNothingHasChanged() {
   WARDEN_RETURN_IF_ERROR(recovery_point::ConfirmLeaders(plan_.value().kept_leaders,
-                                                        etcd::OptionsOf(options_.cluster), tools_));
+                                                        etcd::OptionsOf(options_.cluster), env_));
   // Then the plan has said that each write until the stop is lost.
   const bool has_worked = std::ranges::any_of(
       participants_, [&](std::size_t i) { return fleet_->situation().Works(fleet_->member(i)); });
@@ -360,7 +360,7 @@ Status Recovery::CheckNothingHasChanged() {
 }
 
 Status Recovery::RestoreAll() {
-  Stages stages(*fleet_, options_, tools_);
+  Stages stages(*fleet_, options_, env_);
   const restore::Plan& plan = plan_.value();
   if (proposal_.way != kContinueWay) {
     WARDEN_RETURN_IF_ERROR(
@@ -368,14 +368,14 @@ Status Recovery::RestoreAll() {
             .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
   }
-  Status adopted = AdoptPlan(plan, options_, tools_);
+  Status adopted = AdoptPlan(plan, options_, env_);
   if (adopted.ok() && options_.daemon) adopted = options_.daemon->Adopt(plan);
   if (!adopted.ok()) {
     fleet_->Say("RISK the backup directory does not know the new cluster: " + adopted.message());
   }
   WARDEN_RETURN_IF_ERROR(WithWaysOn(stages.Restore(participants_, decision_, journal_)));
   if (options_.place_flags.empty()) return {};
-  const Status described = DescribeSuccessor(plan, options_, tools_);
+  const Status described = DescribeSuccessor(plan, options_, env_);
   if (!described.ok())
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
   if (options_.daemon) return {};
@@ -387,14 +387,14 @@ Status Recovery::RestoreAll() {
 }
 
 Status Recovery::Undo() {
-  WARDEN_RETURN_IF_ERROR(Stages(*fleet_, options_, tools_).Undo(participants_, journal_));
+  WARDEN_RETURN_IF_ERROR(Stages(*fleet_, options_, env_).Undo(participants_, journal_));
   Indexes started = participants_;
   std::erase_if(started, [&](std::size_t i) {
     return !fleet_->member(i).machine.value().journal.value().was_running;
   });
   const Milliseconds limit = std::min<Milliseconds>(options_.timeout, kWaitAfterUndo);
-  const bool works = 2 * started.size() > participants_.size() &&
-                     AwaitMembers(*fleet_, started, limit, tools_).ok();
+  const bool works =
+      2 * started.size() > participants_.size() && AwaitMembers(*fleet_, started, limit, env_).ok();
   if (!works || started.size() < participants_.size()) {
     proposal_.next_steps.insert(
         proposal_.next_steps.begin(),
@@ -408,10 +408,10 @@ Status Recovery::Execute() {
   if (proposal_.way == kUndoWay) return Undo();
   if (proposal_.way == kHandoverWay)
     return WriteHandover(plan_.value(), FindDistribution(fleet_->situation(), options_), options_,
-                         tools_);
+                         env_);
   std::size_t working = 0;
   if (participants_.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(working, ExecuteRepair(*fleet_, decision_, options_, tools_));
+    WARDEN_ASSIGN_OR_RETURN(working, ExecuteRepair(*fleet_, decision_, options_, env_));
   } else {
     WARDEN_RETURN_IF_ERROR(RestoreAll());
     working = participants_.front();
@@ -424,9 +424,9 @@ Status Recovery::Execute() {
 
 Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
                        const std::function<Status()>& confirm, const Options& options,
-                       const std::string& version, const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const auto fleet, Fleet::Create(options, version, tools));
-  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, tools, options.workload ? "" : member));
+                       const std::string& version, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto fleet, Fleet::Create(options, version, env));
+  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, env, options.workload ? "" : member));
   const std::vector<MemberFacts>& all = fleet->situation().members;
   const auto found = std::ranges::find_if(all, [&](const MemberFacts& each) {
     return (each.machine && !options.workload) || each.Label() == member ||

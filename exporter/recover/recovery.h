@@ -13,13 +13,13 @@
 
 namespace warden::recover {
 
-// Holds the locks of the machines while it lives. The options and the tools outlive it.
+// Holds the locks of the machines while it lives. The options and the environment outlive it.
 class Recovery {
  public:
   // Looks, and changes no member. `version` is that of this program.
   static Result<std::unique_ptr<Recovery>> Open(const Options& options, const std::string& version,
-                                                const Tools& tools);
-  Recovery(const Options& options, const Tools& tools, std::unique_ptr<Fleet> fleet);
+                                                const Env& env);
+  Recovery(const Options& options, const Env& env, std::unique_ptr<Fleet> fleet);
 
   // Each fills the proposal; call one of them once. A refusal is an obstacle of the proposal.
   void ProposeRecovery();
@@ -52,7 +52,7 @@ class Recovery {
   Status Undo();
 
   const Options& options_;
-  const Tools& tools_;
+  const Env& env_;
   std::unique_ptr<Fleet> fleet_;
   StoredStates stored_;
   BackupStore& backups_;  // those of the daemon, unless this machine has some
@@ -68,6 +68,6 @@ class Recovery {
 // `member replace` on the machine of the member. `confirm` is called after the preview.
 Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
                        const std::function<Status()>& confirm, const Options& options,
-                       const std::string& version, const Tools& tools);
+                       const std::string& version, const Env& env);
 
 }  // namespace warden::recover

@@ -9,13 +9,13 @@ namespace {
 
 constexpr Seconds kStartTime{120};
 
-Status AwaitMember(Fleet& fleet, std::size_t index, SteadyTime end, const Tools& tools) {
+Status AwaitMember(Fleet& fleet, std::size_t index, SteadyTime end, const Env& env) {
   const MemberFacts& member = fleet.member(index);
-  while (!tools.stop.stop_requested()) {
+  while (!env.stop.stop_requested()) {
     WARDEN_ASSIGN_OR_RETURN(const auto view, fleet.AskFor<LiveView>(index, {.step = Step::kAsk}));
     const LiveMember* live = view.Find(member.machine.value().member);
     if (live != nullptr && live->works) return {};
-    const bool is_late = tools.clock.Steady() >= end;
+    const bool is_late = env.clock.Steady() >= end;
     WARDEN_ASSIGN_OR_RETURN(const auto start,
                             fleet.AskFor<StartResult>(
                                 index, {.step = is_late ? Step::kGiveUpStart : Step::kCheckStart}));
@@ -29,7 +29,7 @@ Status AwaitMember(Fleet& fleet, std::size_t index, SteadyTime end, const Tools&
       if (why.empty()) why = "no read goes through it; read the log of its etcd";
       return {Code::kDeadlineExceeded, member.Label() + " does not work: " + why};
     }
-    Pause(Milliseconds(300), tools.stop);
+    Pause(Milliseconds(300), env.stop);
   }
   return {Code::kCancelled, "interrupted"};
 }
@@ -82,21 +82,21 @@ Status CheckHashes(Fleet& fleet, const Indexes& members) {
 
 }  // namespace
 
-Status AwaitMembers(Fleet& fleet, const Indexes& members, Milliseconds limit, const Tools& tools) {
-  const SteadyTime end = tools.clock.Steady() + limit;
+Status AwaitMembers(Fleet& fleet, const Indexes& members, Milliseconds limit, const Env& env) {
+  const SteadyTime end = env.clock.Steady() + limit;
   return fleet.RunOnAll("Wait until reads go through the members", members,
-                        [&](std::size_t i) { return AwaitMember(fleet, i, end, tools); });
+                        [&](std::size_t i) { return AwaitMember(fleet, i, end, env); });
 }
 
 Result<std::size_t> ExecuteRepair(Fleet& fleet, const Decision& decision, const Options& options,
-                                  const Tools& tools) {
+                                  const Env& env) {
   const Milliseconds limit = std::min<Milliseconds>(options.timeout, kStartTime);
   Indexes working = decision.to_start;
   if (!working.empty()) {
     WARDEN_RETURN_IF_ERROR(fleet.RunOnAll("Start etcd", working, [&](std::size_t i) {
       return fleet.Ask(i, {.step = Step::kStart}).status();
     }));
-    WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, tools));
+    WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, env));
   }
   WARDEN_RETURN_IF_ERROR(ReplaceInTurn(fleet, decision, options));
   std::ranges::copy(decision.to_replace, std::back_inserter(working));
@@ -106,7 +106,7 @@ Result<std::size_t> ExecuteRepair(Fleet& fleet, const Decision& decision, const 
         decision.obstacles.empty() || decision.members[i].condition == Condition::kWorks;
     if (fleet.member(i).machine && should_work) working.push_back(i);
   }
-  WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, tools));
+  WARDEN_RETURN_IF_ERROR(AwaitMembers(fleet, working, limit, env));
   WARDEN_RETURN_IF_ERROR(CheckHashes(fleet, working));
   return working.front();
 }

@@ -9,11 +9,11 @@ namespace warden::recover {
 // Starts the members of the decision, and then replaces one member after the other. Succeeds if
 // they work and have the hash of the others. Returns a member that works.
 Result<std::size_t> ExecuteRepair(Fleet& fleet, const Decision& decision, const Options& options,
-                                  const Tools& tools);
+                                  const Env& env);
 
 // Waits until reads go through each of these members. If an etcd ends instead, the error has the
 // reason from its log, and the next recovery does not start it again.
-Status AwaitMembers(Fleet& fleet, const Indexes& members, Milliseconds limit, const Tools& tools);
+Status AwaitMembers(Fleet& fleet, const Indexes& members, Milliseconds limit, const Env& env);
 
 // Fails with the faults that the working members still report, such as an alarm.
 Status CheckNoFaultIsLeft(Fleet& fleet, std::size_t member);

@@ -90,12 +90,11 @@ class MountedImage {
 };
 
 // The settings of most distributions do not show the version, and their data does.
-Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd,
-                                      const machine::PreflightTools& tools) {
+Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd, const Env& env) {
   if (etcd.distribution.empty() || !etcd.program.empty())
-    return machine::FindProgramVersion(etcd, tools);
+    return machine::FindProgramVersion(etcd, env);
   WARDEN_ASSIGN_OR_RETURN(const Database database,
-                          Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir)));
+                          Database::Open(env.files, datadir::DatabaseIn(etcd.data_dir)));
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target target,
                           datadir::ParseTarget(database.keys().contents().cluster_version));
   return std::string(datadir::TargetName(target));
@@ -103,9 +102,8 @@ Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd,
 
 // Prefers the program of the member, then that of its image, then one that a drill would use.
 Result<drill::EtcdProgram> FindEtcd(const machine::InstalledEtcd& etcd, const Path& scratch,
-                                    const Deadline& deadline,
-                                    const machine::PreflightTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const std::string version, FindVersionForLog(etcd, tools));
+                                    const Deadline& deadline, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string version, FindVersionForLog(etcd, env));
   std::vector<Path> candidates;
   if (!etcd.program.empty()) candidates.push_back(etcd.program);
   std::string remark;
@@ -144,17 +142,15 @@ Status CheckLogIsApplied(Files& files, const Path& database, const std::stop_tok
 }
 
 Status ApplyLog(const machine::InstalledEtcd& etcd, const machine::InstalledEtcd& copy,
-                const Path& scratch, const Deadline& deadline,
-                const machine::PreflightTools& tools) {
-  Files& files = tools.files;
+                const Path& scratch, const Deadline& deadline, const Env& env) {
+  Files& files = env.files;
   const Path member = copy.data_dir / "member";
   // The database is copied first, because the log may be ahead of it but not behind it.
   WARDEN_RETURN_IF_ERROR(CopyFiles(files, etcd.data_dir / "member/snap", member / "snap").status());
   WARDEN_ASSIGN_OR_RETURN(const Path last, CopyFiles(files, LogDirectoryOf(etcd), member / "wal"));
-  WARDEN_ASSIGN_OR_RETURN(const drill::EtcdProgram program,
-                          FindEtcd(etcd, scratch, deadline, tools));
+  WARDEN_ASSIGN_OR_RETURN(const drill::EtcdProgram program, FindEtcd(etcd, scratch, deadline, env));
   WARDEN_ASSIGN_OR_RETURN(const upkeep::MemberFiles read,
-                          upkeep::ReadMemberFiles(files, copy, program.version, tools.stop));
+                          upkeep::ReadMemberFiles(files, copy, program.version, env.stop));
   if (read.found.fault != upkeep::Fault::kStopped) return {Code::kDataLoss, read.found.text};
   // --force-new-cluster would drop the entries that the member does not know to be committed.
   WARDEN_RETURN_IF_ERROR(CopyFile(files, last, scratch / "log", read.log.end,
@@ -173,16 +169,16 @@ Status ApplyLog(const machine::InstalledEtcd& etcd, const machine::InstalledEtcd
                        deadline));
   WARDEN_RETURN_IF_ERROR(server->WaitUntilReady(deadline));
   server->Stop();
-  return CheckLogIsApplied(files, datadir::DatabaseIn(copy.data_dir), tools.stop);
+  return CheckLogIsApplied(files, datadir::DatabaseIn(copy.data_dir), env.stop);
 }
 
 // The copy has been a cluster of its own, so a member that was upgraded before the others has
 // raised its version. Returns the database with the versions that the member has.
 Result<Path> KeepVersions(const machine::InstalledEtcd& etcd, const Path& applied,
-                          const Path& scratch, const machine::PreflightTools& tools) {
+                          const Path& scratch, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const Database own,
-                          Database::Open(tools.files, datadir::DatabaseIn(etcd.data_dir)));
-  WARDEN_ASSIGN_OR_RETURN(const Database copy, Database::Open(tools.files, applied));
+                          Database::Open(env.files, datadir::DatabaseIn(etcd.data_dir)));
+  WARDEN_ASSIGN_OR_RETURN(const Database copy, Database::Open(env.files, applied));
   const mvcc::Contents& before = own.keys().contents();
   if (before.cluster_version.empty() ||
       before.cluster_version == copy.keys().contents().cluster_version)
@@ -195,11 +191,11 @@ Result<Path> KeepVersions(const machine::InstalledEtcd& etcd, const Path& applie
     edits.Add({{std::string(mvcc::kMetaBucket), "storageVersion", before.storage_version}});
   }
   Path lowered = scratch / "lowered.db";
-  WARDEN_ASSIGN_OR_RETURN(const auto input, tools.files.Open(applied));
+  WARDEN_ASSIGN_OR_RETURN(const auto input, env.files.Open(applied));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, input->State());
-  WARDEN_ASSIGN_OR_RETURN(const auto output, tools.files.Create(lowered));
+  WARDEN_ASSIGN_OR_RETURN(const auto output, env.files.Create(lowered));
   WARDEN_RETURN_IF_ERROR(
-      datadir::WriteDatabase({*input, state.size_bytes}, edits, *output, tools.stop, {}).status());
+      datadir::WriteDatabase({*input, state.size_bytes}, edits, *output, env.stop, {}).status());
   WARDEN_RETURN_IF_ERROR(output->Close());
   return lowered;
 }
@@ -211,25 +207,25 @@ Status CopyAsSnapshot(Files& files, const Path& database, const Path& snapshot) 
 }
 
 Status CheckSalvage(const machine::InstalledEtcd& etcd, const Path& scratch, Milliseconds timeout,
-                    const machine::PreflightTools& tools) {
-  WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(tools.files, etcd, scratch));
-  return FindEtcd(etcd, scratch, {.at = tools.clock.Steady() + timeout, .stop = tools.stop}, tools)
+                    const Env& env) {
+  WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(env.files, etcd, scratch));
+  return FindEtcd(etcd, scratch, {.at = env.clock.Steady() + timeout, .stop = env.stop}, env)
       .status();
 }
 
 Result<Path> Salvage(const machine::InstalledEtcd& etcd, bool uses_log, const Path& scratch,
-                     Milliseconds timeout, const machine::PreflightTools& tools) {
+                     Milliseconds timeout, const Env& env) {
   Path database = datadir::DatabaseIn(etcd.data_dir);
   if (uses_log) {
-    WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(tools.files, etcd, scratch));
+    WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(env.files, etcd, scratch));
     const machine::InstalledEtcd copy{.data_dir = scratch / "data"};
-    const Deadline deadline{.at = tools.clock.Steady() + timeout, .stop = tools.stop};
-    WARDEN_RETURN_IF_ERROR(ApplyLog(etcd, copy, scratch, deadline, tools));
+    const Deadline deadline{.at = env.clock.Steady() + timeout, .stop = env.stop};
+    WARDEN_RETURN_IF_ERROR(ApplyLog(etcd, copy, scratch, deadline, env));
     WARDEN_ASSIGN_OR_RETURN(database,
-                            KeepVersions(etcd, datadir::DatabaseIn(copy.data_dir), scratch, tools));
+                            KeepVersions(etcd, datadir::DatabaseIn(copy.data_dir), scratch, env));
   }
   Path snapshot = scratch / "salvaged.db";
-  WARDEN_RETURN_IF_ERROR(CopyAsSnapshot(tools.files, database, snapshot));
+  WARDEN_RETURN_IF_ERROR(CopyAsSnapshot(env.files, database, snapshot));
   return snapshot;
 }
 

@@ -12,13 +12,12 @@ Status CopyAsSnapshot(Files& files, const Files::Path& database, const Files::Pa
 
 // Checks that the machine has the room and the etcd to apply the log. Uses the empty directory.
 Status CheckSalvage(const machine::InstalledEtcd& etcd, const Files::Path& scratch,
-                    Milliseconds timeout, const machine::PreflightTools& tools);
+                    Milliseconds timeout, const Env& env);
 
 // Returns the snapshot, which is in the empty directory `scratch`. Without `uses_log`, it has only
 // what the database has. Entries of the log that no quorum has confirmed are applied, too, because
 // the member may have missed the confirmation.
 Result<Files::Path> Salvage(const machine::InstalledEtcd& etcd, bool uses_log,
-                            const Files::Path& scratch, Milliseconds timeout,
-                            const machine::PreflightTools& tools);
+                            const Files::Path& scratch, Milliseconds timeout, const Env& env);
 
 }  // namespace warden::recover

@@ -28,7 +28,7 @@ Request Stages::RequestFor(Step step, std::size_t member, const Decision& decisi
 
 Status Stages::Record(const Indexes& members, Stage stage, Journal& journal) {
   journal.stage = stage;
-  journal.updated = std::max(journal.updated, tools_.clock.Now());
+  journal.updated = std::max(journal.updated, env_.clock.Now());
   return Fleet::ForAll(members, [&](std::size_t i) {
     return fleet_.Ask(i, {.step = Step::kRecord, .journal = journal}).status();
   });
@@ -46,13 +46,13 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
   std::unique_ptr<ReadableFile> file;
   {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(snapshot));
-    WARDEN_ASSIGN_OR_RETURN(unpacked, recovery_point::Unpack(tools_.files, snapshot,
-                                                             options_.source.fetch.identity_file,
-                                                             tools_.progress, tools_.stop));
-    WARDEN_ASSIGN_OR_RETURN(file, tools_.files.Open(unpacked->path()));
+    WARDEN_ASSIGN_OR_RETURN(
+        unpacked, recovery_point::Unpack(env_.files, snapshot, options_.source.fetch.identity_file,
+                                         env_.progress, env_.stop));
+    WARDEN_ASSIGN_OR_RETURN(file, env_.files.Open(unpacked->path()));
   }
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
-  const ByteProgress meter = tools_.progress.Measure("copy");
+  const ByteProgress meter = env_.progress.Measure("copy");
   std::atomic<std::uint64_t> sent = 0;
   const auto send = [&](remote::Link& link) {
     return link.SendFile(*file, [&](std::size_t bytes) {
@@ -93,7 +93,7 @@ Status Stages::Restore(const Indexes& members, const Decision& decision, Journal
   if (journal.stage == Stage::kDone) first = Stage::kDone;
   for (const restore::TitledStage& each : restore::kStages) {
     if (each.stage < first) continue;
-    if (tools_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+    if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
     // From the first written file on, the restore must be continued or undone.
     const Stage reached = std::max({each.stage, journal.stage, Stage::kStopping});
     WARDEN_RETURN_IF_ERROR(Record(members, reached, journal));
@@ -166,7 +166,7 @@ Status Stages::RevertUndo(const Indexes& members, Journal journal) {
   }
   WARDEN_RETURN_IF_ERROR(failure);
   WARDEN_RETURN_IF_ERROR(Record(members, before, journal));
-  return AwaitMembers(fleet_, members, options_.timeout, tools_);
+  return AwaitMembers(fleet_, members, options_.timeout, env_);
 }
 
 Status Stages::Undo(const Indexes& members, Journal journal) {
@@ -185,7 +185,7 @@ Status Stages::Undo(const Indexes& members, Journal journal) {
   }
   const std::string again = "; correct this, and run `etcd-warden recover --undo` again";
   // Before the start of the new members, there is no restored cluster to return to.
-  if (before.stage < Stage::kStarting || tools_.stop.stop_requested()) {
+  if (before.stage < Stage::kStarting || env_.stop.stop_requested()) {
     return {back.code(), back.message() + again};
   }
   const Status reverted = RevertUndo(members, before);

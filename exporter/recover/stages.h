@@ -12,8 +12,8 @@ namespace warden::recover {
 // The references outlive the object.
 class Stages {
  public:
-  Stages(Fleet& fleet, const Options& options, const Tools& tools)
-      : fleet_(fleet), options_(options), tools_(tools) {}
+  Stages(Fleet& fleet, const Options& options, const Env& env)
+      : fleet_(fleet), options_(options), env_(env) {}
 
   // Runs the preflights of the members without the snapshot. Changes nothing.
   Status Preview(const Indexes& members, const Decision& decision, const Journal& journal);
@@ -39,7 +39,7 @@ class Stages {
 
   Fleet& fleet_;
   const Options& options_;
-  const Tools& tools_;
+  const Env& env_;
 };
 
 }  // namespace warden::recover

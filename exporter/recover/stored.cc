@@ -57,7 +57,7 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
                                                      const recovery_point::ArchivedStates& archive,
                                                      const std::vector<backup::Manifest>& backups) {
   const archive::ArchiveReader& reader = archive.reader();
-  const WallTime now = tools_.clock.Now();
+  const WallTime now = env_.clock.Now();
   const backup::Manifest* latest = archive::FindLatestBase(backups, now);
   std::vector<const backup::Manifest*> bases = {latest};
   for (const backup::Manifest& each : backups) {
@@ -100,19 +100,19 @@ Result<std::vector<StoredState>> StoredStates::ListPlace(const std::string& dest
                                                          bool has_other_place) {
   WARDEN_ASSIGN_OR_RETURN(
       const ActAsOwner acting,
-      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory));
+      recovery_point::EnterCatalogue(env_.files, options_.cluster.backup->directory));
   recovery_point::ArchiveAccess access{
       .cluster = options_.cluster, .destination = destination, .fetch = options_.source.fetch};
   Place& place = places_.emplace_back();
   if (!destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(place.scratch,
-                            TemporaryDirectory::Create(tools_.files, ScratchDirectory()));
+                            TemporaryDirectory::Create(env_.files, ScratchDirectory()));
     access.scratch = place.scratch->path();
     access.reads_catalogue = false;
     access.search = offsite::CopySearch();
     if (has_other_place) access.answer_time = kAnswerTime;
   }
-  WARDEN_ASSIGN_OR_RETURN(place.archive, recovery_point::ArchivedStates::Open(access, tools_));
+  WARDEN_ASSIGN_OR_RETURN(place.archive, recovery_point::ArchivedStates::Open(access, env_));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, place.archive->Backups());
   std::vector<StoredState> found = ListHistories(destination, *place.archive, *backups);
   const std::vector<std::string>& complaints = place.archive->complaints();
@@ -136,9 +136,9 @@ void StoredStates::List(Situation& situation) {
     }
   }
   const Files::Path& catalogue = options_.cluster.backup->directory;
-  if (const auto acting = recovery_point::EnterCatalogue(tools_.files, catalogue); acting.ok()) {
+  if (const auto acting = recovery_point::EnterCatalogue(env_.files, catalogue); acting.ok()) {
     // Without the record, the operator must choose between the clusters.
-    const Result<backup::Lineage> lineage = backup::Lineage::Load(tools_.files, catalogue);
+    const Result<backup::Lineage> lineage = backup::Lineage::Load(env_.files, catalogue);
     if (lineage.ok()) situation.lineage = *lineage;
   }
 }
@@ -153,8 +153,8 @@ std::optional<std::int64_t> StoredStates::FindDifference(
     const StoredState& state, const std::vector<mvcc::RecordDigest>& records) {
   const Source& source = SourceOf(state);
   const auto acting =
-      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
-  const auto base = Database::Open(tools_.files, source.file);
+      recovery_point::EnterCatalogue(env_.files, options_.cluster.backup->directory);
+  const auto base = Database::Open(env_.files, source.file);
   if (!state.destination.empty() || !acting.ok() || !base.ok()) return std::nullopt;
   std::optional<std::int64_t> difference;
   std::int64_t last = 0;
@@ -168,11 +168,11 @@ std::optional<std::int64_t> StoredStates::FindDifference(
     return !difference;
   };
   base->keys()
-      .ForEach([&](const mvcc::Entry& each) { return compare(each.record); }, tools_.stop)
+      .ForEach([&](const mvcc::Entry& each) { return compare(each.record); }, env_.stop)
       .ok();
   if (source.reader == nullptr) return difference;
   for (const archive::History::Part& part : archive::History(*source.reader, source.era).Parts()) {
-    if (difference || part.last <= last || tools_.stop.stop_requested()) continue;
+    if (difference || part.last <= last || env_.stop.stop_requested()) continue;
     const Result<archive::Segment> segment = source.reader->Read(*part.file);
     if (!segment.ok()) continue;
     segment->ForEach([&](const archive::ArchivedRevision& each) {
@@ -189,12 +189,12 @@ std::optional<std::int64_t> StoredStates::FindDifference(
 void StoredStates::Sample(const mvcc::SamplePoints& points, StoredState& state) {
   const Source& source = SourceOf(state);
   const auto acting =
-      recovery_point::EnterCatalogue(tools_.files, options_.cluster.backup->directory);
+      recovery_point::EnterCatalogue(env_.files, options_.cluster.backup->directory);
   if (!acting.ok()) return;
   std::vector<std::int64_t> revisions = points.revisions;
   std::erase_if(revisions, [&](std::int64_t each) { return each > state.revision(); });
-  if (const auto base = Database::Open(tools_.files, source.file); base.ok()) {
-    const auto records = mvcc::SampleRecords(base->keys(), revisions, tools_.stop);
+  if (const auto base = Database::Open(env_.files, source.file); base.ok()) {
+    const auto records = mvcc::SampleRecords(base->keys(), revisions, env_.stop);
     if (records.ok()) state.history.samples.Add(*records);
     state.history.auth = mvcc::AuthSummary::Of(base->keys().contents());
   }

@@ -13,17 +13,17 @@
 
 namespace warden::recover {
 
-// The options and the tools outlive the object.
+// The options and the environment outlive the object.
 class StoredStates final : public BackupStore {
  public:
-  StoredStates(const Options& options, const Tools& tools) : options_(options), tools_(tools) {}
+  StoredStates(const Options& options, const Env& env) : options_(options), env_(env) {}
 
   void List(Situation& situation) override;
   void Sample(const mvcc::SamplePoints& points, StoredState& state) override;
   std::optional<std::int64_t> FindDifference(
       const StoredState& state, const std::vector<mvcc::RecordDigest>& records) override;
   Result<restore::Plan> CreatePlan(restore::PlanOptions wanted) override {
-    return restore::CreatePlan(std::move(wanted), tools_);
+    return restore::CreatePlan(std::move(wanted), env_);
   }
 
  private:
@@ -47,7 +47,7 @@ class StoredStates final : public BackupStore {
                                          const std::vector<backup::Manifest>& backups);
 
   const Options& options_;
-  const Tools& tools_;
+  const Env& env_;
   std::vector<Place> places_;
   std::vector<Source> sources_;
 };

@@ -33,14 +33,14 @@ std::string HostOf(const Member& member) {
 
 class Surveyor {
  public:
-  Surveyor(Fleet& fleet, const Options& options, const Tools& tools, std::string only)
+  Surveyor(Fleet& fleet, const Options& options, const Env& env, std::string only)
       : fleet_(fleet),
         options_(options),
-        tools_(tools),
+        env_(env),
         only_(std::move(only)),
         situation_(fleet.situation()),
         all_(situation_.members),
-        installed_(machine::FindInstalled(tools.files, machine::ThisMachine())) {}
+        installed_(machine::FindInstalled(env.files, machine::ThisMachine())) {}
 
   Status Run() {
     if (options_.workload) {
@@ -122,7 +122,7 @@ class Surveyor {
   }
 
   void AddFirstMembers() {
-    const LiveView view = AskCluster(etcd::OptionsOf(options_.cluster), tools_.clock, tools_.stop);
+    const LiveView view = AskCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
     asks_directly_ = IsMeant(view.Listed()) || options_.is_cluster_named;
     if (asks_directly_) situation_.own_view = view;
     Add(situation_.own_view.Listed());
@@ -148,13 +148,11 @@ class Surveyor {
   // A member that has joined after the last backup is in no list if the others have lost their
   // data.
   Status VisitEndpoints() {
-    SystemResolver resolver(tools_.clock);
     const std::size_t listed = all_.size();
     for (const config::Endpoint& endpoint : options_.cluster.endpoints) {
       const Member unnamed{.client_urls = {endpoint.url}};
       const auto known = std::ranges::find_if(all_, [&](const MemberFacts& each) {
-        return machine::ShareAnAddress(each.member.client_urls, unnamed.client_urls,
-                                       {tools_.files, tools_.clock, resolver, tools_.stop}) ||
+        return machine::ShareAnAddress(each.member.client_urls, unnamed.client_urls, env_) ||
                (each.member.client_urls.empty() && HostOf(each.member) == HostOf(unnamed));
       });
       if (known != all_.end()) {
@@ -332,19 +330,18 @@ class Surveyor {
              each.machine->data.state == DataState::kWhole;
     });
     const bool may_elect = 2 * running > std::ssize(reached);
-    const SteadyTime end = tools_.clock.Steady() + kElectionTime;
+    const SteadyTime end = env_.clock.Steady() + kElectionTime;
     situation_.own_view = {};
-    while (!tools_.stop.stop_requested()) {
+    while (!env_.stop.stop_requested()) {
       WARDEN_RETURN_IF_ERROR(
           Fleet::ForAll(reached, [&](std::size_t i) { return Refresh(fleet_, i); }));
-      if (AnyWorks() || !may_elect || tools_.clock.Steady() >= end) break;
-      Pause(Milliseconds(500), tools_.stop);
+      if (AnyWorks() || !may_elect || env_.clock.Steady() >= end) break;
+      Pause(Milliseconds(500), env_.stop);
     }
     if (asks_directly_ && reached.size() < all_.size()) {
-      situation_.own_view =
-          AskCluster(etcd::OptionsOf(options_.cluster), tools_.clock, tools_.stop);
+      situation_.own_view = AskCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
     }
-    situation_.now = tools_.clock.Now();
+    situation_.now = env_.clock.Now();
     if (options_.names_state()) return {};
     WARDEN_RETURN_IF_ERROR(CompareRunning(reached));
     return CompareStopped(reached);
@@ -382,7 +379,7 @@ class Surveyor {
 
   Fleet& fleet_;
   const Options& options_;
-  const Tools& tools_;
+  const Env& env_;
   const std::string only_;
   Situation& situation_;
   std::vector<MemberFacts>& all_;
@@ -393,8 +390,8 @@ class Surveyor {
 
 }  // namespace
 
-Status Survey(Fleet& fleet, const Options& options, const Tools& tools, const std::string& only) {
-  return Surveyor(fleet, options, tools, only).Run();
+Status Survey(Fleet& fleet, const Options& options, const Env& env, const std::string& only) {
+  return Surveyor(fleet, options, env, only).Run();
 }
 
 Status Refresh(Fleet& fleet, std::size_t index) {

@@ -40,14 +40,14 @@ void AddLoneBackups(const archive::ArchiveReader& reader,
 }
 
 Result<archive::Inspection> InspectHere(ArchivedStates& states,
-                                        const config::ClusterConfig& cluster, const Tools& tools) {
+                                        const config::ClusterConfig& cluster, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(cluster.backup->manifest_key_file));
   archive::Inspection inspection =
-      archive::Inspector(tools.files, tools.clock, cluster.backup->directory)
-          .Inspect(states.reader(), *backups, keys, {.at = SteadyTime::max(), .stop = tools.stop});
-  if (tools.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+      archive::Inspector(env.files, env.clock, cluster.backup->directory)
+          .Inspect(states.reader(), *backups, keys, {.at = SteadyTime::max(), .stop = env.stop});
+  if (env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   return inspection;
 }
 
@@ -68,35 +68,35 @@ std::vector<std::string> ListRecipients(const archive::Range& range, const Archi
 }
 
 Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, PlaceRanges& place,
-                                     const offsite::FetchOptions& fetch, const Tools& tools) {
+                                     const offsite::FetchOptions& fetch, const Env& env) {
   const std::string& destination = place.destination;
   if (destination.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster}, tools));
-    WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectHere(*states, cluster, tools));
-    for (const std::string& fault : found.damaged_backups) tools.progress.Note(fault);
+    WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster}, env));
+    WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectHere(*states, cluster, env));
+    for (const std::string& fault : found.damaged_backups) env.progress.Note(fault);
     AddLoneBackups(states->reader(), found.intact_backups, found.coverage);
     return found.coverage;
   }
-  const offsite::DestinationStore known(tools.files, cluster.backup->directory, destination);
+  const offsite::DestinationStore known(env.files, cluster.backup->directory, destination);
   WARDEN_RETURN_IF_ERROR(
-      offsite::CheckIsMounted(*FindDestination(*cluster.backup, destination), known, tools.files));
+      offsite::CheckIsMounted(*FindDestination(*cluster.backup, destination), known, env.files));
   WARDEN_ASSIGN_OR_RETURN(const auto states,
-                          ArchivedStates::OpenOnly(cluster, destination, fetch, tools));
+                          ArchivedStates::OpenOnly(cluster, destination, fetch, env));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* copies, states->Backups());
   const archive::ArchiveReader& reader = states->reader();
   const std::string not_used = "not used at " + destination + ": ";
   for (const std::string& complaint : states->complaints()) {
-    tools.progress.Note(not_used + complaint);
+    env.progress.Note(not_used + complaint);
   }
   for (const archive::Branch& branch : reader.branches()) {
-    tools.progress.Note(not_used + "a copy of the cluster has written there from " +
-                        FormatTime(branch.from) + " to " + FormatTime(branch.to));
+    env.progress.Note(not_used + "a copy of the cluster has written there from " +
+                      FormatTime(branch.from) + " to " + FormatTime(branch.to));
   }
-  if (!reader.refusal().ok()) tools.progress.Note("not used: " + reader.refusal().message());
+  if (!reader.refusal().ok()) env.progress.Note("not used: " + reader.refusal().message());
   archive::Coverage coverage = archive::FindCoverage(reader, *copies);
   std::erase_if(coverage.ranges, [&](const archive::Range& range) {
     const Status admitted = reader.Admit(*reader.listing().Find(range.chain));
-    if (!admitted.ok()) tools.progress.Note("not used: " + admitted.message());
+    if (!admitted.ok()) env.progress.Note("not used: " + admitted.message());
     return !admitted.ok();
   });
   AddLoneBackups(reader, *copies, coverage);
@@ -107,17 +107,17 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Place
 
 VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
                             const config::DestinationConfig& destination,
-                            const Files::Path& identity_file, const Tools& tools) {
+                            const Files::Path& identity_file, const Env& env) {
   VerifiedArchive verified{.destination = destination.name};
   const config::BackupConfig& backup = *cluster.backup;
-  const archive::ArchiveStore store(tools.files, backup.directory);
+  const archive::ArchiveStore store(env.files, backup.directory);
   const auto check = [&]() -> Result<archive::CheckReport> {
     WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
-    offsite::Destination place(offsite::CopySourceOf(cluster), destination, tools.files);
-    WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, tools));
+    offsite::Destination place(offsite::CopySourceOf(cluster), destination, env.files);
+    WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, env));
     const archive::ArchiveDestination there(store, backup.directory, destination, keys);
     return there.Check(there.LoadState(), {.identity_file = identity_file},
-                       {.at = SteadyTime::max(), .stop = tools.stop});
+                       {.at = SteadyTime::max(), .stop = env.stop});
   };
   const Result<archive::CheckReport> report = check();
   if (!report.ok()) {
@@ -136,11 +136,11 @@ VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
 }  // namespace
 
 std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const std::string& only,
-                                    const offsite::FetchOptions& fetch, const Tools& tools) {
+                                    const offsite::FetchOptions& fetch, const Env& env) {
   std::vector<PlaceRanges> places;
   const auto add = [&](const std::string& name) {
     PlaceRanges& place = places.emplace_back(PlaceRanges{.destination = name});
-    Result<archive::Coverage> coverage = FindRanges(cluster, place, fetch, tools);
+    Result<archive::Coverage> coverage = FindRanges(cluster, place, fetch, env);
     place.failure = coverage.status();
     if (coverage.ok()) place.coverage = *std::move(coverage);
     place.recipients.resize(place.coverage.ranges.size());
@@ -151,9 +151,9 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const 
     add(destination.name);
     if (!only.empty() || offsite::AbilitiesOf(destination).must_read || places.back().failure.ok())
       continue;
-    tools.progress.Note(destination.name +
-                        " is not listed, because it is put_only and cannot be read: " +
-                        places.back().failure.message());
+    env.progress.Note(destination.name +
+                      " is not listed, because it is put_only and cannot be read: " +
+                      places.back().failure.message());
     places.pop_back();
   }
   return places;
@@ -161,30 +161,30 @@ std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const 
 
 std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const std::string& only,
-                                           const Files::Path& identity_file, const Tools& tools) {
-  const archive::ArchiveStore store(tools.files, cluster.backup->directory);
-  if (const Status here = archive::CheckNewestIsHere(*cluster.backup, tools.files); !here.ok()) {
+                                           const Files::Path& identity_file, const Env& env) {
+  const archive::ArchiveStore store(env.files, cluster.backup->directory);
+  if (const Status here = archive::CheckNewestIsHere(*cluster.backup, env.files); !here.ok()) {
     return {
         {.findings = {
              here.message() +
              "; `restore plan --destination` reads it there, and the daemon begins a new chain"}}};
   }
-  if (tools.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
+  if (env.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
   std::vector<VerifiedArchive> places(1);
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     if (!only.empty() && only != destination.name) continue;
     if (!offsite::AbilitiesOf(destination).can_repair) {
-      tools.progress.Note("the archive at " + destination.name +
-                          " is not checked: it is put_only; --destination " + destination.name +
-                          " reads it");
+      env.progress.Note("the archive at " + destination.name +
+                        " is not checked: it is put_only; --destination " + destination.name +
+                        " reads it");
     } else {
-      places.push_back(VerifyThere(cluster, destination, identity_file, tools));
+      places.push_back(VerifyThere(cluster, destination, identity_file, env));
     }
   }
   // The repairs come first, so this tells what is left.
-  const auto states = ArchivedStates::Open({.cluster = cluster}, tools);
+  const auto states = ArchivedStates::Open({.cluster = cluster}, env);
   const Result<archive::Inspection> here =
-      states.ok() ? InspectHere(**states, cluster, tools) : states.error();
+      states.ok() ? InspectHere(**states, cluster, env) : states.error();
   if (!here.ok()) {
     places.front().findings = {"cannot be checked: " + here.error().message()};
     return places;

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "exporter/archive/coverage.h"
+#include "exporter/base/env.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
 
@@ -23,7 +23,7 @@ struct PlaceRanges {
 // Reads every segment here. A destination is only listed, as a new machine would see it; it is left
 // out if it is `put_only` and the credentials cannot read. With `only`, only this place is read.
 std::vector<PlaceRanges> ListRanges(const config::ClusterConfig& cluster, const std::string& only,
-                                    const offsite::FetchOptions& fetch, const Tools& tools);
+                                    const offsite::FetchOptions& fetch, const Env& env);
 
 struct VerifiedArchive {
   std::string destination;  // empty: the backup directory
@@ -37,6 +37,6 @@ struct VerifiedArchive {
 // nothing if the backup directory has no archive. With `only`, other destinations are left out.
 std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const std::string& only,
-                                           const Files::Path& identity_file, const Tools& tools);
+                                           const Files::Path& identity_file, const Env& env);
 
 }  // namespace warden::recovery_point

@@ -20,9 +20,8 @@ namespace warden::recovery_point {
 
 Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
     const config::ClusterConfig& cluster, const std::string& destination,
-    const offsite::FetchOptions& fetch, const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(auto scratch,
-                          TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+    const offsite::FetchOptions& fetch, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(auto scratch, TemporaryDirectory::Create(env.files, ScratchDirectory()));
   WARDEN_ASSIGN_OR_RETURN(auto states, Open({.cluster = cluster,
                                              .destination = destination,
                                              .fetch = fetch,
@@ -30,37 +29,36 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
                                              .reads_catalogue = false,
                                              .answer_time = kReportAnswerTime,
                                              .uses_upload_records = true},
-                                            tools));
+                                            env));
   states->scratch_ = std::move(scratch);
   return states;
 }
 
-ArchivedStates::ArchivedStates(ArchiveAccess access, Tools tools)
+ArchivedStates::ArchivedStates(ArchiveAccess access, Env env)
     : access_(std::move(access)),
-      tools_(std::move(tools)),
+      env_(std::move(env)),
       catalogue_(access_.cluster.backup->directory),
       target_(offsite::CopySourceOf(access_.cluster)),
-      store_(tools_.files, catalogue_) {
+      store_(env_.files, catalogue_) {
   if (!access_.scratch.empty()) target_.directory = access_.scratch;
-  access_.fetch.progress = &tools_.progress;
-  summary_ = backup::SummaryCache::Of(tools_.files, catalogue_);
+  access_.fetch.progress = &env_.progress;
+  summary_ = backup::SummaryCache::Of(env_.files, catalogue_);
 }
 
-Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess access,
-                                                             const Tools& tools) {
-  auto states = std::make_unique<ArchivedStates>(std::move(access), tools);
+Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess access, const Env& env) {
+  auto states = std::make_unique<ArchivedStates>(std::move(access), env);
   WARDEN_RETURN_IF_ERROR(states->OpenRemote());
   WARDEN_RETURN_IF_ERROR(states->OpenReader());
   if (!states->reader().branches().empty()) states->access_.search.reset();
   return states;
 }
 
-Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Tools& tools) {
+Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env) {
   constexpr Seconds kSilenceMax{3};
   std::future<Status> look =
-      std::async(std::launch::async, [&] { return destination.Look(tools.After(answer_time)); });
+      std::async(std::launch::async, [&] { return destination.Look(env.After(answer_time)); });
   if (look.wait_for(kSilenceMax) == std::future_status::timeout)
-    tools.progress.Note("waiting for the destination " + destination.config().name);
+    env.progress.Note("waiting for the destination " + destination.config().name);
   Status looked = look.get();
   if (looked.code() != Code::kDeadlineExceeded) return looked;
   return {looked.code(),
@@ -68,8 +66,8 @@ Status LookInTime(offsite::Destination& destination, Seconds answer_time, const 
 }
 
 Status ArchivedStates::LookAtDestination() {
-  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, tools_.files);
-  WARDEN_RETURN_IF_ERROR(LookInTime(there, access_.answer_time, tools_));
+  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, env_.files);
+  WARDEN_RETURN_IF_ERROR(LookInTime(there, access_.answer_time, env_));
   records_ = there.records();
   WARDEN_ASSIGN_OR_RETURN(strangers_, there.FindStrangers());
   // The newest manifests can all be those of another cluster.
@@ -88,14 +86,14 @@ Status ArchivedStates::OpenRemote() {
         .keys = keys_,
         .fetch = access_.fetch,
         .scratch = access_.scratch.empty() ? store_.spool() : access_.scratch,
-        .deadline = tools_.After(kFetchTime),
+        .deadline = env_.After(kFetchTime),
         .lists_on_demand = access_.search.has_value(),
         .strangers = strangers_};
     if (access_.reads_catalogue || access_.uses_upload_records) {
-      options.records = archive::CopyRecords::Read(tools_.files, catalogue_, destination_->name);
+      options.records = archive::CopyRecords::Read(env_.files, catalogue_, destination_->name);
     }
-    WARDEN_ASSIGN_OR_RETURN(remote_, archive::RemoteArchive::Open(tools_.files, options));
-    copies_.emplace(tools_.files, target_.directory, destination_->name);
+    WARDEN_ASSIGN_OR_RETURN(remote_, archive::RemoteArchive::Open(env_.files, options));
+    copies_.emplace(env_.files, target_.directory, destination_->name);
   }
   return {};
 }
@@ -123,18 +121,16 @@ auto ArchivedStates::WithFolders(const Attempt& attempt) -> decltype(attempt()) 
 }
 
 Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
-  WARDEN_RETURN_IF_ERROR(tools_.files.MakeDirectories(target_.directory));
+  WARDEN_RETURN_IF_ERROR(env_.files.MakeDirectories(target_.directory));
   metrics::Instruments instruments;
-  WARDEN_ASSIGN_OR_RETURN(
-      offsite::Rebuilt rebuilt,
-      offsite::RebuildStore(target_, *destination_,
-                            {.unproven = access_.fetch.unproven,
-                             .only = access_.search,
-                             .progress = &tools_.progress,
-                             .updates_ledger = false,
-                             .hands_to_retention = false},
-                            {tools_.files, tools_.clock, tools_.log, instruments},
-                            tools_.After(kFetchTime)));
+  WARDEN_ASSIGN_OR_RETURN(offsite::Rebuilt rebuilt,
+                          offsite::RebuildStore(target_, *destination_,
+                                                {.unproven = access_.fetch.unproven,
+                                                 .only = access_.search,
+                                                 .progress = &env_.progress,
+                                                 .updates_ledger = false,
+                                                 .hands_to_retention = false},
+                                                {env_, instruments}, env_.After(kFetchTime)));
   complaints_ = std::move(rebuilt.complaints);
   branch_copies_.clear();
   is_partial_ = rebuilt.is_partial;
@@ -169,7 +165,7 @@ Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
     if (here.ok()) all = (*here)->Expand();
   }
   if (destination_ != nullptr) WARDEN_RETURN_IF_ERROR(AddCopies(all));
-  const WallTime now = tools_.clock.Now();
+  const WallTime now = env_.clock.Now();
   const backup::Manifest* latest = archive::FindLatestBase(all, now);
   const bool is_in_doubt = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
   if (!is_partial_ || !is_in_doubt) return &backups_.emplace(std::move(all));
@@ -179,14 +175,14 @@ Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
 
 backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const {
   const Files::Path& directory = backup.stored && copies_ ? copies_->directory() : catalogue_;
-  const Result<backup::Manifest> whole = backup::Complete(tools_.files, directory, backup);
+  const Result<backup::Manifest> whole = backup::Complete(env_.files, directory, backup);
   return whole.ok() ? *whole : backup;
 }
 
 Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
-  Files& files = tools_.files;
+  Files& files = env_.files;
   if (!backup.stored) {
-    Result<archive::Base> here = archive::OpenBase(files, catalogue_, backup, keys_, tools_.stop);
+    Result<archive::Base> here = archive::OpenBase(files, catalogue_, backup, keys_, env_.stop);
     const Code code = here.status().code();
     const bool may_fetch = code == Code::kDataLoss || code == Code::kUnauthenticated;
     if (destination_ == nullptr || !may_fetch) return here;
@@ -196,11 +192,11 @@ Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
 }
 
 Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) {
-  Files& files = tools_.files;
+  Files& files = env_.files;
   metrics::Instruments instruments;
-  Result<backup::Manifest> fetched = offsite::FetchBackup(
-      target_, backup.id, *destination_, access_.fetch,
-      {files, tools_.clock, tools_.log, instruments}, tools_.After(kFetchTime));
+  Result<backup::Manifest> fetched =
+      offsite::FetchBackup(target_, backup.id, *destination_, access_.fetch, {env_, instruments},
+                           env_.After(kFetchTime));
   if (fetched.status().code() == Code::kAlreadyExists) {
     fetched = backup::ReadManifest(files, target_.directory, backup.id);
   }
@@ -211,9 +207,9 @@ Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) 
   if (!access_.scratch.empty() && access_.reads_catalogue) {
     WARDEN_RETURN_IF_ERROR(CompareWithCatalogue(files, catalogue_, destination_->name, *fetched));
   }
-  tools_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
-  WARDEN_ASSIGN_OR_RETURN(archive::Base base, archive::OpenBase(files, target_.directory, *fetched,
-                                                                keys_, tools_.stop));
+  env_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
+  WARDEN_ASSIGN_OR_RETURN(archive::Base base,
+                          archive::OpenBase(files, target_.directory, *fetched, keys_, env_.stop));
   return fetched_[backup.id] = std::move(base);
 }
 
@@ -239,8 +235,8 @@ Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment)
     return archive::FindMoment({.archive = *reader_,
                                 .backups = *backups,
                                 .open = std::bind_front(&ArchivedStates::OpenBase, this),
-                                .now = tools_.clock.Now(),
-                                .stop = tools_.stop,
+                                .now = env_.clock.Now(),
+                                .stop = env_.stop,
                                 .complete = std::bind_front(&ArchivedStates::Complete, this)},
                                moment);
   });
@@ -257,27 +253,26 @@ Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment)
 Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& found,
                                                  std::optional<std::uint64_t> quota_bytes,
                                                  ScratchFile* preview) const {
-  const archive::AssembleTools tools{
-      .files = tools_.files,
-      .clock = tools_.clock,
+  const archive::AssembleContext context{
+      .env = env_,
       .keys = keys_,
       .quota_bytes = quota_bytes ? quota_bytes : access_.cluster.quota_backend_bytes,
-      .stop = tools_.stop,
-      .progress = tools_.progress.Measure("snapshot")};
-  return preview == nullptr ? archive::AssembleBackup(catalogue_, *reader_, found, tools)
-                            : archive::PreviewBackup(catalogue_, *reader_, found, *preview, tools);
+      .meter = env_.progress.Measure("snapshot")};
+  return preview == nullptr
+             ? archive::AssembleBackup(catalogue_, *reader_, found, context)
+             : archive::PreviewBackup(catalogue_, *reader_, found, *preview, context);
 }
 
 Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found) const {
   WARDEN_ASSIGN_OR_RETURN(ScratchFile file, ScratchFile::Create(ScratchDirectory()));
   WARDEN_RETURN_IF_ERROR(archive::WriteMoment(
       *reader_, found,
-      {.files = tools_.files,
+      {.files = env_.files,
        .file = file.file(),
        .path = file.path(),
        .past = archive::ChoosePast(*reader_, found, access_.cluster.quota_backend_bytes),
-       .stop = tools_.stop,
-       .progress = tools_.progress.Measure("snapshot")}));
+       .stop = env_.stop,
+       .progress = env_.progress.Measure("snapshot")}));
   return file;
 }
 
@@ -305,7 +300,7 @@ Result<std::map<std::string, std::int64_t>> ArchivedStates::ListNewerValues(
     const archive::Base& base) {
   WARDEN_ASSIGN_OR_RETURN(
       const archive::Position position,
-      archive::PositionOf(*base.snapshot->keys, base.manifest.cluster_id, tools_.stop));
+      archive::PositionOf(*base.snapshot->keys, base.manifest.cluster_id, env_.stop));
   WARDEN_RETURN_IF_ERROR(WithFolders([&] {
     const archive::History listed(*reader_, reader_->EraOf(base.manifest));
     return listed.Prefetch(position.revision, archive::kEndOfArchive);
@@ -319,7 +314,7 @@ Result<std::map<std::string, std::int64_t>> ArchivedStates::ListNewerValues(
       keys[std::move(key)] = record.is_delete ? revision : 0;
     return Status();
   };
-  WARDEN_RETURN_IF_ERROR(history.ForEachRecordUntil(position, last, visit, tools_.stop));
+  WARDEN_RETURN_IF_ERROR(history.ForEachRecordUntil(position, last, visit, env_.stop));
   return keys;
 }
 

@@ -10,13 +10,13 @@
 
 #include "exporter/archive/moment.h"
 #include "exporter/backup/revision_marks.h"
+#include "exporter/base/env.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/temporary_directory.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/manifests.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
 
@@ -39,18 +39,18 @@ struct ArchiveAccess {
 // A command that only reports waits so long for the first answer of a destination.
 inline constexpr Seconds kReportAnswerTime{20};
 // As Destination::Look, and tells the user after some seconds that it waits.
-Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Tools& tools);
+Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env);
 
-// For one thread. The cluster and the tools outlive it.
+// For one thread. The cluster and the environment outlive it.
 class ArchivedStates {
  public:
-  static Result<std::unique_ptr<ArchivedStates>> Open(ArchiveAccess access, const Tools& tools);
+  static Result<std::unique_ptr<ArchivedStates>> Open(ArchiveAccess access, const Env& env);
   // Reads only the destination, as a new machine would, and fetches into a temporary directory.
   static Result<std::unique_ptr<ArchivedStates>> OpenOnly(const config::ClusterConfig& cluster,
                                                           const std::string& destination,
                                                           const offsite::FetchOptions& fetch,
-                                                          const Tools& tools);
-  ArchivedStates(ArchiveAccess access, Tools tools);
+                                                          const Env& env);
+  ArchivedStates(ArchiveAccess access, Env env);
 
   const archive::ArchiveReader& reader() const { return *reader_; }
   bool empty() const { return reader_->listing().chains.empty(); }
@@ -100,7 +100,7 @@ class ArchivedStates {
 
   std::unique_ptr<TemporaryDirectory> scratch_;  // only of OpenOnly
   ArchiveAccess access_;
-  const Tools tools_;
+  const Env env_;
   const Files::Path catalogue_;
   offsite::CopySource target_;  // where copies are fetched to
   const archive::ArchiveStore store_;

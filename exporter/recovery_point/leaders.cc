@@ -83,18 +83,16 @@ LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPol
 }
 
 LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPolicy policy,
-                               const std::optional<etcd::ClusterOptions>& current,
-                               const Tools& tools) {
+                               const std::optional<etcd::ClusterOptions>& current, const Env& env) {
   const bool asks = !claims.empty() && current && !current->endpoints.empty();
-  const std::unique_ptr<etcd::Edits> edits =
-      asks ? etcd::MakeEdits(*current, tools.clock) : nullptr;
+  const std::unique_ptr<etcd::Edits> edits = asks ? etcd::MakeEdits(*current, env.clock) : nullptr;
   return DecideOnLeaders(claims, policy, edits.get(),
-                         {.at = tools.clock.Steady() + kLeaderReadTimeout, .stop = tools.stop});
+                         {.at = env.clock.Steady() + kLeaderReadTimeout, .stop = env.stop});
 }
 
 Status ConfirmLeaders(const std::vector<mvcc::Claim>& kept, const etcd::ClusterOptions& current,
-                      const Tools& tools) {
-  const LeaderDecision again = DecideOnLeaders(kept, LeaderPolicy::kKeepUnchanged, current, tools);
+                      const Env& env) {
+  const LeaderDecision again = DecideOnLeaders(kept, LeaderPolicy::kKeepUnchanged, current, env);
   if (again.left_out.empty()) return {};
   return {Code::kFailedPrecondition,
           "the plan restores " + ToSingleLine(ListClaims(again.left_out)) +

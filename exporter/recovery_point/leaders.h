@@ -48,11 +48,10 @@ LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPol
                                etcd::Edits* current, const Deadline& deadline);
 // Does the same within three seconds. Without claims, it does not connect to the cluster.
 LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPolicy policy,
-                               const std::optional<etcd::ClusterOptions>& current,
-                               const Tools& tools);
+                               const std::optional<etcd::ClusterOptions>& current, const Env& env);
 
 // Fails with kFailedPrecondition unless the cluster still has the keys that a decision has kept.
 Status ConfirmLeaders(const std::vector<mvcc::Claim>& kept, const etcd::ClusterOptions& current,
-                      const Tools& tools);
+                      const Env& env);
 
 }  // namespace warden::recovery_point

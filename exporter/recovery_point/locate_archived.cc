@@ -79,10 +79,10 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
 enum class AtHole { kAccept, kRefuse };
 
 Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,
-                      const Tools& tools, Location& found) {
+                      const Env& env, Location& found) {
   if (!destination.empty() && !request.writes_catalogue() && found.scratch == nullptr) {
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
-                            TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+                            TemporaryDirectory::Create(env.files, ScratchDirectory()));
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
   auto opened = ArchivedStates::Open({.cluster = *request.cluster,
@@ -90,7 +90,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                                       .fetch = request.fetch,
                                       .scratch = found.scratch ? found.scratch->path() : "",
                                       .search = offsite::CopySearch{wanted.revision, wanted.time}},
-                                     tools);
+                                     env);
   const bool is_configured = request.cluster->backup->archive.has_value();
   if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
   if (!opened.ok() || ((*opened)->empty() && !(is_configured && request.target.by_time()))) {
@@ -98,7 +98,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
   }
   ArchivedStates& states = **opened;
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
-  const backup::Manifest* latest = archive::FindLatestBase(*backups, tools.clock.Now());
+  const backup::Manifest* latest = archive::FindLatestBase(*backups, env.clock.Now());
   if (latest == nullptr) return false;
   found.seen = states.Marks();
   if (!states.complaints().empty() && !request.target.given()) {
@@ -153,33 +153,32 @@ Status ResolveTime(const Request& request, ArchivedStates& states, Location& fou
 
 }  // namespace
 
-Result<bool> LocateArchived(const Request& request, const Tools& tools, Location& found) {
+Result<bool> LocateArchived(const Request& request, const Env& env, Location& found) {
   if (!request.destination.empty() || request.cluster->backup->destinations.empty()) {
-    return LocateAt(request, request.destination, AtHole::kAccept, tools, found);
+    return LocateAt(request, request.destination, AtHole::kAccept, env, found);
   }
-  const Status is_here = archive::CheckNewestIsHere(*request.cluster->backup, tools.files);
+  const Status is_here = archive::CheckNewestIsHere(*request.cluster->backup, env.files);
   Result<bool> located =
-      is_here.ok() ? LocateAt(request, "", AtHole::kRefuse, tools, found) : Result<bool>(is_here);
+      is_here.ok() ? LocateAt(request, "", AtHole::kRefuse, env, found) : Result<bool>(is_here);
   if (located.status().code() != Code::kDataLoss) return located;
   std::string text = located.error().message();
   for (const config::DestinationConfig& each : request.cluster->backup->destinations) {
-    tools.progress.Note("a file in the backup directory is damaged or missing; trying " +
-                        each.name);
-    Result<bool> fetched = LocateAt(request, each.name, AtHole::kRefuse, tools, found);
+    env.progress.Note("a file in the backup directory is damaged or missing; trying " + each.name);
+    Result<bool> fetched = LocateAt(request, each.name, AtHole::kRefuse, env, found);
     if (fetched.ok() && *fetched) return fetched;
     if (fetched.ok()) continue;
     if (fetched.error().message() == located.error().message()) continue;
     text += "; with destination " + each.name + ": " + fetched.error().message();
   }
   if (request.target.given() && is_here.ok()) return Status(Code::kDataLoss, text);
-  located = LocateAt(request, "", AtHole::kAccept, tools, found);
+  located = LocateAt(request, "", AtHole::kAccept, env, found);
   if (!located.ok()) return Status(Code::kDataLoss, text);
   found.remarks.push_back(ArchiveRisk("no destination has replaced the file: " + text));
   return located;
 }
 
-Status RelateToArchive(const Request& request, const Tools& tools, Location& found) {
-  const auto opened = ArchivedStates::Open({.cluster = *request.cluster}, tools);
+Status RelateToArchive(const Request& request, const Env& env, Location& found) {
+  const auto opened = ArchivedStates::Open({.cluster = *request.cluster}, env);
   if (!opened.ok()) {
     found.remarks.push_back(ArchiveRisk("the archive cannot be read: " + opened.error().message()));
     return {};
@@ -197,7 +196,7 @@ Status RelateToArchive(const Request& request, const Tools& tools, Location& fou
   const archive::EraEnd end = archive::FindEraEnd(states.reader(), states.reader().EraOf(backup));
   if (request.is_for_restore && end.revision > *backup.revision) {
     const bool is_abandoned =
-        archive::AreLaterChangesAbandoned(states.reader(), backup, tools.clock.Now());
+        archive::AreLaterChangesAbandoned(states.reader(), backup, env.clock.Now());
     found.remarks.push_back(ArchiveRisk(
         "the archive has newer data, up to revision " + std::to_string(end.revision) + " at " +
         FormatTime(end.time) + "; to restore it, give \"latest\" and --config.file" +
@@ -206,10 +205,10 @@ Status RelateToArchive(const Request& request, const Tools& tools, Location& fou
   return {};
 }
 
-Result<backup::Manifest> Assemble(Request request, const Tools& tools) {
+Result<backup::Manifest> Assemble(Request request, const Env& env) {
   request.is_for_restore = true;
   Location found{.path = {}, .catalogue = request.cluster->backup->directory};
-  WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(request, tools, found));
+  WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(request, env, found));
   if (!has_archive) {
     return Status(Code::kNotFound,
                   "no verified backup and no continuous archive lead to this state; `backup "
@@ -222,7 +221,7 @@ Result<backup::Manifest> Assemble(Request request, const Tools& tools) {
                                        found.manifest->id +
                                        " has it; use this backup with --at-revision");
   }
-  NoteRisks(found.remarks, tools.progress);
+  NoteRisks(found.remarks, env.progress);
   return *found.manifest;
 }
 

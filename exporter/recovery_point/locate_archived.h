@@ -8,14 +8,14 @@ namespace warden::recovery_point {
 // Finds the state that "latest" and the target mean, and fills in the location. Returns false if
 // there is no archive, so that the newest backup is meant. If a file is damaged and no destination
 // is named, the destinations are tried.
-Result<bool> LocateArchived(const Request& request, const Tools& tools, Location& found);
+Result<bool> LocateArchived(const Request& request, const Env& env, Location& found);
 
 // Adds what the archive knows about a backup that was named: the revision of a target time, and the
 // later changes.
-Status RelateToArchive(const Request& request, const Tools& tools, Location& found);
+Status RelateToArchive(const Request& request, const Env& env, Location& found);
 
 // Makes a backup of the target in the catalogue, unless a backup has exactly this state. Notes the
 // remarks about the state.
-Result<backup::Manifest> Assemble(Request request, const Tools& tools);
+Result<backup::Manifest> Assemble(Request request, const Env& env);
 
 }  // namespace warden::recovery_point

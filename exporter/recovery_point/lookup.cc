@@ -80,19 +80,19 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
 }
 
 Result<backup::Manifest> FindBackupAndWarn(const Files::Path& directory, const std::string& name,
-                                           const Tools& tools) {
-  Result<backup::Manifest> found = FindBackup(tools.files, directory, name, tools.clock.Now());
+                                           const Env& env) {
+  Result<backup::Manifest> found = FindBackup(env.files, directory, name, env.clock.Now());
   if (!found.ok() || name != kLatest) return found;
-  const Result<backup::Listing> listing = backup::ListAbridged(tools.files, directory);
+  const Result<backup::Listing> listing = backup::ListAbridged(env.files, directory);
   if (!listing.ok()) return found;
   for (const backup::Unusable& each : listing->UnusableAfter(*found)) {
-    tools.progress.Note("warning: backup " + each.id + " is newer, but " + each.fault);
+    env.progress.Note("warning: backup " + each.id + " is newer, but " + each.fault);
   }
   const backup::Manifest* newest = listing->NewestGood();
   if (newest != nullptr && newest->created > found->created) {
-    tools.progress.Note("warning: \"latest\" is backup " + found->id + ", because backup " +
-                        newest->id + " is dated in the future (" + FormatTime(newest->created) +
-                        "); check the clock of this machine, or give the id of the backup");
+    env.progress.Note("warning: \"latest\" is backup " + found->id + ", because backup " +
+                      newest->id + " is dated in the future (" + FormatTime(newest->created) +
+                      "); check the clock of this machine, or give the id of the backup");
   }
   return found;
 }
@@ -111,15 +111,15 @@ Result<std::optional<backup::Manifest>> FindManifestOf(Files& files, const Files
 }
 
 Result<backup::Timeline> FindTimeline(const Files::Path& snapshot, const Files::Path& directory,
-                                      const Tools& tools) {
+                                      const Env& env) {
   const Files::Path path = std::filesystem::absolute(snapshot).lexically_normal();
   const Files::Path backups = directory.empty() ? path.parent_path() : directory;
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(backups));
   WARDEN_ASSIGN_OR_RETURN(const std::optional<backup::Manifest> manifest,
-                          FindManifestOf(tools.files, backups / path.filename()));
+                          FindManifestOf(env.files, backups / path.filename()));
   // A directory of copies has manifests as well, but not those of all backups.
   if (!manifest || manifest->stored) return backup::Timeline();
-  return backup::Timeline::Load(tools.files, backups, manifest->cluster_id, tools.clock.Now());
+  return backup::Timeline::Load(env.files, backups, manifest->cluster_id, env.clock.Now());
 }
 
 const config::DestinationConfig* FindDestination(const config::BackupConfig& backup,

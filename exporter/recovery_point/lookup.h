@@ -9,10 +9,10 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/timeline.h"
 #include "exporter/base/act_as_owner.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/copy.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
 
@@ -38,7 +38,7 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
                                     const std::string& name, WallTime now);
 // The same, but notes a warning for each newer backup that "latest" passes over.
 Result<backup::Manifest> FindBackupAndWarn(const Files::Path& directory, const std::string& name,
-                                           const Tools& tools);
+                                           const Env& env);
 
 // Returns the manifest of a snapshot file in a catalogue or among copies ("<id>.db.zst"), and
 // nullopt for other files. Fails if the manifest cannot be read.
@@ -47,7 +47,7 @@ Result<std::optional<backup::Manifest>> FindManifestOf(Files& files, const Files
 // Loads the timeline of the cluster of a backup. `directory` has the backups; if it is empty, the
 // directory of the file is used. The timeline is empty if the file is not a backup there.
 Result<backup::Timeline> FindTimeline(const Files::Path& snapshot, const Files::Path& directory,
-                                      const Tools& tools);
+                                      const Env& env);
 
 // Returns nullptr if no destination has that name.
 const config::DestinationConfig* FindDestination(const config::BackupConfig& backup,

@@ -34,16 +34,16 @@ struct Answer {
 };
 
 Answer AskForId(const config::DestinationConfig& destination, const std::string& id,
-                const Tools& tools) {
-  const auto copy = offsite::AskForCopy(destination, id, tools.After(kAskingTime));
+                const Env& env) {
+  const auto copy = offsite::AskForCopy(destination, id, env.After(kAskingTime));
   if (!copy.ok()) return {.text = ToSingleLine(copy.error().message())};
   return {.text = "destination " + destination.name + " has " + DescribeCopy(copy->manifest),
           .has_copy = true};
 }
 
-Answer AskForLatest(const config::DestinationConfig& destination, const Tools& tools) {
+Answer AskForLatest(const config::DestinationConfig& destination, const Env& env) {
   const std::string name = "destination " + destination.name;
-  const auto there = offsite::AskForCopies(destination, tools.After(kAskingTime));
+  const auto there = offsite::AskForCopies(destination, env.After(kAskingTime));
   if (!there.ok()) return {.text = name + ": " + ToSingleLine(there.error().message())};
   if (!there->newest) return {.text = name + " has no usable copy"};
   return {.text = name + " has " + offsite::CountCopies(there->count) + ", the newest " +
@@ -53,12 +53,12 @@ Answer AskForLatest(const config::DestinationConfig& destination, const Tools& t
 
 // Asks each destination for its copies: the catalogue that lists them is lost.
 std::string DescribeCopies(const config::ClusterConfig& cluster, const std::string& id,
-                           const Tools& tools) {
+                           const Env& env) {
   std::string text;
   bool has_copy = false;
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     const Answer answer =
-        id == kLatest ? AskForLatest(destination, tools) : AskForId(destination, id, tools);
+        id == kLatest ? AskForLatest(destination, env) : AskForId(destination, id, env);
     text += "; " + answer.text;
     has_copy = has_copy || answer.has_copy;
   }
@@ -91,84 +91,83 @@ Status CheckQuarantine(const Request& request, const Location& found) {
 
 // Puts the copy into the catalogue, as `backup fetch` does, unless the backup is there. A copy that
 // is only read goes into the scratch directory.
-Result<backup::Manifest> FetchCopy(const Request& request, const Tools& tools, Location& found) {
+Result<backup::Manifest> FetchCopy(const Request& request, const Env& env, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(
       const config::DestinationConfig* destination,
       ChooseDestination(*request.cluster, request.destination, "--destination"));
   offsite::CopySource source = offsite::CopySourceOf(*request.cluster);
   if (request.writes_catalogue()) {
-    WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(source.directory));
+    WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(source.directory));
   }
   const offsite::Unproven unproven = request.fetch.unproven;
   std::vector<std::string> refused;
   WARDEN_ASSIGN_OR_RETURN(
       const offsite::FoundCopy copy,
       request.source == kLatest
-          ? offsite::AskForNewest(source, *destination, unproven, tools.files,
-                                  tools.After(kAskingTime), refused)
-          : offsite::AskForCopy(*destination, request.source, tools.After(kAskingTime)));
-  for (const std::string& reason : refused) tools.progress.Note("not restored: " + reason);
+          ? offsite::AskForNewest(source, *destination, unproven, env.files, env.After(kAskingTime),
+                                  refused)
+          : offsite::AskForCopy(*destination, request.source, env.After(kAskingTime)));
+  for (const std::string& reason : refused) env.progress.Note("not restored: " + reason);
   found.refused = DescribeRefused(refused);
   if (!request.writes_catalogue()) {
     WARDEN_RETURN_IF_ERROR(
-        CompareWithCatalogue(tools.files, source.directory, destination->name, copy.manifest));
+        CompareWithCatalogue(env.files, source.directory, destination->name, copy.manifest));
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
-                            TemporaryDirectory::Create(tools.files, ScratchDirectory()));
+                            TemporaryDirectory::Create(env.files, ScratchDirectory()));
     source.directory = found.scratch->path();
   }
   metrics::Instruments instruments;
-  const offsite::CopyTools copy_tools{tools.files, tools.clock, tools.log, instruments};
-  WARDEN_RETURN_IF_ERROR(offsite::RecordFound(source, copy, *destination, unproven, copy_tools));
+  const offsite::CopyContext copying{env, instruments};
+  WARDEN_RETURN_IF_ERROR(offsite::RecordFound(source, copy, *destination, unproven, copying));
   offsite::FetchOptions fetch = request.fetch;
-  fetch.progress = &tools.progress;
-  Result<backup::Manifest> fetched = offsite::FetchBackup(
-      source, copy.manifest.id, *destination, fetch, copy_tools, tools.After(kFetchTime));
+  fetch.progress = &env.progress;
+  Result<backup::Manifest> fetched = offsite::FetchBackup(source, copy.manifest.id, *destination,
+                                                          fetch, copying, env.After(kFetchTime));
   if (fetched.status().code() == Code::kAlreadyExists) {
-    return backup::ReadManifest(tools.files, source.directory, copy.manifest.id);
+    return backup::ReadManifest(env.files, source.directory, copy.manifest.id);
   }
   if (fetched.ok()) {
-    tools.progress.Note("fetched backup " + copy.manifest.id + " from " + destination->name +
-                        (request.writes_catalogue() ? " into " + source.directory.string() : ""));
+    env.progress.Note("fetched backup " + copy.manifest.id + " from " + destination->name +
+                      (request.writes_catalogue() ? " into " + source.directory.string() : ""));
   }
   return fetched;
 }
 
 // Returns the manifest of the backup, which is in the catalogue or the scratch directory
 // afterwards.
-Result<backup::Manifest> ProvideBackup(const Request& request, const Tools& tools,
-                                       Location& found) {
+Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, Location& found) {
   const config::ClusterConfig& cluster = *request.cluster;
-  if (!request.destination.empty()) return FetchCopy(request, tools, found);
-  if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, tools);
-  auto manifest = FindBackup(tools.files, found.catalogue, request.source, tools.clock.Now());
+  if (!request.destination.empty()) return FetchCopy(request, env, found);
+  if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, env);
+  auto manifest = FindBackup(env.files, found.catalogue, request.source, env.clock.Now());
   if (manifest.status().code() == Code::kNotFound) {
     return Status(Code::kNotFound,
-                  manifest.error().message() + DescribeCopies(cluster, request.source, tools));
+                  manifest.error().message() + DescribeCopies(cluster, request.source, env));
   }
   if (manifest.status().code() == Code::kDataLoss) return found.WithRemedy(manifest.error());
   return manifest;
 }
 
 // The daemon needs some seconds to store up to which time the archive is complete.
-Result<bool> LocateArchivedPatiently(const Request& request, const Tools& tools, Location& found) {
+Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Location& found) {
   constexpr int kSecondsMax = 10;
   const Result<archive::Moment> wanted = request.target.Parse();
   for (int tries = 1;; ++tries) {
-    Result<bool> is_archived = LocateArchived(request, tools, found);
+    Result<bool> is_archived = LocateArchived(request, env, found);
     if (is_archived.ok() || !wanted.ok() || !wanted->time || tries == kSecondsMax)
       return is_archived;
-    const Nanoseconds age = tools.clock.Now() - *wanted->time;
-    const Result<bool> has_daemon = tools.files.IsLocked(found.catalogue / backup::kLockName);
+    const Nanoseconds age = env.clock.Now() - *wanted->time;
+    const Result<bool> has_daemon = env.files.IsLocked(found.catalogue / backup::kLockName);
     const bool is_recent = age >= Seconds(0) && age < Seconds(kSecondsMax);
-    if (!is_recent || !has_daemon.ok() || !*has_daemon || tools.stop.stop_requested())
+    if (!is_recent || !has_daemon.ok() || !*has_daemon || env.stop.stop_requested())
       return is_archived;
-    Pause(Seconds(1), tools.stop);
+    Pause(Seconds(1), env.stop);
   }
 }
 
-Status LocateState(const Request& request, const Tools& tools, Location& found) {
+Status LocateState(const Request& request, const Env& env, Location& found) {
   if (found.is_latest) {
-    const Result<bool> is_archived = LocateArchivedPatiently(request, tools, found);
+    const Result<bool> is_archived = LocateArchivedPatiently(request, env, found);
     if (!is_archived.ok() && !request.target.given()) {
       return {is_archived.error().code(),
               is_archived.error().message() +
@@ -177,18 +176,18 @@ Status LocateState(const Request& request, const Tools& tools, Location& found) 
     if (!is_archived.ok() || *is_archived) return is_archived.status();
     found.scratch.reset();
   }
-  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, tools, found));
+  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
   const Files::Path directory = found.scratch ? found.scratch->path() : found.catalogue;
   found.path = directory / found.manifest->file;
   WARDEN_RETURN_IF_ERROR(CheckQuarantine(request, found));
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(found.manifest_key_file));
-  if (backup::IsForged(tools.files, directory, found.manifest->id, keys)) {
+  if (backup::IsForged(env.files, directory, found.manifest->id, keys)) {
     return backup::ForgedManifest(found.manifest->id);
   }
-  return found.is_latest ? Status() : RelateToArchive(request, tools, found);
+  return found.is_latest ? Status() : RelateToArchive(request, env, found);
 }
 
-Status LocateBackup(const Request& request, const Tools& tools, Location& found) {
+Status LocateBackup(const Request& request, const Env& env, Location& found) {
   if (request.cluster == nullptr) {
     return {Code::kInvalidArgument, "--config.file is required to find backup " + request.source};
   }
@@ -200,17 +199,17 @@ Status LocateBackup(const Request& request, const Tools& tools, Location& found)
   }
   found.is_backup = true;
   found.is_latest = request.source == kLatest;
-  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(tools.files, found.catalogue));
+  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.catalogue));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
   found.has_destinations = !request.cluster->backup->destinations.empty();
-  WARDEN_RETURN_IF_ERROR(LocateState(request, tools, found));
+  WARDEN_RETURN_IF_ERROR(LocateState(request, env, found));
   if (found.name.empty()) found.name = found.manifest->id;
-  Result<backup::Lineage> lineage = backup::Lineage::Load(tools.files, found.catalogue);
+  Result<backup::Lineage> lineage = backup::Lineage::Load(env.files, found.catalogue);
   if (lineage.ok()) found.lineage = *std::move(lineage);
   return {};
 }
 
-Status LocateFile(const Request& request, const Tools& tools, Location& found) {
+Status LocateFile(const Request& request, const Env& env, Location& found) {
   if (!request.destination.empty()) {
     return {Code::kInvalidArgument, request.cluster == nullptr
                                         ? "--destination can be used only together with "
@@ -219,12 +218,12 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
                                           "or \"latest\", not with a file"};
   }
   found.path = std::filesystem::absolute(request.source).lexically_normal();
-  Result<std::optional<backup::Manifest>> manifest = FindManifestOf(tools.files, found.path);
+  Result<std::optional<backup::Manifest>> manifest = FindManifestOf(env.files, found.path);
   if (manifest.ok()) {
     found.manifest = *std::move(manifest);
   } else {
     // The file can be used without its manifest.
-    tools.progress.Note(
+    env.progress.Note(
         "the snapshot cannot be compared with its manifest, because the manifest cannot be read: " +
         manifest.error().message());
   }
@@ -232,7 +231,7 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
   if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
   if (found.manifest && !is_in_catalogue && request.is_for_restore)
-    found.remarks = RemarkOnArchiveBeside(tools.files, found.path, *found.manifest);
+    found.remarks = RemarkOnArchiveBeside(env.files, found.path, *found.manifest);
   if (!is_in_catalogue || !request.is_for_restore) return {};
   // The archive is next to the file, so no configuration is needed.
   config::ClusterConfig beside;
@@ -241,10 +240,10 @@ Status LocateFile(const Request& request, const Tools& tools, Location& found) {
   Request related = request;
   related.cluster = &beside;
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(beside.backup->directory));
-  return RelateToArchive(related, tools, found);
+  return RelateToArchive(related, env, found);
 }
 
-Result<Location> Locate(const Request& request, const Tools& tools) {
+Result<Location> Locate(const Request& request, const Env& env) {
   Location found{.path = request.source};
   if (request.is_plain_file || !NamesBackup(request.source)) found.name = request.source;
   if (request.is_plain_file) return found;
@@ -252,8 +251,8 @@ Result<Location> Locate(const Request& request, const Tools& tools) {
     found.catalogue = request.cluster->backup->directory;
     found.manifest_key_file = request.cluster->backup->manifest_key_file;
   }
-  WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, tools, found)
-                                                     : LocateFile(request, tools, found));
+  WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, env, found)
+                                                     : LocateFile(request, env, found));
   return found;
 }
 
@@ -297,7 +296,7 @@ Status Location::WithRemedy(const Status& fault) const {
               " give the id of another backup from `backup list`"};
 }
 
-Result<std::int64_t> RecoveryPoint::FindRevision(const Tools& tools,
+Result<std::int64_t> RecoveryPoint::FindRevision(const Env& env,
                                                  const Result<Files::Path>& backups) const {
   WARDEN_RETURN_IF_ERROR(target.Parse().status());
   if (!target.given()) return std::numeric_limits<std::int64_t>::max();
@@ -306,19 +305,19 @@ Result<std::int64_t> RecoveryPoint::FindRevision(const Tools& tools,
   WARDEN_ASSIGN_OR_RETURN(window.newest, NewestRevisionOf(keys));
   const Result<Files::Path> directory = location.is_backup ? location.catalogue : backups;
   Result<backup::Timeline> timeline =
-      directory.ok() ? FindTimeline(location.path, *directory, tools) : directory.error();
+      directory.ok() ? FindTimeline(location.path, *directory, env) : directory.error();
   // For a revision, the times only help to find another backup.
   if (!timeline.ok() && target.by_time()) return timeline.error();
   if (timeline.ok()) window.timeline = *std::move(timeline);
   WARDEN_ASSIGN_OR_RETURN(const ResolvedTarget resolved, ResolveTarget(target, window));
-  if (!resolved.certainty.empty()) tools.progress.Note(resolved.certainty);
+  if (!resolved.certainty.empty()) env.progress.Note(resolved.certainty);
   return resolved.revision;
 }
 
-Result<RecoveryPoint> Open(const Request& request, const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(Location found, Locate(request, tools));
+Result<RecoveryPoint> Open(const Request& request, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(Location found, Locate(request, env));
   Result<offsite::UnpackedFile> file =
-      Unpack(tools.files, found.path, request.fetch.identity_file, tools.progress, tools.stop);
+      Unpack(env.files, found.path, request.fetch.identity_file, env.progress, env.stop);
   if (!file.ok()) {
     const Code code = file.error().code();
     const bool is_damaged = code == Code::kNotFound || code == Code::kDataLoss;
@@ -327,10 +326,10 @@ Result<RecoveryPoint> Open(const Request& request, const Tools& tools) {
   RecoveryPoint point{
       .location = std::move(found), .target = request.target, .file = *std::move(file)};
   if (point.location.target) point.target = *point.location.target;
-  if (!request.is_for_restore) NoteRisks(point.location.remarks, tools.progress);
+  if (!request.is_for_restore) NoteRisks(point.location.remarks, env.progress);
   if (request.opens_keys) {
-    WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(tools.files, point.file));
-    WARDEN_RETURN_IF_ERROR(CompareTrailer(tools.files, point.location));
+    WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(env.files, point.file));
+    WARDEN_RETURN_IF_ERROR(CompareTrailer(env.files, point.location));
     // The file is open now. Without its directory, a killed command leaves nothing behind.
     point.location.scratch.reset();
     point.location.acting.reset();

@@ -13,6 +13,7 @@
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/base/act_as_owner.h"
+#include "exporter/base/env.h"
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
 #include "exporter/base/result.h"
@@ -22,7 +23,6 @@
 #include "exporter/offsite/unpacked.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/recovery_point/target.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
 
@@ -96,7 +96,7 @@ struct RecoveryPoint {
   // revisions. Notes what is known about a time. `backups` is the directory that knows the times;
   // empty: that of the file. If it is a failure, only a target time fails with it. Also fails as
   // ResolveTarget.
-  Result<std::int64_t> FindRevision(const Tools& tools,
+  Result<std::int64_t> FindRevision(const Env& env,
                                     const Result<Files::Path>& backups = Files::Path()) const;
 };
 
@@ -106,6 +106,6 @@ void NoteRisks(const Findings& remarks, ProgressSink& progress);
 // Finds the snapshot, fetches or assembles it if needed, and unpacks it.
 // kInvalidArgument: the request cannot be used. kNotFound: the backup does not exist.
 // kFailedPrecondition: the backup is in quarantine.
-Result<RecoveryPoint> Open(const Request& request, const Tools& tools);
+Result<RecoveryPoint> Open(const Request& request, const Env& env);
 
 }  // namespace warden::recovery_point

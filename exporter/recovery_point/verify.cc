@@ -14,18 +14,18 @@ namespace warden::recovery_point {
 namespace {
 
 Result<RecoveryPoint> OpenPlainFile(const std::string& path, const Files::Path& identity_file,
-                                    const Tools& tools) {
+                                    const Env& env) {
   return Open({.source = path, .fetch = {.identity_file = identity_file}, .is_plain_file = true},
-              tools);
+              env);
 }
 
 Result<snapshot::Verification> VerifyUnpacked(const offsite::UnpackedFile& file, bool with_digests,
-                                              const Tools& tools) {
+                                              const Env& env) {
   Result<snapshot::Verification> verification =
-      snapshot::VerifyFile(tools.files, file.path(),
+      snapshot::VerifyFile(env.files, file.path(),
                            {.with_digests = with_digests,
-                            .stop = tools.stop,
-                            .progress = tools.progress.Measure(file.name().filename().string())});
+                            .stop = env.stop,
+                            .progress = env.progress.Measure(file.name().filename().string())});
   if (!verification.ok()) return file.Named(verification.error());
   for (std::string& finding : verification->transport) finding = file.Named(std::move(finding));
   return verification;
@@ -50,10 +50,10 @@ Status CompareWithManifest(Files& files, const Files::Path& path,
 }
 
 VerifiedFile VerifyWithManifest(const offsite::UnpackedFile& file, bool with_digests,
-                                const Tools& tools) {
-  Result<snapshot::Verification> verification = VerifyUnpacked(file, with_digests, tools);
+                                const Env& env) {
+  Result<snapshot::Verification> verification = VerifyUnpacked(file, with_digests, env);
   if (!verification.ok()) return {.path = file.name(), .failure = verification.error()};
-  Status failure = CompareWithManifest(tools.files, file.name(), *verification);
+  Status failure = CompareWithManifest(env.files, file.name(), *verification);
   return {.path = file.name(),
           .layers = file.layers(),
           .verification = *std::move(verification),
@@ -80,18 +80,17 @@ Result<StockStatus> ReadStockStatus(const SnapshotFile& file, const mvcc::Inspec
 }  // namespace
 
 Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
-                                      const std::vector<std::string>& names, const Tools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                          backup::ListBackups(tools.files, directory));
+                                      const std::vector<std::string>& names, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(env.files, directory));
   CatalogueReport report;
   std::vector<backup::Manifest> chosen;
   for (const std::string& name : names) {
     WARDEN_ASSIGN_OR_RETURN(const backup::Manifest named,
-                            FindBackup(tools.files, directory, name, tools.clock.Now()));
+                            FindBackup(env.files, directory, name, env.clock.Now()));
     chosen.push_back(named);
     if (name != kLatest) continue;
     for (const backup::Unusable& newer : listing.UnusableAfter(named)) {
-      tools.progress.Note("backup " + newer.id + " is newer, but " + newer.fault);
+      env.progress.Note("backup " + newer.id + " is newer, but " + newer.fault);
       if (newer.is_damaged) report.ok = false;
     }
   }
@@ -99,12 +98,12 @@ Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
     chosen = listing.backups;
     for (const backup::Stranger& stranger : listing.strangers) {
       if (!stranger.damaged) continue;
-      tools.progress.Note(stranger.name + ": " + stranger.reason);
+      env.progress.Note(stranger.name + ": " + stranger.reason);
       report.ok = false;
     }
   }
   for (backup::Manifest& each : chosen) {
-    std::string finding = backup::FindDamage(tools.files, directory, each);
+    std::string finding = backup::FindDamage(env.files, directory, each);
     if (!finding.empty()) {
       report.ok = false;
     } else if (!each.quarantined.empty()) {
@@ -116,48 +115,47 @@ Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
   return report;
 }
 
-Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Tools& tools,
+Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Env& env,
                             const std::function<void(const VerifiedFile&)>& on_file) {
-  const bool is_directory = tools.files.List(options.path).ok();
+  const bool is_directory = env.files.List(options.path).ok();
   DirectoryContent content{.snapshots = {options.path}, .left_out = {}};
   if (is_directory) {
-    WARDEN_ASSIGN_OR_RETURN(
-        content, FindSnapshots(tools.files, options.path, !options.identity_file.empty()));
+    WARDEN_ASSIGN_OR_RETURN(content,
+                            FindSnapshots(env.files, options.path, !options.identity_file.empty()));
   }
   for (const Files::Path& path : content.snapshots) {
-    const Result<RecoveryPoint> point = OpenPlainFile(path.string(), options.identity_file, tools);
+    const Result<RecoveryPoint> point = OpenPlainFile(path.string(), options.identity_file, env);
     if (!point.ok()) {
       on_file({.path = path, .failure = point.error()});
-    } else if (is_directory && point->file.is_packed() &&
-               !HoldsSnapshot(tools.files, point->file)) {
+    } else if (is_directory && point->file.is_packed() && !HoldsSnapshot(env.files, point->file)) {
       content.left_out["packed files that are not snapshots"].push_back(path.filename().string());
     } else {
-      on_file(VerifyWithManifest(point->file, options.with_digests, tools));
+      on_file(VerifyWithManifest(point->file, options.with_digests, env));
     }
   }
   return content.left_out;
 }
 
-Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Tools& tools) {
+Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Env& env) {
   const Location& found = point.location;
   const std::string path = found.path.string();
   WARDEN_ASSIGN_OR_RETURN(snapshot::Verification verification,
-                          VerifyUnpacked(point.file, true, tools));
+                          VerifyUnpacked(point.file, true, env));
   if (!verification.ok()) {
     return Status(Code::kDataLoss, path + ": " + verification.FirstFinding() +
                                        "; `snapshot verify` lists all findings");
   }
   mvcc::Inspection& inspection = *verification.inspection;
-  WARDEN_ASSIGN_OR_RETURN(const SnapshotFile file, SnapshotFile::Open(tools.files, point.file));
+  WARDEN_ASSIGN_OR_RETURN(const SnapshotFile file, SnapshotFile::Open(env.files, point.file));
   WARDEN_ASSIGN_OR_RETURN(StockStatus stock, ReadStockStatus(file, inspection).WithContext(path));
   if (found.is_backup && !found.assembled && verification.sha256 != found.manifest->sha256) {
     return Status(Code::kDataLoss, path + ": the SHA-256 of the file differs from the manifest");
   }
   const auto origin = found.is_backup ? found.manifest->origin()
-                                      : backup::FindOrigin(tools.files, path, verification.sha256);
+                                      : backup::FindOrigin(env.files, path, verification.sha256);
   const snapshot::MembersEvidence members =
       snapshot::SettleMembers(origin.ok() ? *origin : snapshot::Origin(), inspection.contents);
-  const auto timeline = FindTimeline(path, {}, tools);
+  const auto timeline = FindTimeline(path, {}, env);
   RecoveryWindow window{
       .oldest = std::max<std::int64_t>(inspection.contents.compaction().revision, 1),
       .newest = inspection.revision(),

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "exporter/backup/manifest.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/mvcc/inspect.h"
 #include "exporter/recovery_point/recovery_point.h"
 #include "exporter/recovery_point/snapshot_directory.h"
 #include "exporter/recovery_point/target.h"
-#include "exporter/recovery_point/tools.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::recovery_point {
@@ -32,7 +32,7 @@ struct CatalogueReport {
 // quarantine makes the report fail only if it is named. Backups that are too damaged to be listed
 // are noted, and make the report fail if they are newer than "latest" or no backup is named.
 Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
-                                      const std::vector<std::string>& names, const Tools& tools);
+                                      const std::vector<std::string>& names, const Env& env);
 
 struct VerifyOptions {
   Files::Path path;  // a file or a directory
@@ -52,7 +52,7 @@ struct VerifiedFile {
 
 // Verifies a file, or the snapshots of a directory, and compares each with its manifest if it has
 // one. Calls `on_file` after each file. Returns the files that are not snapshots.
-Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Tools& tools,
+Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Env& env,
                             const std::function<void(const VerifiedFile&)>& on_file);
 
 // The figures that etcdctl or etcdutl of the snapshot's version prints.
@@ -73,6 +73,6 @@ struct SnapshotStatus {
 };
 
 // Verifies a file and describes it. kDataLoss: the file is damaged.
-Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Tools& tools);
+Result<SnapshotStatus> ReadStatus(const RecoveryPoint& point, const Env& env);
 
 }  // namespace warden::recovery_point

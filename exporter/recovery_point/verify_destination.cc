@@ -13,11 +13,11 @@ namespace {
 constexpr std::uint64_t kReadBytesMax = std::uint64_t{256} << 20;
 
 Status ReadSegments(const archive::ArchiveReader& reader, VerifiedArchive& verified,
-                    const Tools& tools) {
+                    const Env& env) {
   if (!reader.refusal().ok()) verified.findings.push_back(reader.refusal().message());
   WARDEN_RETURN_IF_ERROR(reader.Prefetch(reader.listing().segments));
   for (const archive::SegmentFile& file : reader.listing().segments) {
-    if (tools.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+    if (env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
     const Status read = reader.Read(file, archive::ArchiveReader::Caching::kOff).status();
     ++(read.code() == Code::kInvalidArgument ? verified.unchecked : verified.checked);
     if (!read.ok() && read.code() != Code::kInvalidArgument)
@@ -50,27 +50,27 @@ void CheckEndIsReached(const archive::ArchiveReader& reader,
 
 Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& cluster,
                                                const config::DestinationConfig& destination,
-                                               const CopiesToVerify& options, const Tools& tools) {
+                                               const CopiesToVerify& options, const Env& env) {
   const std::uint64_t bytes_max =
       options.reads_all ? offsite::InspectOptions().bytes_max : kReadBytesMax;
   const offsite::CopySource source = offsite::CopySourceOf(cluster);
-  const Deadline deadline{.at = SteadyTime::max(), .stop = tools.stop};
-  offsite::Destination place(source, destination, tools.files);
-  WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, tools));
+  const Deadline deadline{.at = SteadyTime::max(), .stop = env.stop};
+  offsite::Destination place(source, destination, env.files);
+  WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, env));
   if (options.is_preview) {
-    return offsite::InspectCopies(source, destination, {.bytes_max = bytes_max}, tools.files,
+    return offsite::InspectCopies(source, destination, {.bytes_max = bytes_max}, env.files,
                                   deadline);
   }
   metrics::Instruments instruments;
-  const offsite::CopyTools copy_tools{tools.files, tools.clock, tools.log, instruments};
-  offsite::DestinationCopier copier(source, destination, copy_tools);
+  const offsite::CopyContext copying{env, instruments};
+  offsite::DestinationCopier copier(source, destination, copying);
   if (!options.reads_all) return copier.Verify(bytes_max, deadline);
   // The missing copies are reported before the records follow the listing.
   WARDEN_ASSIGN_OR_RETURN(const offsite::CopyInspection listed, copier.Verify(0, deadline));
   if (listed.unknown > 0) {
-    WARDEN_RETURN_IF_ERROR(offsite::RebuildStore(source, destination, {.hands_to_retention = false},
-                                                 copy_tools, deadline)
-                               .status());
+    WARDEN_RETURN_IF_ERROR(
+        offsite::RebuildStore(source, destination, {.hands_to_retention = false}, copying, deadline)
+            .status());
   }
   WARDEN_ASSIGN_OR_RETURN(offsite::CopyInspection all, copier.Verify(bytes_max, deadline));
   for (const offsite::CopyFault& fault : listed.faults) {
@@ -84,14 +84,14 @@ Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& clus
 
 std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
                                            const config::DestinationConfig& destination,
-                                           const CopiesToVerify& options, const Tools& tools) {
+                                           const CopiesToVerify& options, const Env& env) {
   const Result<offsite::CopyInspection> inspection =
-      InspectAsAsked(cluster, destination, options, tools);
+      InspectAsAsked(cluster, destination, options, env);
   if (!inspection.ok()) {
     const std::string& reason = inspection.error().message();
     if (options.reads_all || offsite::AbilitiesOf(destination).must_read)
       return VerifiedCopies{.inspection = {}, .findings = {"cannot be checked: " + reason}};
-    tools.progress.Note("the copies at " + destination.name + " are not checked: " + reason);
+    env.progress.Note("the copies at " + destination.name + " are not checked: " + reason);
     return std::nullopt;
   }
   if (inspection->listed == 0 && !options.reads_all) return std::nullopt;
@@ -113,14 +113,14 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
 }
 
 VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::string& destination,
-                              const offsite::FetchOptions& fetch, const Tools& tools) {
+                              const offsite::FetchOptions& fetch, const Env& env) {
   VerifiedArchive verified{.destination = destination};
   const auto read = [&]() -> Status {
     WARDEN_ASSIGN_OR_RETURN(const auto states,
-                            ArchivedStates::OpenOnly(cluster, destination, fetch, tools));
-    WARDEN_RETURN_IF_ERROR(ReadSegments(states->reader(), verified, tools));
+                            ArchivedStates::OpenOnly(cluster, destination, fetch, env));
+    WARDEN_RETURN_IF_ERROR(ReadSegments(states->reader(), verified, env));
     WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states->Backups());
-    CheckEndIsReached(states->reader(), *backups, tools.clock.Now(), verified);
+    CheckEndIsReached(states->reader(), *backups, env.clock.Now(), verified);
     return {};
   };
   if (const Status failure = read(); !failure.ok())

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/inspect.h"
 #include "exporter/recovery_point/archive_report.h"
-#include "exporter/recovery_point/tools.h"
 
 namespace warden::recovery_point {
 
@@ -27,10 +27,10 @@ struct VerifiedCopies {
 // asked for, and there is no copy or the credentials need not read.
 std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
                                            const config::DestinationConfig& destination,
-                                           const CopiesToVerify& options, const Tools& tools);
+                                           const CopiesToVerify& options, const Env& env);
 
 // Reads every segment at the destination as a new machine would, and repairs nothing.
 VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::string& destination,
-                              const offsite::FetchOptions& fetch, const Tools& tools);
+                              const offsite::FetchOptions& fetch, const Env& env);
 
 }  // namespace warden::recovery_point

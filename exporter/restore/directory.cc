@@ -17,21 +17,20 @@ std::vector<Files::Path> DirectoriesOf(const MemberPlace& place) {
 }
 
 Status WriteVerified(const Plan& plan, const datadir::DirectoryOptions& staged,
-                     const Files::Path& identity_file, const RestoreTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const offsite::UnpackedFile file,
-                          recovery_point::Unpack(tools.files, plan.snapshot.file, identity_file,
-                                                 tools.progress, tools.stop));
+                     const Files::Path& identity_file, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const offsite::UnpackedFile file,
+      recovery_point::Unpack(env.files, plan.snapshot.file, identity_file, env.progress, env.stop));
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotSource> source,
-                          SnapshotSource::Open(tools.files, file.path(), plan, tools.stop));
-  WARDEN_RETURN_IF_ERROR(datadir::WriteDataDirectory(tools.files, source->file(), staged,
-                                                     tools.stop,
-                                                     tools.progress.Measure("write the database"))
+                          SnapshotSource::Open(env.files, file.path(), plan, env.stop));
+  WARDEN_RETURN_IF_ERROR(datadir::WriteDataDirectory(env.files, source->file(), staged, env.stop,
+                                                     env.progress.Measure("write the database"))
                              .status);
   WARDEN_RETURN_IF_ERROR(source->CheckDigest());
   WARDEN_ASSIGN_OR_RETURN(
       const datadir::DirectoryVerification verification,
-      datadir::VerifyDirectory(tools.files, source->file(), staged,
-                               {.stop = tools.stop, .known_hash = plan.RestoredFacts().hash}));
+      datadir::VerifyDirectory(env.files, source->file(), staged,
+                               {.stop = env.stop, .known_hash = plan.RestoredFacts().hash}));
   if (verification.ok()) return {};
   return {Code::kDataLoss, "the written files are wrong: " + FirstProblem(verification.checks)};
 }
@@ -62,8 +61,8 @@ Status CheckIsEmpty(Files& files, const MemberPlace& place) {
 }
 
 Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,
-                        const Files::Path& identity_file, const RestoreTools& tools) {
-  Files& files = tools.files;
+                        const Files::Path& identity_file, const Env& env) {
+  Files& files = env.files;
   WARDEN_RETURN_IF_ERROR(CheckIsEmpty(files, place));
   // The work is done inside the directories, because they can be mount points.
   const std::string name = "restore-" + plan.id + std::string(kPartialSuffix);
@@ -77,7 +76,7 @@ Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,
     made.insert(made.begin(), directory);
   }
   const datadir::DirectoryOptions staged = OptionsOf(plan, place.name, staging);
-  if (status.ok()) status = WriteVerified(plan, staged, identity_file, tools);
+  if (status.ok()) status = WriteVerified(plan, staged, identity_file, env);
   if (status.ok()) status = MoveIntoPlace(files, datadir::LayoutOf(staged), place);
   for (const Files::Path& directory : DirectoriesOf(staging)) files.RemoveTree(directory).ok();
   if (status.ok()) return status;

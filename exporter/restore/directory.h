@@ -14,6 +14,6 @@ Status CheckIsEmpty(Files& files, const MemberPlace& place);
 // Writes and verifies the data of the member, which must be in the plan. The directory `member`
 // appears last, so etcd never finds a part of the data. Fails as CheckIsEmpty, too.
 Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,
-                        const Files::Path& identity_file, const RestoreTools& tools);
+                        const Files::Path& identity_file, const Env& env);
 
 }  // namespace warden::restore

@@ -39,9 +39,8 @@ std::string DescribeNextRun(Stage stage) {
          ending.next + "; `restore undo` undoes the restore";
 }
 
-machine::NodeTools NodeToolsOf(const LocalOptions& options, const LocalTools& tools) {
-  const RunTools& run = tools.run;
-  return {run.files, run.clock, tools.probes, run.resolver, run.say, run.stop, options.timeout};
+machine::NodeContext NodeContextOf(const LocalOptions& options, const LocalContext& context) {
+  return {context.env, context.probes, options.timeout};
 }
 
 std::string DescribeState(const MemberRun& member) {
@@ -55,19 +54,19 @@ std::string DescribeState(const MemberRun& member) {
 
 void ReportDoubts(const MemberRun& member) {
   const std::string doubts = member.node.DescribeDoubts();
-  if (!doubts.empty()) member.tools.say("note: " + doubts);
+  if (!doubts.empty()) member.env.progress.Step("note: " + doubts);
 }
 
 class LocalRun {
  public:
-  LocalRun(const RunOptions& run, const LocalOptions& options, const LocalTools& tools,
+  LocalRun(const RunOptions& run, const LocalOptions& options, const LocalContext& context,
            MemberRun& member)
       : run_(run),
         options_(options),
-        tools_(tools),
+        context_(context),
         member_(member),
         journal_(member.journal),
-        peers_(run.plan, run.member, member, NodeToolsOf(options, tools)) {
+        peers_(run.plan, run.member, member, NodeContextOf(options, context)) {
     // A neighbour that does not wait for this node can be down only for a moment.
     if (!options.peers_stopped) member.while_stopping = [this] { return peers_.Look(); };
   }
@@ -98,7 +97,7 @@ class LocalRun {
     if (failure.ok()) {
       failure = RunStage(Stage::kPrepared, run_, member_);
       if (failure.ok()) return {};
-      const auto journals = FindJournals(tools_.run.files, journal_.data_dir);
+      const auto journals = FindJournals(context_.env.files, journal_.data_dir);
       if (journals.ok() && !journals->empty() && journals->front().state == RunState::kUndone) {
         journal_ = journals->front();  // the preparation has given the new data up
         return UndoAfter(failure);
@@ -116,11 +115,11 @@ class LocalRun {
     const bool is_started = parts.ok() && parts->back().is_started;
     const Stage reached = is_started ? Stage::kStarting : Stage::kSwapping;
     if (*options_.until >= reached) return false;
-    tools_.run.say("nothing was changed: restore " + journal_.id + " is already past step " +
-                   QuoteEnding(*options_.until) + ", and its last step was " +
-                   QuoteEnding(reached) + ": the new data is in " + journal_.data_dir.string() +
-                   ", and etcd " + (is_started ? "was" : "is not") + " started on it; " +
-                   DescribeNextRun(reached));
+    context_.env.progress.Step(
+        "nothing was changed: restore " + journal_.id + " is already past step " +
+        QuoteEnding(*options_.until) + ", and its last step was " + QuoteEnding(reached) +
+        ": the new data is in " + journal_.data_dir.string() + ", and etcd " +
+        (is_started ? "was" : "is not") + " started on it; " + DescribeNextRun(reached));
     return true;
   }
 
@@ -134,12 +133,12 @@ class LocalRun {
         WARDEN_RETURN_IF_ERROR(RunStage(stage, run_, member_));
       }
       if (options_.until != stage) continue;
-      tools_.run.say("stops here, after step " + QuoteEnding(stage) + ": " +
-                     DescribeNextRun(stage));
+      context_.env.progress.Step("stops here, after step " + QuoteEnding(stage) + ": " +
+                                 DescribeNextRun(stage));
       return {};
     }
-    tools_.run.say("done: " + run_.member +
-                   " runs on the data of the snapshot; the old data was kept");
+    context_.env.progress.Step("done: " + run_.member +
+                               " runs on the data of the snapshot; the old data was kept");
     return {};
   }
 
@@ -167,17 +166,17 @@ class LocalRun {
 
   Status Ask(const std::string& what) {
     const std::string stopped = "stopped before this step: " + what;
-    if (tools_.run.stop.stop_requested()) return {Code::kCancelled, stopped};
-    tools_.run.say(what);
-    WARDEN_ASSIGN_OR_RETURN(answer_, tools_.ask(what));
+    if (context_.env.stop.stop_requested()) return {Code::kCancelled, stopped};
+    context_.env.progress.Step(what);
+    WARDEN_ASSIGN_OR_RETURN(answer_, context_.ask(what));
     if (answer_ == OperatorAnswer::kContinue) return {};
     const bool undoes = answer_ == OperatorAnswer::kUndo && !journal_.id.empty();
     return {Code::kAborted, undoes ? "the operator chose to undo the restore" : stopped};
   }
 
   Status UndoAfter(const Status& failure) {
-    tools_.run.say("failed: " + failure.message());
-    const Status undone = UndoLocally(journal_, options_, tools_);
+    context_.env.progress.Step("failed: " + failure.message());
+    const Status undone = UndoLocally(journal_, options_, context_);
     if (undone.ok()) return {failure.code(), failure.message() + "; all changes were undone"};
     return {failure.code(),
             failure.message() + "; undoing the changes failed, too: " + undone.message()};
@@ -185,7 +184,7 @@ class LocalRun {
 
   const RunOptions& run_;
   const LocalOptions& options_;
-  const LocalTools& tools_;
+  const LocalContext& context_;
   MemberRun& member_;
   Journal& journal_;
   Peers peers_;
@@ -193,15 +192,16 @@ class LocalRun {
 };
 
 // An undo that was killed comes to its end before a restore begins.
-Status EndEarlierUndo(const RunOptions& run, const LocalOptions& options, const LocalTools& tools) {
+Status EndEarlierUndo(const RunOptions& run, const LocalOptions& options,
+                      const LocalContext& context) {
   const MemberPlace* place = run.plan.PlaceOf(run.member);
   if (place == nullptr) return {};
-  WARDEN_ASSIGN_OR_RETURN(auto journals, FindJournals(tools.run.files, place->data_dir));
+  WARDEN_ASSIGN_OR_RETURN(auto journals, FindJournals(context.env.files, place->data_dir));
   if (journals.empty()) return {};
   Journal& last = journals.front();
   const bool is_undo =
       last.state == RunState::kUndoing || (last.state == RunState::kUndone && !last.writer_user);
-  return is_undo && !last.procedure.is_null() ? UndoLocally(last, options, tools) : Status();
+  return is_undo && !last.procedure.is_null() ? UndoLocally(last, options, context) : Status();
 }
 
 }  // namespace
@@ -217,35 +217,35 @@ std::optional<Stage> ParseUntil(std::string_view name) {
 }
 
 Result<Journal> RunLocally(const RunOptions& run, const LocalOptions& options,
-                           const LocalTools& tools) {
-  WARDEN_RETURN_IF_ERROR(EndEarlierUndo(run, options, tools));
-  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(tools.run.files, run));
-  const machine::NodeTools node_tools = NodeToolsOf(options, tools);
+                           const LocalContext& context) {
+  WARDEN_RETURN_IF_ERROR(EndEarlierUndo(run, options, context));
+  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(context.env.files, run));
+  const machine::NodeContext node_context = NodeContextOf(options, context);
   std::unique_ptr<machine::MemberNode> node =
-      machine::OpenControlPlane(options.manifests, node_tools);
+      machine::OpenControlPlane(options.manifests, node_context);
   Journal journal;
   if (begun && !begun->procedure.is_null()) {
     journal = *begun;
-    WARDEN_ASSIGN_OR_RETURN(node, machine::ReopenNode(journal.procedure, node_tools));
+    WARDEN_ASSIGN_OR_RETURN(node, machine::ReopenNode(journal.procedure, node_context));
   }
-  MemberRun member{.node = *node, .tools = tools.run, .journal = journal, .steps = tools.steps};
-  WARDEN_RETURN_IF_ERROR(LocalRun(run, options, tools, member).Run());
+  MemberRun member{.node = *node, .env = context.env, .journal = journal, .steps = context.steps};
+  WARDEN_RETURN_IF_ERROR(LocalRun(run, options, context, member).Run());
   return member.journal;
 }
 
-Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalTools& tools) {
+Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalContext& context) {
   WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
-  LocalTools unstoppable = tools;
+  LocalContext unstoppable = context;
   const bool has_node = !journal.procedure.is_null();
-  if (has_node) unstoppable.run.stop = {};
+  if (has_node) unstoppable.env.stop = {};
   WARDEN_ASSIGN_OR_RETURN(
-      const auto node, machine::ReopenNode(journal.procedure, NodeToolsOf(options, unstoppable)));
+      const auto node, machine::ReopenNode(journal.procedure, NodeContextOf(options, unstoppable)));
   if (journal.state == RunState::kUndone && !node->IsHeld()) return node->ClearUp();
   if (has_node) {
-    tools.run.say("undo of " + journal.id + ", on the node of " + journal.member +
-                  "; if it is interrupted, run `restore undo` again to continue");
+    context.env.progress.Step("undo of " + journal.id + ", on the node of " + journal.member +
+                              "; if it is interrupted, run `restore undo` again to continue");
   }
-  MemberRun member{.node = *node, .tools = unstoppable.run, .journal = journal};
+  MemberRun member{.node = *node, .env = unstoppable.env, .journal = journal};
   Status back;
   for (const UndoStage stage : {UndoStage::kStop, UndoStage::kPutBack, UndoStage::kStart}) {
     if (back.ok()) back = RunUndoStage(stage, member);

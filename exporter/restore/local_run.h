@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "exporter/base/env.h"
 #include "exporter/restore/stages.h"
 
 namespace warden::restore {
@@ -33,8 +34,8 @@ struct LocalOptions {
   Milliseconds timeout{600'000};    // of each wait
 };
 
-struct LocalTools {
-  RunTools run;
+struct LocalContext {
+  Env env;
   machine::NodeProbes& probes;
   // Is called before each stage that changes something. Its failure is a failure of the stage.
   std::function<Result<OperatorAnswer>(const std::string& question)> ask = {};
@@ -44,10 +45,10 @@ struct LocalTools {
 // Restores a control-plane node up to `until`, and returns the journal. kAborted: the operator has
 // ended the run. Every other failure came before the first change, or says how the undo went.
 Result<Journal> RunLocally(const RunOptions& run, const LocalOptions& options,
-                           const LocalTools& tools);
+                           const LocalContext& context);
 
 // Runs the stages of an undo on the node that the journal names, and ignores interruptions. Also
 // completes an undo that was killed. Does nothing if nothing is left.
-Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalTools& tools);
+Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalContext& context);
 
 }  // namespace warden::restore

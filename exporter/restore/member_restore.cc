@@ -18,37 +18,34 @@ namespace warden::restore {
 namespace {
 
 // Saves a plan that has no file, so that an interrupted run can continue with it.
-Status KeepPlan(const Plan& plan, const RestoreTools& tools) {
+Status KeepPlan(const Plan& plan, const Env& env) {
   const std::string path =
-      SidePath(tools.files, plan.places.front().data_dir, "restore-plan-" + plan.id + ".json");
-  WARDEN_RETURN_IF_ERROR(SavePlan(tools.files, path, plan));
-  tools.progress.Note("the plan is saved in " + path +
-                      "; to continue an interrupted run, add --plan " + path);
+      SidePath(env.files, plan.places.front().data_dir, "restore-plan-" + plan.id + ".json");
+  WARDEN_RETURN_IF_ERROR(SavePlan(env.files, path, plan));
+  env.progress.Note("the plan is saved in " + path +
+                    "; to continue an interrupted run, add --plan " + path);
   for (const Finding& remark : plan.remarks) {
     if (remark.severity != Severity::kWarning) continue;
-    tools.progress.Note("RISK " + remark.subject + ": " + Visible(remark.found));
+    env.progress.Note("RISK " + remark.subject + ": " + Visible(remark.found));
   }
   return {};
 }
 
 // Checks that this etcd would start on the restored data.
-Status CheckStartOf(const machine::InstalledEtcd& etcd, const RunOptions& options,
-                    const RestoreTools& tools) {
+Status CheckStartOf(const machine::InstalledEtcd& etcd, const RunOptions& options, const Env& env) {
   machine::StartConditions conditions{.version = std::string(TargetName(options.plan.target))};
   for (const datadir::NewMember& member : options.plan.cluster.members) {
     if (member.name == options.member) continue;
     std::ranges::copy(member.peer_urls, std::back_inserter(conditions.other_peer_urls));
   }
-  const Findings findings =
-      machine::CheckStart(etcd, conditions, {tools.files, tools.clock, tools.resolver, tools.stop});
-  return machine::ReportPreflight(findings, options.ignored, tools.ForSteps().say)
+  const Findings findings = machine::CheckStart(etcd, conditions, env);
+  return machine::ReportPreflight(findings, options.ignored, env.progress)
       .WithContext("restore " + options.member);
 }
 
 // Chooses the data directory and its owner for the etcd of this machine.
-Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
-                   const RestoreTools& tools) {
-  Files& files = tools.files;
+Status ChoosePlace(RunOptions& options, const PlacementOptions& placement, const Env& env) {
+  Files& files = env.files;
   const auto place = std::ranges::find(options.plan.places, options.member, &MemberPlace::name);
   const Files::Path data_dir = placement.data_dirs.Of(options.member);
   const Files::Path wal_dir = placement.wal_dirs.Of(options.member);
@@ -71,10 +68,10 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
   if (found.ok()) {
     *place = found->place;
     if (placement.notes_choice && !found->why.empty()) {
-      tools.progress.Note("data directory: " + place->data_dir.string() + " (" + found->why + ")");
+      env.progress.Note("data directory: " + place->data_dir.string() + " (" + found->why + ")");
     }
     if (!found->doubt.empty()) {
-      tools.progress.Note("RISK data directory " + place->data_dir.string() + ": " + found->doubt);
+      env.progress.Note("RISK data directory " + place->data_dir.string() + ": " + found->doubt);
     }
   } else if (options.plan.assumes_data_dirs ||
              std::ranges::count(options.ignored, kDataElsewhere) == 0) {
@@ -88,19 +85,20 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement,
   // An interrupted run must be able to finish.
   const auto begun = FindBegun(files, options);
   if (begun.ok() && !*begun && !reader->is_process) {
-    WARDEN_RETURN_IF_ERROR(CheckStartOf(*reader, options, tools));
+    WARDEN_RETURN_IF_ERROR(CheckStartOf(*reader, options, env));
   }
   return placement.is_preview ? Status() : MakeRoomFor(files, place->data_dir, options.owner);
 }
 
 // Whether old members are down: those that go on serve the old data, and clients may write to it.
-Status CheckPeers(const RunOptions& options, const RunTools& tools, const PeerTools& peer_tools) {
+Status CheckPeers(const RunOptions& options, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const Listeners listeners,
-                          FindListeners(options.plan, options.member, peer_tools));
+                          FindListeners(options.plan, options.member, env));
   if (listeners.answered.empty()) {
     const std::string doubts = DescribeDoubts(listeners);
-    tools.say("preflight peers-down: ok: " + (doubts.empty() ? "no server listens at the peer URLs"
-                                                             : "as far as can be told: " + doubts));
+    env.progress.Step("preflight peers-down: ok: " + (doubts.empty()
+                                                          ? "no server listens at the peer URLs"
+                                                          : "as far as can be told: " + doubts));
     return {};
   }
   const std::string answered = Join(listeners.answered, ", ");
@@ -110,19 +108,18 @@ Status CheckPeers(const RunOptions& options, const RunTools& tools, const PeerTo
                 ": old members that still run serve the old data, so stop them first. If this plan "
                 "has restored and started these members, add --ignore peers-down"};
   }
-  tools.say("preflight peers-down: FAILED, and ignored: " + answered);
+  env.progress.Step("preflight peers-down: FAILED, and ignored: " + answered);
   return {};
 }
 
 // The source cluster can run during a restore with other addresses, but its data must stay.
-Status CheckOldCluster(const RunOptions& options, const RunTools& tools,
-                       const PeerTools& peer_tools) {
+Status CheckOldCluster(const RunOptions& options, const Env& env) {
   if (!StandsApart(options.plan)) return {};
-  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, FindOldListeners(options.plan, peer_tools));
+  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, FindOldListeners(options.plan, env));
   if (listeners.answered.empty()) return {};
   if (std::ranges::count(options.ignored, kOtherCluster) == 0) {
     const Files::Path& data_dir = options.plan.PlaceOf(options.member)->data_dir;
-    if (HasDataOfTheSource(tools.files, options.plan, data_dir)) {
+    if (HasDataOfTheSource(env.files, options.plan, data_dir)) {
       return {Code::kFailedPrecondition,
               "data directory " + data_dir.string() +
                   ": it belongs to a member of the source cluster, which is running; give the new "
@@ -130,24 +127,25 @@ Status CheckOldCluster(const RunOptions& options, const RunTools& tools,
                   "--ignore cluster"};
     }
   }
-  tools.say("preflight source-cluster: ok: " + DescribeApart(options.plan, listeners.answered));
+  env.progress.Step("preflight source-cluster: ok: " +
+                    DescribeApart(options.plan, listeners.answered));
   return {};
 }
 
 // Whatever the plan was made from, the snapshot that was restored here may lie in a catalogue.
-void ContinueBackups(const RunOptions& options, const RunTools& tools) {
-  const auto told = TellCatalogue(tools.files, options.plan, options.snapshot, tools.clock.Now());
+void ContinueBackups(const RunOptions& options, const Env& env) {
+  const auto told = TellCatalogue(env.files, options.plan, options.snapshot, env.clock.Now());
   if (!told.ok()) {
-    tools.say("cannot record the new cluster in the catalogue: " + told.error().message() +
-              "; run `backup adopt` instead");
+    env.progress.Step("cannot record the new cluster in the catalogue: " + told.error().message() +
+                      "; run `backup adopt` instead");
   } else if (*told) {
-    tools.say("backups of the new cluster continue in " + (*told)->string());
+    env.progress.Step("backups of the new cluster continue in " + (*told)->string());
   }
 }
 
-Result<Journal> RestoreStopped(const RunOptions& options, const RunTools& tools) {
+Result<Journal> RestoreStopped(const RunOptions& options, const Env& env) {
   // This comes before the user is asked to stop a member, because the restore may be done already.
-  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(tools.files, options));
+  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(env.files, options));
   if (begun && !begun->procedure.is_null()) {
     return Status(Code::kFailedPrecondition,
                   "restore " + begun->id +
@@ -156,36 +154,25 @@ Result<Journal> RestoreStopped(const RunOptions& options, const RunTools& tools)
   }
   // Once the new data is in place, only the receipt is left.
   const bool is_swapped = begun && begun->state == RunState::kSwapped;
-  if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckAllIsDown(options, tools));
+  if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckAllIsDown(options, env));
   const auto node = machine::MakeStoppedNode();
-  MemberRun member{.node = *node, .tools = tools};
+  MemberRun member{.node = *node, .env = env};
   for (const TitledStage& each : kStages) {
     WARDEN_RETURN_IF_ERROR(RunStage(each.stage, options, member));
   }
-  ContinueBackups(options, tools);
+  ContinueBackups(options, env);
   return member.journal;
 }
 
 }  // namespace
 
-RunTools RestoreTools::ForSteps() const {
-  return {.files = files,
-          .clock = clock,
-          .resolver = resolver,
-          .say = [&sink = progress](const std::string& line) { sink.Step(line); },
-          .stop = stop,
-          .progress = {}};
-}
-
-Status CheckAllIsDown(const RunOptions& options, const RunTools& tools) {
-  const PeerTools peer_tools{
-      .files = tools.files, .resolver = tools.resolver, .clock = tools.clock, .stop = tools.stop};
-  WARDEN_RETURN_IF_ERROR(CheckOldCluster(options, tools, peer_tools));
+Status CheckAllIsDown(const RunOptions& options, const Env& env) {
+  WARDEN_RETURN_IF_ERROR(CheckOldCluster(options, env));
   WARDEN_ASSIGN_OR_RETURN(const std::string down,
                           CheckIsDown(PeerUrlsOf(options.plan, options.member),
-                                      options.plan.PlaceOf(options.member)->data_dir, peer_tools));
-  tools.say("preflight down: ok: " + down);
-  return CheckPeers(options, tools, peer_tools);
+                                      options.plan.PlaceOf(options.member)->data_dir, env));
+  env.progress.Step("preflight down: ok: " + down);
+  return CheckPeers(options, env);
 }
 
 Result<std::string> ChooseMember(const Plan& plan, const std::string& name) {
@@ -197,62 +184,61 @@ Result<std::string> ChooseMember(const Plan& plan, const std::string& name) {
                     "the members of the plan are " + plan.InitialCluster());
 }
 
-Status PlaceMember(RunOptions& run, const PlacementOptions& options, const RestoreTools& tools) {
+Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Env& env) {
   if (run.snapshot.empty()) run.snapshot = run.plan.snapshot.file;
   run.snapshot = std::filesystem::absolute(run.snapshot).lexically_normal();
-  WARDEN_RETURN_IF_ERROR(ChoosePlace(run, options, tools));
-  return options.saves_plan && !options.is_preview ? KeepPlan(run.plan, tools) : Status();
+  WARDEN_RETURN_IF_ERROR(ChoosePlace(run, options, env));
+  return options.saves_plan && !options.is_preview ? KeepPlan(run.plan, env) : Status();
 }
 
-Status PreviewMember(const RunOptions& run, const RestoreTools& tools) {
-  WARDEN_RETURN_IF_ERROR(FindBegun(tools.files, run).status());
+Status PreviewMember(const RunOptions& run, const Env& env) {
+  WARDEN_RETURN_IF_ERROR(FindBegun(env.files, run).status());
   MemberPlace place = *run.plan.PlaceOf(run.member);
-  const Files::Path parent = machine::NearestDirectory(tools.files, place.data_dir.parent_path());
+  const Files::Path parent = machine::NearestDirectory(env.files, place.data_dir.parent_path());
   // The run creates a missing parent, on the disk of the next directory.
   const Files::Path around = place.data_dir.parent_path();
   if (parent != around && parent == around.parent_path()) {
     place.data_dir = place.data_dir.parent_path();
   }
-  WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(tools.files, place));
+  WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(env.files, place));
   const Preflight preflight =
-      CheckBeforeWriting(tools.files, run, place, old, run.owner.value_or(old.owner));
-  machine::ReportPreflight(preflight.checks, run.ignored, tools.ForSteps().say).ok();
+      CheckBeforeWriting(env.files, run, place, old, run.owner.value_or(old.owner));
+  machine::ReportPreflight(preflight.checks, run.ignored, env.progress).ok();
   // The members usually still run during a preview.
-  if (const Status down = CheckAllIsDown(run, tools.ForSteps()); !down.ok()) {
-    tools.progress.Step("preflight down: not yet: " + down.message());
+  if (const Status down = CheckAllIsDown(run, env); !down.ok()) {
+    env.progress.Step("preflight down: not yet: " + down.message());
   }
   return preflight.status;
 }
 
 Result<MemberRestore> MemberRestore::Prepare(RunOptions run, const Files::Path& identity_file,
-                                             const RestoreTools& tools) {
+                                             const Env& env) {
   auto unpacked =
-      recovery_point::Unpack(tools.files, run.snapshot, identity_file, tools.progress, tools.stop);
+      recovery_point::Unpack(env.files, run.snapshot, identity_file, env.progress, env.stop);
   if (!unpacked.ok() && unpacked.error().code() != Code::kNotFound) return unpacked.error();
   if (unpacked.ok() && unpacked->is_packed()) run.unpacked = unpacked->path();
-  MemberRestore restore(std::move(run), tools.ForSteps());
+  MemberRestore restore(std::move(run), env);
   if (unpacked.ok()) restore.snapshot_.emplace(*std::move(unpacked));
-  restore.tools_.progress = tools.progress.Measure(restore.run_.snapshot.filename().string());
   const Plan& plan = restore.run_.plan;
   const MemberPlace& place = *plan.PlaceOf(restore.run_.member);
-  WARDEN_ASSIGN_OR_RETURN(restore.lock_, LockRuns(tools.files, place.data_dir, place.wal_dir));
-  tools.progress.Step("plan " + plan.id + ", digest " + ShortDigestOf(plan));
+  WARDEN_ASSIGN_OR_RETURN(restore.lock_, LockRuns(env.files, place.data_dir, place.wal_dir));
+  env.progress.Step("plan " + plan.id + ", digest " + ShortDigestOf(plan));
   return restore;
 }
 
 Result<Journal> MemberRestore::Execute() {
-  Result<Journal> journal = RestoreStopped(run_, tools_);
+  Result<Journal> journal = RestoreStopped(run_, env_);
   if (!journal.ok()) return Named(journal.error());
   return journal;
 }
 
 Result<Journal> MemberRestore::ExecuteKubeadm(const LocalOptions& options,
                                               machine::NodeProbes& probes,
-                                              decltype(LocalTools::ask) ask) {
+                                              decltype(LocalContext::ask) ask) {
   Result<Journal> journal =
-      RunLocally(run_, options, {.run = tools_, .probes = probes, .ask = std::move(ask)});
+      RunLocally(run_, options, {.env = env_, .probes = probes, .ask = std::move(ask)});
   if (!journal.ok()) return Named(journal.error());
-  ContinueBackups(run_, tools_);
+  ContinueBackups(run_, env_);
   return journal;
 }
 

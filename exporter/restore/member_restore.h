@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/progress.h"
+#include "exporter/base/env.h"
 #include "exporter/machine/installed.h"
 #include "exporter/offsite/unpacked.h"
 #include "exporter/restore/local_run.h"
@@ -17,17 +17,6 @@
 #include "exporter/restore/run/run.h"
 
 namespace warden::restore {
-
-// The referenced objects must outlive the restore or the undo.
-struct RestoreTools {
-  Files& files;
-  const Clock& clock;
-  Resolver& resolver;
-  ProgressSink& progress;
-  std::stop_token stop = {};
-
-  RunTools ForSteps() const;
-};
 
 // Returns `name`, or the only member of the plan if `name` is empty. kInvalidArgument lists the
 // members.
@@ -48,15 +37,15 @@ struct PlacementOptions {
 // Completes `run` for this machine: the directories of `run.member`, who must be in the plan, their
 // owner, and the path of the snapshot. May create the parent of the data directory. Fails as
 // FindPlace and ChooseOwner, and if etcd would not start (machine/preflight.h).
-Status PlaceMember(RunOptions& run, const PlacementOptions& options, const RestoreTools& tools);
+Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Env& env);
 
 // Reports the checks of the directories of a placed member, and changes nothing. etcd can still
 // run, and the snapshot can be missing.
-Status PreviewMember(const RunOptions& run, const RestoreTools& tools);
+Status PreviewMember(const RunOptions& run, const Env& env);
 
 // Checks once that this member and the other old members are down, and that the data does not
 // belong to a source cluster that still runs.
-Status CheckAllIsDown(const RunOptions& options, const RunTools& tools);
+Status CheckAllIsDown(const RunOptions& options, const Env& env);
 
 // Holds the unpacked snapshot and the lock of the data directory while it exists.
 class MemberRestore {
@@ -64,7 +53,7 @@ class MemberRestore {
   // Unpacks the snapshot and takes the lock. Changes no data. A missing snapshot is not an error
   // yet, because an interrupted run may no longer need it.
   static Result<MemberRestore> Prepare(RunOptions run, const Files::Path& identity_file,
-                                       const RestoreTools& tools);
+                                       const Env& env);
 
   // Restores a member whose etcd is stopped, and returns the receipt. kFailedPrecondition: this
   // member or another old member still runs. Also fails as the steps of run.h.
@@ -72,15 +61,15 @@ class MemberRestore {
 
   // Restores a member that is a static pod, as RunLocally does.
   Result<Journal> ExecuteKubeadm(const LocalOptions& options, machine::NodeProbes& probes,
-                                 decltype(LocalTools::ask) ask);
+                                 decltype(LocalContext::ask) ask);
 
  private:
-  MemberRestore(RunOptions run, RunTools tools) : run_(std::move(run)), tools_(std::move(tools)) {}
+  MemberRestore(RunOptions run, Env env) : run_(std::move(run)), env_(std::move(env)) {}
   // Replaces the name of the scratch file in an error by the name of the packed snapshot.
   Status Named(const Status& failure) const;
 
   RunOptions run_;
-  RunTools tools_;
+  Env env_;
   std::optional<offsite::UnpackedFile> snapshot_;
   std::unique_ptr<FileLock> lock_;
 };

@@ -16,8 +16,9 @@ constexpr Seconds kSettleTime{3};
 
 }  // namespace
 
-Peers::Peers(const Plan& plan, const std::string& name, MemberRun& member, machine::NodeTools tools)
-    : plan_(plan), member_(member), tools_(std::move(tools)) {
+Peers::Peers(const Plan& plan, const std::string& name, MemberRun& member,
+             machine::NodeContext context)
+    : plan_(plan), member_(member), context_(std::move(context)) {
   if (const datadir::NewMember* own = plan.cluster.Find(name)) own_ = own->peer_urls;
   for (const OldMember& old : plan.snapshot.members) {
     if (StandsApart(plan)) break;  // the source cluster can run
@@ -60,10 +61,10 @@ Status Peers::Look() {
   const Peer* next_silent = NextSilent(unseen);
   for (Peer* peer : unseen) {
     if (peer->silent_since && peer != next_silent) continue;
-    const SteadyTime asked = tools_.clock.Steady();
-    const Result<TcpAnswer> answer = tools_.probes.Ask(peer->url, tools_.stop);
+    const SteadyTime asked = context_.env.clock.Steady();
+    const Result<TcpAnswer> answer = context_.probes.Ask(peer->url, context_.env.stop);
     // A stop also ends the wait for an answer, which then says nothing.
-    if (tools_.stop.stop_requested()) return {Code::kCancelled, "stopped"};
+    if (context_.env.stop.stop_requested()) return {Code::kCancelled, "stopped"};
     peer->failure = answer.status().message();
     if (!answer.ok()) {
       if (!machine::MayPass(answer.error())) return answer.error().WithContext(peer->name);
@@ -78,13 +79,13 @@ Status Peers::Look() {
 Status Peers::Await(bool are_stopped) {
   WARDEN_RETURN_IF_ERROR(SaveNotes(are_stopped));
   if (are_stopped) return RecordStep(member_, "peers stopped, according to --peers-stopped");
-  tools_.say("wait until the other members of the old cluster are down");
-  SteadyTime next_question = tools_.clock.Steady();
-  const Status waited = machine::WaitFor(tools_, [&]() -> Result<std::string> {
+  context_.env.progress.Step("wait until the other members of the old cluster are down");
+  SteadyTime next_question = context_.env.clock.Steady();
+  const Status waited = machine::WaitFor(context_, [&]() -> Result<std::string> {
     WARDEN_RETURN_IF_ERROR(Look());
-    if (tools_.clock.Steady() >= next_question) {
+    if (context_.env.clock.Steady() >= next_question) {
       WARDEN_ASSIGN_OR_RETURN(const bool is_new, AskForNewMember());
-      if (!is_new) next_question = tools_.clock.Steady() + kNewMemberLook;
+      if (!is_new) next_question = context_.env.clock.Steady() + kNewMemberLook;
     }
     if (Unseen().empty()) return std::string();
     return "these members may still run: " + ListMissing() +
@@ -92,7 +93,7 @@ Status Peers::Await(bool are_stopped) {
            "already restored";
   });
   if (!waited.ok() || peers_.empty()) return waited.WithContext("wait for the peers");
-  tools_.probes.Wait(kSettleTime, tools_.stop);
+  context_.probes.Wait(kSettleTime, context_.env.stop);
   return RecordStep(member_, "peers down");
 }
 
@@ -103,7 +104,7 @@ Status Peers::Judge(Peer& peer, TcpAnswer answer, SteadyTime asked) {
     return {};
   }
   if (!peer.silent_since) peer.silent_since = asked;
-  if (tools_.clock.Steady() - *peer.silent_since < kSilence) return {};
+  if (context_.env.clock.Steady() - *peer.silent_since < kSilence) return {};
   WARDEN_RETURN_IF_ERROR(RecordStep(member_, peer.Title() + " does not answer"));
   return NoteDown(
       peer, "has not answered for " + FormatDuration(kSilence) +
@@ -115,8 +116,8 @@ Result<bool> Peers::AskForNewMember() {
   if (unseen.empty()) return false;
   Peer& peer = *unseen[questions_++ % unseen.size()];
   for (const std::string& url : peer.client_urls) {
-    const Result<std::uint64_t> cluster = tools_.probes.ClusterAt(url, tools_.stop);
-    if (tools_.stop.stop_requested()) return Status(Code::kCancelled, "stopped");
+    const Result<std::uint64_t> cluster = context_.probes.ClusterAt(url, context_.env.stop);
+    if (context_.env.stop.stop_requested()) return Status(Code::kCancelled, "stopped");
     if (!cluster.ok() || *cluster != plan_.cluster.id) continue;
     WARDEN_RETURN_IF_ERROR(NoteDown(peer, "already belongs to the new cluster"));
     return true;
@@ -126,7 +127,7 @@ Result<bool> Peers::AskForNewMember() {
 
 Status Peers::NoteDown(Peer& peer, const std::string& evidence) {
   peer.was_down = true;
-  tools_.say("  " + peer.Title() + " " + evidence);
+  context_.env.progress.Step("  " + peer.Title() + " " + evidence);
   return SaveNotes(false);
 }
 

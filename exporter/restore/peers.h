@@ -27,7 +27,7 @@ class Peers {
   // The peers are the members of the plan and of the snapshot, except this node's own. Members of
   // the snapshot are left out if the source cluster can run (apart.h). `plan` and `member` outlive
   // the object.
-  Peers(const Plan& plan, const std::string& name, MemberRun& member, machine::NodeTools tools);
+  Peers(const Plan& plan, const std::string& name, MemberRun& member, machine::NodeContext context);
 
   // Asks each peer that was not seen down yet. Fails if a peer cannot be asked at all (MayPass).
   Status Look();
@@ -58,7 +58,7 @@ class Peers {
 
   const Plan& plan_;
   MemberRun& member_;
-  const machine::NodeTools tools_;
+  const machine::NodeContext context_;
   std::vector<std::string> own_;
   std::vector<Peer> peers_;
   std::size_t looks_ = 0;

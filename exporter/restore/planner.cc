@@ -213,12 +213,11 @@ void AddSeen(Files& files, const Files::Path& catalogue, PlanWishes& wishes) {
 }
 
 // Verifies the snapshot and its origin.
-Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
-                               const recovery_point::Tools& tools) {
+Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const Env& env) {
   const recovery_point::Location& source = point.location;
   Findings remarks;
   if (source.manifest) {
-    WARDEN_ASSIGN_OR_RETURN(remarks, RemarkOnOrigin(tools.files, source));
+    WARDEN_ASSIGN_OR_RETURN(remarks, RemarkOnOrigin(env.files, source));
   } else if (!source.manifest_key_file.empty()) {
     remarks.push_back({.severity = Severity::kWarning,
                        .subject = "origin",
@@ -227,8 +226,8 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
                            "prove the origin of the snapshot"});
   }
   Result<ReadFacts> facts = GatherFacts(
-      tools.files, point.file.path(), source.manifest,
-      {.stop = tools.stop, .progress = tools.progress.Measure(source.path.filename().string())},
+      env.files, point.file.path(), source.manifest,
+      {.stop = env.stop, .progress = env.progress.Measure(source.path.filename().string())},
       source.path);
   if (!facts.ok()) {
     const Status fault = point.file.Named(facts.error());
@@ -237,7 +236,7 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
   if (source.assembled) facts->facts.backup_id.clear();  // no such backup exists
   if (point.file.is_packed()) facts->remarks.push_back(RemarkOnPacking(point.file));
   if (source.is_latest) {
-    std::ranges::move(RemarkOnNewer(tools.files, source), std::back_inserter(remarks));
+    std::ranges::move(RemarkOnNewer(env.files, source), std::back_inserter(remarks));
   }
   remarks.insert(remarks.end(), source.remarks.begin(), source.remarks.end());
   std::ranges::move(remarks, std::back_inserter(facts->remarks));
@@ -246,74 +245,73 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point,
 
 // Adds what the restored keys mean for their clients. `path` is the unpacked snapshot.
 Status AddClients(const Files::Path& path, const PlanOptions& options,
-                  const machine::ApiServerFiles& api_server, const recovery_point::Tools& tools,
-                  ReadFacts& read) {
-  WARDEN_ASSIGN_OR_RETURN(const auto file, tools.files.Open(path));
+                  const machine::ApiServerFiles& api_server, const Env& env, ReadFacts& read) {
+  WARDEN_ASSIGN_OR_RETURN(const auto file, env.files.Open(path));
   WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, read.facts.database_bytes));
   const std::int64_t revision = read.moment ? read.moment->planned.revision : read.facts.revision;
   if (read.facts.holds_kubernetes) {
     WARDEN_ASSIGN_OR_RETURN(const Findings needs,
-                            machine::CheckApiServer(api_server, keys, revision, tools.stop));
+                            machine::CheckApiServer(api_server, keys, revision, env.stop));
     std::ranges::copy(needs, std::back_inserter(read.remarks));
   }
   if (!read.may_have_claims) return {};
-  WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, tools.stop));
-  read.leaders = recovery_point::DecideOnLeaders(claims, options.leaders, options.current, tools);
+  WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, env.stop));
+  read.leaders = recovery_point::DecideOnLeaders(claims, options.leaders, options.current, env);
   return {};
 }
 
 }  // namespace
 
-Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools) {
+Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   PlanWishes& wishes = options.cluster;
   const bool assumes_data_dirs = wishes.data_dirs.usual.empty() && wishes.data_dirs.by_name.empty();
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
-  const auto installed = machine::FindInstalled(tools.files, machine::ThisMachine());
-  const machine::ApiServerFiles api_server = machine::ReadApiServer(tools.files);
+  const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
+  const machine::ApiServerFiles api_server = machine::ReadApiServer(env.files);
   options.source.is_for_restore = true;
   options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
-                          recovery_point::Open(options.source, tools));
-  WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, tools));
+                          recovery_point::Open(options.source, env));
+  WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, env));
   if (options.on_verified) WARDEN_RETURN_IF_ERROR(options.on_verified(point.file.path()));
   backup::Timeline timeline;
   if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));
     // A restore from a destination creates the catalogue, and its preview does not.
     const bool is_new =
-        point.location.scratch && tools.files.Stat(catalogue).status().code() == Code::kNotFound;
-    if (!is_new) AddSeen(tools.files, catalogue, wishes);
+        point.location.scratch && env.files.Stat(catalogue).status().code() == Code::kNotFound;
+    if (!is_new) AddSeen(env.files, catalogue, wishes);
     for (const backup::RevisionMark& mark : point.location.seen) {
       wishes.seen.push_back(
           {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
     }
     const auto known =
-        backup::Timeline::Load(tools.files, catalogue, facts.facts.cluster_id, tools.clock.Now());
+        backup::Timeline::Load(env.files, catalogue, facts.facts.cluster_id, env.clock.Now());
     if (known.ok()) timeline = *known;
   }
-  const Status chosen = AddMoment(tools.files, point.file.path(), point.target, std::move(timeline),
-                                  tools.stop, facts);
+  const Status chosen =
+      AddMoment(env.files, point.file.path(), point.target, std::move(timeline), env.stop, facts);
   if (!chosen.ok()) return point.file.Named(chosen);
-  const Status added = AddClients(point.file.path(), options, api_server, tools, facts);
+  const Status added = AddClients(point.file.path(), options, api_server, env, facts);
   if (!added.ok()) return point.file.Named(added);
-  WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, wishes, tools.clock.Now()));
+  WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, wishes, env.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;
   AssumePlaces(plan, installed);
   WARDEN_RETURN_IF_ERROR(CheckHints(plan, installed));
   return plan;
 }
 
-Status RemarkOnListeners(Plan& plan, const PeerTools& tools) {
+Status RemarkOnListeners(Plan& plan, const Env& env) {
   if (StandsApart(plan)) {
-    WARDEN_ASSIGN_OR_RETURN(const Listeners old, FindOldListeners(plan, tools));
+    WARDEN_ASSIGN_OR_RETURN(const Listeners old, FindOldListeners(plan, env));
     if (!old.answered.empty()) {
       plan.remarks.push_back({.severity = Severity::kNote,
                               .subject = "source cluster",
                               .found = DescribeApart(plan, old.answered)});
     }
   }
-  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, FindListeners(plan, "", tools));
+  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, FindListeners(plan, "", env));
   const std::string must = ": stop every old member before you restore the first member";
   if (const std::string doubts = DescribeDoubts(listeners); !doubts.empty()) {
     const auto first_note = std::ranges::find(plan.remarks, Severity::kNote, &Finding::severity);

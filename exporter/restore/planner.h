@@ -30,11 +30,11 @@ struct PlanOptions {
 // Opens and verifies the snapshot, and makes the plan. It changes no cluster, but may fetch or
 // assemble a backup. Fails as recovery_point::Open and MakePlan. kDataLoss: the snapshot is damaged
 // or its manifest is forged.
-Result<Plan> CreatePlan(PlanOptions options, const recovery_point::Tools& tools);
+Result<Plan> CreatePlan(PlanOptions options, const Env& env);
 
 // Adds remarks on the servers that listen at the old and the new peer URLs. They are not an error
 // yet, because a plan may be made as a rehearsal while the cluster runs.
-Status RemarkOnListeners(Plan& plan, const PeerTools& tools);
+Status RemarkOnListeners(Plan& plan, const Env& env);
 
 // Records the new cluster in the catalogue of the snapshot, adds the outcome to the remarks, and
 // writes the plan. kAlreadyExists: the file exists; runs of that other plan may be under way.

@@ -32,7 +32,7 @@ Status PrepareStage(const RunOptions& run, MemberRun& member) {
   if (journal.ended_well()) return {};
   WARDEN_ASSIGN_OR_RETURN(const machine::RestoredMember restored, RestoredMemberOf(run));
   WARDEN_RETURN_IF_ERROR(member.node.CheckRestore(restored).status());
-  WARDEN_ASSIGN_OR_RETURN(journal, member.steps.prepare(run, member.tools));
+  WARDEN_ASSIGN_OR_RETURN(journal, member.steps.prepare(run, member.env));
   if (!journal.procedure.is_null()) return {};
   journal.procedure = member.node.BeginRestore(journal.id);
   return RunNotes().Save(member);
@@ -42,7 +42,7 @@ Status SwapStage(const RunOptions& run, MemberRun& member) {
   if (member.journal.is_swapped()) return {};
   // Much time can have passed since the stop.
   WARDEN_RETURN_IF_ERROR(member.node.CheckStopped(DatabasesOf(member.journal)));
-  WARDEN_RETURN_IF_ERROR(member.steps.swap(member.journal, run.plan, member.tools));
+  WARDEN_RETURN_IF_ERROR(member.steps.swap(member.journal, run.plan, member.env));
   return RecordStep(member, "swapped");
 }
 
@@ -57,7 +57,7 @@ Status RevertUndo(MemberRun& member) {
     return {Code::kFailedPrecondition, "the restored data has never been in place here"};
   }
   WARDEN_RETURN_IF_ERROR(StopNode(member));
-  return Redo(journal, member.tools);
+  return Redo(journal, member.env);
 }
 
 }  // namespace
@@ -77,7 +77,7 @@ std::string_view UndoStageName(UndoStage stage) {
 Status CheckNode(const RunOptions& run, const MemberRun& member) {
   WARDEN_ASSIGN_OR_RETURN(const machine::RestoredMember restored, RestoredMemberOf(run));
   WARDEN_ASSIGN_OR_RETURN(const auto remarks, member.node.CheckRestore(restored));
-  for (const std::string& remark : remarks) member.tools.say("note: " + remark);
+  for (const std::string& remark : remarks) member.env.progress.Step("note: " + remark);
   return {};
 }
 
@@ -106,7 +106,7 @@ Status RunStage(Stage stage, const RunOptions& run, MemberRun& member) {
       WARDEN_RETURN_IF_ERROR(member.node.StartClients());
       WARDEN_RETURN_IF_ERROR(RecordStep(member, "control plane started"));
       // A member that has lost its journal can still run, but it gets no receipt.
-      return journal.id.empty() ? Status() : Finish(journal, member.tools);
+      return journal.id.empty() ? Status() : Finish(journal, member.env);
     default:
       return {Code::kInternal, "a restore has no stage " + std::string(StageName(stage))};
   }
@@ -118,15 +118,15 @@ Status RunUndoStage(UndoStage stage, MemberRun& member) {
   switch (stage) {
     case UndoStage::kStop:
       if (!journal.has_moved_data()) return {};
-      WARDEN_RETURN_IF_ERROR(CheckOldIsKept(member.tools.files, journal));
+      WARDEN_RETURN_IF_ERROR(CheckOldIsKept(member.env.files, journal));
       return StopNode(member);
     case UndoStage::kPutBack:
-      return journal.has_moved_data() ? Undo(journal, member.tools) : Status();
+      return journal.has_moved_data() ? Undo(journal, member.env) : Status();
     case UndoStage::kStart:
       WARDEN_RETURN_IF_ERROR(member.node.Reinstate(member.was_running));
       // The old data is served again, so a failure of the removal keeps no client waiting.
       if (journal.id.empty()) return {};
-      return Undo(journal, member.tools).WithContext("remove the new data");
+      return Undo(journal, member.env).WithContext("remove the new data");
     case UndoStage::kRevert:
       break;
   }
@@ -141,7 +141,7 @@ RunNotes RunNotes::Of(const Journal& journal) {
 Status RunNotes::Save(MemberRun& member) const {
   if (member.journal.procedure.is_null()) return {};
   member.journal.procedure.update(WriteRecord(*this));
-  return SaveJournal(member.tools.files, member.journal);
+  return SaveJournal(member.env.files, member.journal);
 }
 
 void RunNotes::ListFields(RecordFields& fields) {
@@ -153,7 +153,7 @@ void RunNotes::ListFields(RecordFields& fields) {
 Status RecordStep(MemberRun& member, const std::string& step) {
   RunNotes notes = RunNotes::Of(member.journal);
   if (HasStep(notes, step)) return {};
-  notes.steps.push_back({.step = step, .at = member.tools.clock.Now()});
+  notes.steps.push_back({.step = step, .at = member.env.clock.Now()});
   return notes.Save(member);
 }
 

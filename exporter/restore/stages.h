@@ -54,14 +54,14 @@ std::string_view UndoStageName(UndoStage stage);
 
 // The functions of run.h, which a test can replace.
 struct DataSteps {
-  std::function<Result<Journal>(const RunOptions&, const RunTools&)> prepare = Prepare;
-  std::function<Status(Journal&, const Plan&, const RunTools&)> swap = Swap;
+  std::function<Result<Journal>(const RunOptions&, const Env&)> prepare = Prepare;
+  std::function<Status(Journal&, const Plan&, const Env&)> swap = Swap;
 };
 
 // One member in a restore.
 struct MemberRun {
   machine::MemberNode& node;
-  RunTools tools;
+  Env env;
   Journal journal = {};  // has no id until the first stage has run
   // Is called again and again while the node stops.
   std::function<Status()> while_stopping = [] { return Status(); };

@@ -47,30 +47,30 @@ Result<Journal> ChooseJournal(const std::vector<Journal>& journals, const Files:
       "restore " + options.id + " is not the last restore; first undo restore " + found->id);
 }
 
-Status UndoOne(Journal& journal, const UndoOptions& options, const LocalTools& tools) {
-  if (journal.procedure.is_null()) return UndoLocally(journal, {}, tools);
+Status UndoOne(Journal& journal, const UndoOptions& options, const LocalContext& context) {
+  if (journal.procedure.is_null()) return UndoLocally(journal, {}, context);
   WARDEN_RETURN_IF_ERROR(options.kubeadm.status());
-  return UndoLocally(journal, *options.kubeadm, tools);
+  return UndoLocally(journal, *options.kubeadm, context);
 }
 
 }  // namespace
 
 Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes& node,
-                                const RestoreTools& tools) {
-  const LocalTools steps{.run = tools.ForSteps(), .probes = node};
-  WARDEN_ASSIGN_OR_RETURN(const Files::Path data_dir, FindDataDir(tools.files, options));
+                                const Env& env) {
+  const LocalContext steps{.env = env, .probes = node};
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path data_dir, FindDataDir(env.files, options));
   if (options.is_preview) {
-    WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(tools.files, data_dir));
+    WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(env.files, data_dir));
     WARDEN_ASSIGN_OR_RETURN(Journal journal, ChooseJournal(journals, data_dir, options));
     WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
-    WARDEN_RETURN_IF_ERROR(CheckOldIsKept(tools.files, journal));
-    const Status writable = CheckCanTakeBack(tools.files, journal);
+    WARDEN_RETURN_IF_ERROR(CheckOldIsKept(env.files, journal));
+    const Status writable = CheckCanTakeBack(env.files, journal);
     if (writable.ok()) return journal;
     return Status(Code::kPermissionDenied,
                   "the old data cannot be put back: " + writable.message());
   }
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(tools.files, data_dir));
-  WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(tools.files, data_dir));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(env.files, data_dir));
+  WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(env.files, data_dir));
   // A kill can have come when the old data was back and the node was still stopped.
   for (Journal& journal : journals) {
     if (journal.state != RunState::kUndone || journal.writer_user) continue;

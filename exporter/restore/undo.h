@@ -23,6 +23,6 @@ struct UndoOptions {
 // directory or an earlier restore. kPermissionDenied: the preview cannot write into a directory.
 // Also fails as UndoLocally.
 Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes& node,
-                                const RestoreTools& tools);
+                                const Env& env);
 
 }  // namespace warden::restore

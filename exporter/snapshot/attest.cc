@@ -30,9 +30,9 @@ std::string WhyNot(const etcd::RpcError& error) {
 // One snapshot before its voters.
 class Trial {
  public:
-  Trial(const AttestTools& tools, const mvcc::KeySpace& keys, std::int64_t revision,
+  Trial(const AttestContext& context, const mvcc::KeySpace& keys, std::int64_t revision,
         const Deadline& deadline)
-      : tools_(tools), keys_(keys), revision_(revision), deadline_(deadline) {}
+      : context_(context), keys_(keys), revision_(revision), deadline_(deadline) {}
 
   // What the voter says of it; `why_not` is set where that is nothing.
   Vote Ask(const etcd::ReachableVoter& voter, std::string& why_not) {
@@ -56,20 +56,20 @@ class Trial {
 
  private:
   bool IsOf(const etcd::KvHash& answer, const etcd::ReachableVoter& voter) const {
-    return answer.cluster_id == tools_.cluster_id && answer.member_id == voter.member.id;
+    return answer.cluster_id == context_.cluster_id && answer.member_id == voter.member.id;
   }
 
   // A follower may be a moment behind the member that the snapshot is of.
   etcd::RpcOutcome<etcd::KvHash> HashAtRevision(const etcd::ReachableVoter& voter) {
-    const SteadyTime patience = tools_.clock.Steady() + kCatchUpTimeout;
+    const SteadyTime patience = context_.env.clock.Steady() + kCatchUpTimeout;
     while (true) {
       etcd::RpcOutcome<etcd::KvHash> answer = etcd::AskForHash(
-          tools_.cluster,
+          context_.cluster,
           {.endpoint = voter.endpoint->endpoint, .revision = revision_, .compacted = compacted_},
-          {.at = std::min(deadline_.at, tools_.clock.Steady() + kAttestTimeout),
+          {.at = std::min(deadline_.at, context_.env.clock.Steady() + kAttestTimeout),
            .stop = deadline_.stop});
       const bool again = answer.error && etcd::SaysFuture(*answer.error) &&
-                         tools_.clock.Steady() < std::min(patience, deadline_.at) &&
+                         context_.env.clock.Steady() < std::min(patience, deadline_.at) &&
                          !deadline_.stop.stop_requested();
       if (!again) return answer;
       std::this_thread::sleep_for(kCatchUpPause);
@@ -83,7 +83,7 @@ class Trial {
     return Vote::kNone;
   }
 
-  const AttestTools& tools_;
+  const AttestContext& context_;
   const mvcc::KeySpace& keys_;
   const std::int64_t revision_;
   const std::int64_t compacted_ = keys_.contents().compaction().revision;  // of the snapshot
@@ -140,34 +140,35 @@ std::string Describe(const Attestation& attestation) {
   return details.empty() ? text : text + ": " + Join(details, "; ");
 }
 
-Attestation Attest(const AttestTools& tools, const mvcc::KeySpace& keys, std::int64_t revision,
+Attestation Attest(const AttestContext& context, const mvcc::KeySpace& keys, std::int64_t revision,
                    const Deadline& deadline) {
   Attestation attestation;
-  if (tools.policy == config::AttestPolicy::kOff) {
+  if (context.policy == config::AttestPolicy::kOff) {
     attestation.reason = "attest: off";
     return attestation;
   }
-  const auto observation = tools.cluster.Observe(
-      {.at = std::min(deadline.at, tools.clock.Steady() + kVotersTimeout), .stop = deadline.stop});
+  const auto observation = context.cluster.Observe(
+      {.at = std::min(deadline.at, context.env.clock.Steady() + kVotersTimeout),
+       .stop = deadline.stop});
   const etcd::ClusterView& view = observation->Wait();
-  const auto members = etcd::AgreedMembers(view, tools.cluster_id);
-  if (!members || etcd::MainClusterId(view, tools.cluster_id) != tools.cluster_id) {
+  const auto members = etcd::AgreedMembers(view, context.cluster_id);
+  if (!members || etcd::MainClusterId(view, context.cluster_id) != context.cluster_id) {
     attestation.reason =
         members ? "the endpoints belong to another cluster now" : "no member sent the member list";
     return attestation;
   }
   attestation.voters = etcd::CountVoters(*members);
   const std::vector<etcd::ReachableVoter> voters =
-      etcd::ReachableVoters(view, *members, tools.cluster_id);
+      etcd::ReachableVoters(view, *members, context.cluster_id);
   std::vector<std::string> reasons;
   if (static_cast<int>(voters.size()) < attestation.voters) {
     reasons.push_back("voters that did not answer: " +
                       std::to_string(attestation.voters - static_cast<int>(voters.size())));
   }
-  Trial trial(tools, keys, revision, deadline);
+  Trial trial(context, keys, revision, deadline);
   for (const etcd::ReachableVoter& voter : voters) {
     // The leader comes last. Followers that contradict each other, or the snapshot, need its word.
-    if (voter.is_leader && tools.policy != config::AttestPolicy::kAll &&
+    if (voter.is_leader && context.policy != config::AttestPolicy::kAll &&
         attestation.differing.empty()) {
       reasons.emplace_back("the leader was not asked (attest: followers)");
       continue;

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "exporter/base/clock.h"
+#include "exporter/base/env.h"
 #include "exporter/base/record.h"
 #include "exporter/config/attest_policy.h"
 #include "exporter/etcd/cluster.h"
@@ -60,16 +60,16 @@ inline constexpr Seconds kAttestTimeout{60};
 inline constexpr Seconds kCatchUpTimeout{5};
 
 // What an attestation needs; all outlive the call.
-struct AttestTools {
+struct AttestContext {
+  Env env;
   etcd::Cluster& cluster;
-  const Clock& clock;
   config::AttestPolicy policy = config::AttestPolicy::kFollowers;
   std::uint64_t cluster_id = 0;  // of the snapshot: voters of another cluster are not asked
 };
 
 // Asks the voters for their hash at `revision`, the snapshot's. Blocks until the deadline at most,
 // but for the time that it takes to read the file once or twice.
-Attestation Attest(const AttestTools& tools, const mvcc::KeySpace& keys, std::int64_t revision,
+Attestation Attest(const AttestContext& context, const mvcc::KeySpace& keys, std::int64_t revision,
                    const Deadline& deadline);
 
 }  // namespace warden::snapshot

@@ -14,31 +14,31 @@ constexpr Milliseconds kHarmTimeout{1'500};
 
 }  // namespace
 
-Brake::Brake(const Tools& tools, const Source& source, const Deadline& deadline)
-    : tools_(tools),
+Brake::Brake(const Context& context, const Source& source, const Deadline& deadline)
+    : context_(context),
       source_(source),
       deadline_(deadline),
-      pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), tools.speed),
-            tools.clock.Steady()),
-      harm_(source.status, tools.quota_bytes),
-      checked_(tools.clock.Steady()),
-      is_released_(!tools.rest) {}
+      pace_(GentleRate(static_cast<std::uint64_t>(source.status.db_bytes), context.speed),
+            context.env.clock.Steady()),
+      harm_(source.status, context.quota_bytes),
+      checked_(context.env.clock.Steady()),
+      is_released_(!context.rest) {}
 
 void Brake::Apply(std::size_t bytes, WritableFile& file) {
   if (is_released_) return;
-  const Nanoseconds pause = pace_.After(bytes, tools_.clock.Steady());
+  const Nanoseconds pause = pace_.After(bytes, context_.env.clock.Steady());
   if (pause <= Nanoseconds(0)) return;
   file.StartWriteBack();
-  is_released_ = !tools_.rest(pause);
-  pace_.Resume(tools_.clock.Steady());
+  is_released_ = !context_.rest(pause);
+  pace_.Resume(context_.env.clock.Steady());
   if (!is_released_) ReleaseIfHarmful();
 }
 
 // The check never waits for an answer, so that a hanging member does not hold up the stream.
 void Brake::ReleaseIfHarmful() {
-  const SteadyTime now = tools_.clock.Steady();
+  const SteadyTime now = context_.env.clock.Steady();
   if (!observation_ && now - checked_ >= kHarmInterval) {
-    observation_ = tools_.cluster.Observe({.at = now + kHarmTimeout, .stop = deadline_.stop});
+    observation_ = context_.cluster.Observe({.at = now + kHarmTimeout, .stop = deadline_.stop});
   }
   if (!observation_ || !observation_->done()) return;
   checked_ = now;
@@ -52,8 +52,8 @@ void Brake::ReleaseIfHarmful() {
   const std::string_view harm = harm_.Find(status);
   if (harm.empty() || deadline_.stop.stop_requested()) return;
   is_released_ = true;
-  tools_.log.Log(LogLevel::kInfo, "receiving the rest of a slow snapshot at full speed",
-                 {{"etcd_endpoint", source_.endpoint.url}, {"reason", std::string(harm)}});
+  context_.env.log.Log(LogLevel::kInfo, "receiving the rest of a slow snapshot at full speed",
+                       {{"etcd_endpoint", source_.endpoint.url}, {"reason", std::string(harm)}});
 }
 
 }  // namespace warden::snapshot

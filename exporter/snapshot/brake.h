@@ -13,7 +13,7 @@ namespace warden::snapshot {
 class Brake {
  public:
   // The arguments outlive the object.
-  Brake(const Tools& tools, const Source& source, const Deadline& deadline);
+  Brake(const Context& context, const Source& source, const Deadline& deadline);
 
   // Call Apply before appending `bytes` to the file.
   void Apply(std::size_t bytes, WritableFile& file);
@@ -21,7 +21,7 @@ class Brake {
  private:
   void ReleaseIfHarmful();
 
-  const Tools& tools_;
+  const Context& context_;
   const Source& source_;
   const Deadline& deadline_;
   Pace pace_;

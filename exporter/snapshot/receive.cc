@@ -45,9 +45,9 @@ class PartialFile {
   bool kept_ = false;
 };
 
-Status CheckSpace(const Tools& tools, const Files::Path& path, const Source& source) {
+Status CheckSpace(const Context& context, const Files::Path& path, const Source& source) {
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
-                          tools.files.FreeBytes(path.parent_path()));
+                          context.env.files.FreeBytes(path.parent_path()));
   const auto needed = static_cast<std::uint64_t>(source.status.db_bytes) + kSpareBytes;
   if (free_bytes >= needed) return {};
   return Status(Code::kResourceExhausted, "there is not enough free space in " +
@@ -67,8 +67,8 @@ Stage StageOf(const etcd::RpcError& error, Stage reached, bool begun) {
 using ByteSink = std::function<Status(std::span<const std::byte>)>;
 
 // The stream to where `write` puts it; fills in `taken.stream`.
-std::optional<TakeError> Stream(const Tools& tools, const Deadline& deadline, const ByteSink& write,
-                                Taken& taken) {
+std::optional<TakeError> Stream(const Context& context, const Deadline& deadline,
+                                const ByteSink& write, Taken& taken) {
   StreamCheck check;
   bool begun = false;
   Stage reached = Stage::kStream;
@@ -80,17 +80,17 @@ std::optional<TakeError> Stream(const Tools& tools, const Deadline& deadline, co
     reached = Stage::kWrite;
     WARDEN_RETURN_IF_ERROR(write(std::as_bytes(std::span(chunk.blob))));
     reached = Stage::kStream;
-    if (tools.progress) {
-      tools.progress(check.total_bytes() - chunk.remaining_bytes, check.total_bytes());
+    if (context.meter) {
+      context.meter(check.total_bytes() - chunk.remaining_bytes, check.total_bytes());
     }
     return {};
   };
   const std::optional<etcd::RpcError> error =
-      tools.cluster.Snapshot(taken.source.endpoint, tools.idle_timeout, deadline, sink);
+      context.cluster.Snapshot(taken.source.endpoint, context.idle_timeout, deadline, sink);
   if (error) {
     const Stage stage = StageOf(*error, reached, begun);
     Status status = etcd::ToStatus(*error);
-    tools.log.Log(
+    context.env.log.Log(
         LogLevel::kInfo, "snapshot stream failed",
         {{"etcd_endpoint", taken.source.endpoint.url}, {"error", etcd::Detailed(*error)}});
     if (stage == Stage::kAuth) {
@@ -150,13 +150,14 @@ Status CompareWithSource(Taken& taken) {
 }
 
 // Begins `taken`, and says until when its stream may last.
-Deadline BeginStream(const Tools& tools, const Source& source, const Deadline& deadline,
+Deadline BeginStream(const Context& context, const Source& source, const Deadline& deadline,
                      Taken& taken) {
   taken.source = source;
-  taken.started = tools.clock.Now();
+  taken.started = context.env.clock.Now();
   const auto bytes = static_cast<std::uint64_t>(source.status.db_bytes);
-  return {.at = std::min<SteadyTime>(deadline.at, tools.clock.Steady() + StreamTimeLimit(bytes)),
-          .stop = deadline.stop};
+  return {
+      .at = std::min<SteadyTime>(deadline.at, context.env.clock.Steady() + StreamTimeLimit(bytes)),
+      .stop = deadline.stop};
 }
 
 Status SyncAndClose(WritableFile& file) {
@@ -170,39 +171,39 @@ Nanoseconds StreamTimeLimit(std::uint64_t database_bytes) {
   return kStreamTimeMin + Seconds(database_bytes / kBytesPerSecondMin);
 }
 
-TakeOutcome Receive(const Tools& tools, const Source& source, const Files::Path& path,
+TakeOutcome Receive(const Context& context, const Source& source, const Files::Path& path,
                     const Deadline& deadline) {
-  if (Status space = CheckSpace(tools, path, source); !space.ok()) {
+  if (Status space = CheckSpace(context, path, source); !space.ok()) {
     return Failure(Stage::kWrite, std::move(space));
   }
-  Result<std::unique_ptr<WritableFile>> file = tools.files.Create(path);
+  Result<std::unique_ptr<WritableFile>> file = context.env.files.Create(path);
   if (!file.ok()) return Failure(Stage::kWrite, file.error());
-  PartialFile partial(tools.files, path);
+  PartialFile partial(context.env.files, path);
   Taken taken;
-  const SteadyTime started = tools.clock.Steady();
-  const Deadline limit = BeginStream(tools, source, deadline, taken);
-  Brake brake(tools, source, limit);
+  const SteadyTime started = context.env.clock.Steady();
+  const Deadline limit = BeginStream(context, source, deadline, taken);
+  Brake brake(context, source, limit);
   const auto append = [&](std::span<const std::byte> bytes) {
     brake.Apply(bytes.size(), **file);
     return (*file)->Append(bytes);
   };
-  if (auto error = Stream(tools, limit, append, taken)) {
+  if (auto error = Stream(context, limit, append, taken)) {
     return {.taken = std::nullopt, .error = *std::move(error)};
   }
-  const SteadyTime streamed = tools.clock.Steady();
+  const SteadyTime streamed = context.env.clock.Steady();
   taken.duration = streamed - started;
-  Result<std::unique_ptr<ReadableFile>> shown = tools.files.Open(path);
+  Result<std::unique_ptr<ReadableFile>> shown = context.env.files.Open(path);
   // A mounted bucket may show a file only once it is closed.
   const bool is_hidden = shown.status().code() == Code::kNotFound;
   Status written = is_hidden ? SyncAndClose(**file) : Status();
-  if (is_hidden && written.ok()) shown = tools.files.Open(path);
+  if (is_hidden && written.ok()) shown = context.env.files.Open(path);
   if (written.ok()) written = shown.status();
   if (!written.ok()) return Failure(Stage::kWrite, std::move(written));
   // Before the sync: the disk is busy with the file meanwhile.
   if (auto error = Prove(**shown, limit, taken)) {
     return {.taken = std::nullopt, .error = *std::move(error)};
   }
-  taken.verify_duration = tools.clock.Steady() - streamed;
+  taken.verify_duration = context.env.clock.Steady() - streamed;
   if (!is_hidden) written = SyncAndClose(**file);
   if (!written.ok()) return Failure(Stage::kWrite, std::move(written));
   if (Status origin = CompareWithSource(taken); !origin.ok()) {
@@ -213,15 +214,15 @@ TakeOutcome Receive(const Tools& tools, const Source& source, const Files::Path&
   return {.taken = std::move(taken), .error = {}};
 }
 
-TakeOutcome Relay(const Tools& tools, const Source& source, const ByteSink& sink,
+TakeOutcome Relay(const Context& context, const Source& source, const ByteSink& sink,
                   const Deadline& deadline) {
   Taken taken;
-  const SteadyTime started = tools.clock.Steady();
-  const Deadline limit = BeginStream(tools, source, deadline, taken);
-  if (auto error = Stream(tools, limit, sink, taken)) {
+  const SteadyTime started = context.env.clock.Steady();
+  const Deadline limit = BeginStream(context, source, deadline, taken);
+  if (auto error = Stream(context, limit, sink, taken)) {
     return {.taken = std::nullopt, .error = *std::move(error)};
   }
-  taken.duration = tools.clock.Steady() - started;
+  taken.duration = context.env.clock.Steady() - started;
   taken.verification.size_bytes = taken.stream.size_bytes;
   taken.verification.database_bytes = taken.stream.size_bytes - kSha256Bytes;
   taken.verification.has_trailer = true;

@@ -12,9 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/snapshot/attest.h"
 #include "exporter/snapshot/members.h"
@@ -72,11 +70,9 @@ struct TakeOutcome {
 inline constexpr Milliseconds kIdleTimeout{30'000};
 
 // What a snapshot needs; all outlive the call.
-struct Tools {
+struct Context {
+  Env env;
   etcd::Cluster& cluster;
-  Files& files;
-  const Clock& clock;
-  Logger& log;
   Milliseconds idle_timeout = kIdleTimeout;
   std::optional<std::uint64_t> cluster_id;  // of the newest backup
   // Whether a cluster with another id may follow, or why not; empty: none may.
@@ -89,7 +85,7 @@ struct Tools {
   SpeedLimit speed;                          // of a stream with pauses
   std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
   etcd::Cluster* voters = nullptr;           // through which they are asked; nullptr: `cluster`
-  mvcc::Progress progress;                   // of the stream; may be empty
+  mvcc::Progress meter;                      // of the stream; may be empty
 };
 
 // The time that streaming a database of this size may take: a start, and a floor under the rate.
@@ -99,12 +95,12 @@ Nanoseconds StreamTimeLimit(std::uint64_t database_bytes);
 // closed on success and does not exist after a failure. The stage of a failure is kConnect as long
 // as nothing has arrived, kAuth if our user was refused, kVerify for bytes that are not what they
 // should be.
-TakeOutcome Receive(const Tools& tools, const Source& source, const Files::Path& path,
+TakeOutcome Receive(const Context& context, const Source& source, const Files::Path& path,
                     const Deadline& deadline);
 
 // The same through `sink`, for what cannot be read back: the stream's length and digest are proven
 // (level 0), and nothing else.
-TakeOutcome Relay(const Tools& tools, const Source& source,
+TakeOutcome Relay(const Context& context, const Source& source,
                   const std::function<Status(std::span<const std::byte>)>& sink,
                   const Deadline& deadline);
 

@@ -20,15 +20,15 @@ constexpr std::size_t kSourcesMax = 3;
 constexpr Seconds kObserveTimeout{5};
 
 // Why no member could be chosen: each endpoint's own reason, on one line.
-Status NoSource(const Tools& tools, const etcd::ClusterView& view) {
+Status NoSource(const Context& context, const etcd::ClusterView& view) {
   etcd::Reasons reasons;
   for (const etcd::EndpointView& endpoint : view.endpoints) {
     const std::string& url = endpoint.endpoint.url;
     if (const auto& error = endpoint.status.error) {
       reasons.Add(url, *error);
-      tools.log.Log(LogLevel::kInfo, "an endpoint does not answer",
-                    {{"etcd_endpoint", url}, {"error", etcd::Detailed(*error)}});
-    } else if (tools.cluster_id && endpoint.status.value->cluster_id != *tools.cluster_id) {
+      context.env.log.Log(LogLevel::kInfo, "an endpoint does not answer",
+                          {{"etcd_endpoint", url}, {"error", etcd::Detailed(*error)}});
+    } else if (context.cluster_id && endpoint.status.value->cluster_id != *context.cluster_id) {
       reasons.Add(url, "the endpoint belongs to another cluster, " +
                            FormatId(endpoint.status.value->cluster_id));
     } else {
@@ -38,50 +38,50 @@ Status NoSource(const Tools& tools, const etcd::ClusterView& view) {
   return Status(Code::kUnavailable, "no member can send a snapshot: " + reasons.Join());
 }
 
-bool IsExpected(const Tools& tools, const etcd::MemberStatus& status) {
-  return !tools.cluster_id || status.cluster_id == *tools.cluster_id;
+bool IsExpected(const Context& context, const etcd::MemberStatus& status) {
+  return !context.cluster_id || status.cluster_id == *context.cluster_id;
 }
 
 // Refuses sources of a cluster that must not follow that of the newest backup.
-Status CheckCluster(const Tools& tools, const std::vector<Source>& sources) {
+Status CheckCluster(const Context& context, const std::vector<Source>& sources) {
   const etcd::MemberStatus& found = sources.front().status;
-  if (IsExpected(tools, found)) return {};
-  if (tools.may_follow) return tools.may_follow(found);
+  if (IsExpected(context, found)) return {};
+  if (context.may_follow) return context.may_follow(found);
   return Status(Code::kFailedPrecondition, "the endpoints belong to cluster " +
                                                FormatId(found.cluster_id) + ", not to " +
-                                               FormatId(*tools.cluster_id));
+                                               FormatId(*context.cluster_id));
 }
 
 // Each cluster counts its revisions by itself.
-bool IsBehind(const Tools& tools, const Source& source) {
-  return tools.newest_revision && IsExpected(tools, source.status) &&
-         source.status.revision < *tools.newest_revision;
+bool IsBehind(const Context& context, const Source& source) {
+  return context.newest_revision && IsExpected(context, source.status) &&
+         source.status.revision < *context.newest_revision;
 }
 
 // A snapshot as the cluster's voters see it.
-Attestation AskVoters(const Tools& tools, const Files::Path& path, const Taken& taken,
+Attestation AskVoters(const Context& context, const Files::Path& path, const Taken& taken,
                       const Deadline& deadline) {
-  const Result<std::unique_ptr<ReadableFile>> file = tools.files.Open(path);
+  const Result<std::unique_ptr<ReadableFile>> file = context.env.files.Open(path);
   if (!file.ok()) return {.reason = file.error().message()};
   const Result<mvcc::KeySpace> keys =
       mvcc::KeySpace::Open(**file, taken.verification.database_bytes);
   if (!keys.ok()) return {.reason = keys.error().message()};
-  return Attest({.cluster = tools.voters != nullptr ? *tools.voters : tools.cluster,
-                 .clock = tools.clock,
-                 .policy = tools.attest,
+  return Attest({.env = context.env,
+                 .cluster = context.voters != nullptr ? *context.voters : context.cluster,
+                 .policy = context.attest,
                  .cluster_id = taken.source.status.cluster_id},
                 *keys, taken.verification.inspection->revision(), deadline);
 }
 
 // What is wrong with the outcome of a member that no other member could do better.
-bool IsHopeless(const Tools& tools, const TakeError& error, const Deadline& deadline) {
+bool IsHopeless(const Context& context, const TakeError& error, const Deadline& deadline) {
   return error.stage == Stage::kWrite || error.stage == Stage::kAuth ||
-         deadline.stop.stop_requested() || tools.clock.Steady() >= deadline.at;
+         deadline.stop.stop_requested() || context.env.clock.Steady() >= deadline.at;
 }
 
 }  // namespace
 
-std::vector<std::string> FlawsOf(const Tools& tools, const Source& source) {
+std::vector<std::string> FlawsOf(const Context& context, const Source& source) {
   std::vector<std::string> flaws;
   if (source.status.leader_id == 0) {
     flaws.emplace_back("the member has no leader");
@@ -91,42 +91,42 @@ std::vector<std::string> FlawsOf(const Tools& tools, const Source& source) {
   if (source.raft_lag > diagnosis::kLagEntries)
     flaws.emplace_back("the member is far behind the other members");
   if (IsCorrupt(source.status)) flaws.emplace_back("the alarm CORRUPT is raised");
-  if (IsBehind(tools, source)) {
+  if (IsBehind(context, source)) {
     flaws.push_back("the member is at revision " + std::to_string(source.status.revision) +
                     ", but the newest backup is at revision " +
-                    std::to_string(*tools.newest_revision));
+                    std::to_string(*context.newest_revision));
   }
   return flaws;
 }
 
-Result<std::vector<Source>> FindSources(const Tools& tools, const Deadline& deadline) {
-  const Deadline observe{.at = std::min(deadline.at, tools.clock.Steady() + kObserveTimeout),
+Result<std::vector<Source>> FindSources(const Context& context, const Deadline& deadline) {
+  const Deadline observe{.at = std::min(deadline.at, context.env.clock.Steady() + kObserveTimeout),
                          .stop = deadline.stop};
-  etcd::ClusterView view = tools.cluster.Observe(observe)->Wait();
-  etcd::AddQuotas(tools.cluster, tools.clock, deadline.stop, view);
-  std::vector<Source> sources = RankSources(view, tools.cluster_id);
+  etcd::ClusterView view = context.cluster.Observe(observe)->Wait();
+  etcd::AddQuotas(context.cluster, context.env.clock, deadline.stop, view);
+  std::vector<Source> sources = RankSources(view, context.cluster_id);
   if (sources.empty()) {
     // Too few endpoints may answer to outvote the cluster of the newest backup. A cluster that may
     // follow it needs no majority.
     sources = RankSources(view);
     const bool may_follow =
-        !sources.empty() && tools.may_follow && tools.may_follow(sources.front().status).ok();
-    if (!may_follow) return NoSource(tools, view);
+        !sources.empty() && context.may_follow && context.may_follow(sources.front().status).ok();
+    if (!may_follow) return NoSource(context, view);
   }
-  WARDEN_RETURN_IF_ERROR(CheckCluster(tools, sources));
+  WARDEN_RETURN_IF_ERROR(CheckCluster(context, sources));
   std::stable_partition(sources.begin(), sources.end(),
-                        [&](const Source& source) { return !IsBehind(tools, source); });
+                        [&](const Source& source) { return !IsBehind(context, source); });
   return sources;
 }
 
-TakeOutcome TakeFrom(const Tools& tools, const Source& source, const Files::Path& path,
+TakeOutcome TakeFrom(const Context& context, const Source& source, const Files::Path& path,
                      const Deadline& deadline) {
-  std::vector<std::string> flaws = FlawsOf(tools, source);
+  std::vector<std::string> flaws = FlawsOf(context, source);
   if (!flaws.empty()) {
-    tools.log.Log(LogLevel::kWarn, "the member that sends the snapshot is not healthy",
-                  {{"etcd_endpoint", source.endpoint.url}, {"reason", Join(flaws, "; ")}});
+    context.env.log.Log(LogLevel::kWarn, "the member that sends the snapshot is not healthy",
+                        {{"etcd_endpoint", source.endpoint.url}, {"reason", Join(flaws, "; ")}});
   }
-  TakeOutcome outcome = Receive(tools, source, path, deadline);
+  TakeOutcome outcome = Receive(context, source, path, deadline);
   if (!outcome.taken) {
     outcome.error.status =
         std::move(outcome.error.status).WithContext("snapshot from " + source.endpoint.url);
@@ -134,23 +134,25 @@ TakeOutcome TakeFrom(const Tools& tools, const Source& source, const Files::Path
   }
   Taken& taken = *outcome.taken;
   taken.notes.insert(taken.notes.begin(), flaws.begin(), flaws.end());
-  const Deadline soon{.at = std::min(deadline.at, tools.clock.Steady() + Seconds(2)),
+  const Deadline soon{.at = std::min(deadline.at, context.env.clock.Steady() + Seconds(2)),
                       .stop = deadline.stop};
-  const auto has_v2 = etcd::HasV2Keys(tools.cluster, source.endpoint, source.status.version, soon);
+  const auto has_v2 =
+      etcd::HasV2Keys(context.cluster, source.endpoint, source.status.version, soon);
   if (has_v2.ok() && *has_v2) taken.notes.push_back(NoteOnV2Keys());
-  taken.attestation = AskVoters(tools, path, taken, deadline);
+  taken.attestation = AskVoters(context, path, taken, deadline);
   const Attestation& attestation = taken.attestation;
   if (attestation.verdict == Verdict::kAttested && !attestation.differing.empty()) {
     taken.notes.push_back("members have other data than the quorum: " +
                           Join(attestation.differing, ", "));
-    tools.log.Log(LogLevel::kError, "members have other data than the quorum and the snapshot",
-                  {{"members", Join(attestation.differing, ", ")}});
+    context.env.log.Log(LogLevel::kError,
+                        "members have other data than the quorum and the snapshot",
+                        {{"members", Join(attestation.differing, ", ")}});
   }
   return outcome;
 }
 
-TakeOutcome Take(const Tools& tools, const Files::Path& path, const Deadline& deadline) {
-  const Result<std::vector<Source>> sources = FindSources(tools, deadline);
+TakeOutcome Take(const Context& context, const Files::Path& path, const Deadline& deadline) {
+  const Result<std::vector<Source>> sources = FindSources(context, deadline);
   TakeOutcome outcome;
   if (!sources.ok()) {
     const bool foreign = sources.error().code() == Code::kFailedPrecondition;
@@ -160,20 +162,20 @@ TakeOutcome Take(const Tools& tools, const Files::Path& path, const Deadline& de
   const std::size_t tries = std::min(sources->size(), kSourcesMax);
   for (std::size_t i = 0; i < tries; ++i) {
     const Source& source = (*sources)[i];
-    outcome = TakeFrom(tools, source, path, deadline);
+    outcome = TakeFrom(context, source, path, deadline);
     if (i + 1 == tries) break;
     if (outcome.taken) {
       if (outcome.taken->attestation.verdict != Verdict::kMismatch) break;
-      tools.log.Log(LogLevel::kError,
-                    "the voters have other data than the snapshot; trying the next member",
-                    {{"etcd_endpoint", source.endpoint.url},
-                     {"verdict", Describe(outcome.taken->attestation)}});
-      if (Status removed = tools.files.Remove(path); !removed.ok()) break;
+      context.env.log.Log(LogLevel::kError,
+                          "the voters have other data than the snapshot; trying the next member",
+                          {{"etcd_endpoint", source.endpoint.url},
+                           {"verdict", Describe(outcome.taken->attestation)}});
+      if (Status removed = context.env.files.Remove(path); !removed.ok()) break;
       continue;
     }
-    if (IsHopeless(tools, outcome.error, deadline)) break;
-    tools.log.Log(LogLevel::kWarn, "snapshot failed; trying the next member",
-                  {{"etcd_endpoint", source.endpoint.url}, {"error", outcome.error.status}});
+    if (IsHopeless(context, outcome.error, deadline)) break;
+    context.env.log.Log(LogLevel::kWarn, "snapshot failed; trying the next member",
+                        {{"etcd_endpoint", source.endpoint.url}, {"error", outcome.error.status}});
   }
   return outcome;
 }

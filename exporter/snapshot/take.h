@@ -11,18 +11,18 @@ namespace warden::snapshot {
 // next best, up to three; a failure to write, a refusal of our credentials and the deadline end it
 // at once. If the voters contradict the last one, it is taken all the same: whether it is kept is
 // the caller's affair. The caller renames the file and syncs its directory.
-TakeOutcome Take(const Tools& tools, const Files::Path& path, const Deadline& deadline);
+TakeOutcome Take(const Context& context, const Files::Path& path, const Deadline& deadline);
 
 // The same from this member and no other.
-TakeOutcome TakeFrom(const Tools& tools, const Source& source, const Files::Path& path,
+TakeOutcome TakeFrom(const Context& context, const Source& source, const Files::Path& path,
                      const Deadline& deadline);
 
 // The members to take from, the best first: RankSources of a fresh view, those behind the newest
 // backup last. kUnavailable with each endpoint's own reason if there is none, kFailedPrecondition
-// if they belong to a cluster that may not follow `tools.cluster_id`.
-Result<std::vector<Source>> FindSources(const Tools& tools, const Deadline& deadline);
+// if they belong to a cluster that may not follow `context.cluster_id`.
+Result<std::vector<Source>> FindSources(const Context& context, const Deadline& deadline);
 
 // What is wrong with a member as the source of a snapshot; empty for a healthy one. Each is a note.
-std::vector<std::string> FlawsOf(const Tools& tools, const Source& source);
+std::vector<std::string> FlawsOf(const Context& context, const Source& source);
 
 }  // namespace warden::snapshot

@@ -19,32 +19,31 @@ std::unique_ptr<etcd::WorkLock> MakeMemberLock(const etcd::ClusterOptions& clust
       cluster, {.prefix = "/etcd-warden", .holder = ProcessName(), .ttl = kTtl}, clock);
 }
 
-Result<etcd::Claim> ClaimMembers(etcd::WorkLock& lock, const std::string& command,
-                                 const ClaimTools& tools) {
-  const SteadyTime end = tools.clock.Steady() + kPatience;
+Result<etcd::Claim> ClaimMembers(etcd::WorkLock& lock, const std::string& command, const Env& env) {
+  const SteadyTime end = env.clock.Steady() + kPatience;
   std::string told;
   while (true) {
     etcd::Claim claim =
-        lock.TryClaim(kMemberWork, {.at = tools.clock.Steady() + kCallMax, .stop = tools.stop});
-    if (tools.stop.stop_requested()) return Status(Code::kCancelled, command + ": interrupted");
+        lock.TryClaim(kMemberWork, {.at = env.clock.Steady() + kCallMax, .stop = env.stop});
+    if (env.stop.stop_requested()) return Status(Code::kCancelled, command + ": interrupted");
     if (claim.verdict == etcd::ClaimVerdict::kUnavailable) {
-      tools.progress.Step("cannot lock the cluster against a second command such as `" + command +
-                          "`: " + claim.reason +
-                          "; make sure that no other command works on a member now");
+      env.progress.Step("cannot lock the cluster against a second command such as `" + command +
+                        "`: " + claim.reason +
+                        "; make sure that no other command works on a member now");
     }
     if (claim.verdict != etcd::ClaimVerdict::kHeld) return claim;
-    if (tools.clock.Steady() >= end) {
+    if (env.clock.Steady() >= end) {
       return Status(Code::kFailedPrecondition, command + ": " + claim.holder +
                                                    " is working on a member of this cluster; wait "
                                                    "until it is done");
     }
     if (told != claim.holder) {
-      tools.progress.Step(claim.holder +
-                          " works on a member of this cluster, or was killed; waiting for " +
-                          FormatDuration(kPatience));
+      env.progress.Step(claim.holder +
+                        " works on a member of this cluster, or was killed; waiting for " +
+                        FormatDuration(kPatience));
     }
     told = claim.holder;
-    Pause(Seconds(1), tools.stop);
+    Pause(Seconds(1), env.stop);
   }
 }
 

@@ -5,8 +5,7 @@
 #include <stop_token>
 #include <string>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/progress.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/etcd/lock.h"
 
@@ -15,17 +14,10 @@ namespace warden::upkeep {
 std::unique_ptr<etcd::WorkLock> MakeMemberLock(const etcd::ClusterOptions& cluster,
                                                const Clock& clock);
 
-struct ClaimTools {
-  const Clock& clock;
-  ProgressSink& progress;
-  std::stop_token stop;
-};
-
 // Claims the work on members for `command`, as "defragment". Waits for a claim of a command that
 // was killed to lapse. If etcd takes no writes, `progress` gets a warning and the work may go on.
 // kFailedPrecondition: another command is at work.
-Result<etcd::Claim> ClaimMembers(etcd::WorkLock& lock, const std::string& command,
-                                 const ClaimTools& tools);
+Result<etcd::Claim> ClaimMembers(etcd::WorkLock& lock, const std::string& command, const Env& env);
 
 // Writes a key with a lease and deletes it again. kResourceExhausted: etcd takes no writes.
 Status TryWrite(etcd::WorkLock& lock, const Deadline& deadline);

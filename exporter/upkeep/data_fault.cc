@@ -31,11 +31,12 @@ bool HasLog(const machine::InstalledEtcd& etcd, Files& files) {
 }
 
 Result<FoundFault> CompareStopped(const Files::Path& database,
-                                  const snapshot::Verification& verified, const FaultTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const auto file, tools.files.Open(database));
+                                  const snapshot::Verification& verified,
+                                  const FaultContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(const auto file, context.env.files.Open(database));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace keys,
                           mvcc::KeySpace::Open(*file, verified.database_bytes));
-  const snapshot::Attestation compared = tools.attest(keys, verified.inspection->revision());
+  const snapshot::Attestation compared = context.attest(keys, verified.inspection->revision());
   if (compared.verdict == snapshot::Verdict::kMismatch) {
     return FoundFault{Fault::kDifferent, "its database has other keys than the other members"};
   }
@@ -114,11 +115,12 @@ Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& 
 }
 
 Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
-                              const machine::InstalledEtcd& etcd, const FaultTools& tools) {
+                              const machine::InstalledEtcd& etcd, const FaultContext& context) {
   const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
-  Result<bool> is_locked = tools.files.IsLocked(database);
+  Result<bool> is_locked = context.env.files.IsLocked(database);
   // An etcd that has lost its data ends soon after each start.
-  while (is_locked.ok() && *is_locked && tools.wait()) is_locked = tools.files.IsLocked(database);
+  while (is_locked.ok() && *is_locked && context.wait())
+    is_locked = context.env.files.IsLocked(database);
   if (is_locked.status().code() == Code::kNotFound) {
     return FoundFault{Fault::kDataLost, database.string() + " is missing"};
   }
@@ -127,14 +129,15 @@ Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
     return FoundFault{Fault::kSilent,
                       "its etcd runs and does not answer; look at the log of etcd, and restart it"};
   }
-  WARDEN_ASSIGN_OR_RETURN(const MemberFiles read,
-                          ReadMemberFiles(tools.files, etcd, look.OldestVersion(), tools.stop));
+  WARDEN_ASSIGN_OR_RETURN(
+      const MemberFiles read,
+      ReadMemberFiles(context.env.files, etcd, look.OldestVersion(), context.env.stop));
   if (read.database && IsBegunAnew(*read.database->inspection, look, id)) {
     return FoundFault{Fault::kDataLost,
                       "its data is lost, and its etcd has begun an empty database"};
   }
   if (!read.database || read.found.fault != Fault::kStopped) return read.found;
-  return CompareStopped(database, *read.database, tools);
+  return CompareStopped(database, *read.database, context);
 }
 
 }  // namespace warden::upkeep

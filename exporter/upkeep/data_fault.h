@@ -10,7 +10,7 @@
 #include <stop_token>
 #include <string>
 
-#include "exporter/base/files.h"
+#include "exporter/base/env.h"
 #include "exporter/collector/hashkv.h"
 #include "exporter/datadir/wal.h"
 #include "exporter/machine/installed.h"
@@ -43,9 +43,8 @@ struct FoundFault {
 };
 
 // What decides about the fault besides the answers of the members. All outlive the call.
-struct FaultTools {
-  Files& files;
-  std::stop_token stop;
+struct FaultContext {
+  Env env;
   std::function<collector::HashCheck()> compare_hashes;
   // Asked while etcd runs and does not answer: waits for a moment, and says whether to look again.
   std::function<bool()> wait;
@@ -74,7 +73,7 @@ Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& 
 
 // The fault of a member of this machine that does not answer. Fails if its files cannot be read.
 Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
-                              const machine::InstalledEtcd& etcd, const FaultTools& tools);
+                              const machine::InstalledEtcd& etcd, const FaultContext& context);
 
 // Whether `members` has another member of the cluster than `id`.
 bool KnowsOthers(const etcd::MemberList& members, const Look& look, std::uint64_t id);

@@ -43,14 +43,14 @@ const MemberSpace* Find(const SpaceLook& look, std::uint64_t id) {
 // The work on one cluster.
 class Work {
  public:
-  Work(const DefragmentWishes& wishes, const DefragmentTools& tools)
-      : wishes_(wishes), tools_(tools) {}
+  Work(const DefragmentWishes& wishes, const DefragmentContext& context)
+      : wishes_(wishes), context_(context) {}
 
   Status Run(std::vector<Defragmented>& done) {
-    WARDEN_ASSIGN_OR_RETURN(const SpaceLook first, LookAtSpace(tools_));
+    WARDEN_ASSIGN_OR_RETURN(const SpaceLook first, LookAtSpace(context_));
     WARDEN_ASSIGN_OR_RETURN(std::vector<MemberSpace> left, ChooseMembers(first, wishes_));
     while (!left.empty()) {
-      WARDEN_ASSIGN_OR_RETURN(SpaceLook look, LookAtSpace(tools_));
+      WARDEN_ASSIGN_OR_RETURN(SpaceLook look, LookAtSpace(context_));
       // The leader can be another member by now.
       const auto follower = std::ranges::find_if(left, [&](const MemberSpace& each) {
         const MemberSpace* now = Find(look, each.member.id);
@@ -61,11 +61,11 @@ class Work {
       left.erase(next);
       WARDEN_RETURN_IF_ERROR(CheckMayBeAway(look, member, wishes_));
       if (Find(look, member.id) == nullptr) return IsSilent(member);
-      const auto say = [this](const std::string& line) { tools_.progress.Step(line); };
-      WARDEN_RETURN_IF_ERROR(CheckDisk(*Find(look, member.id), wishes_, tools_, say));
+      WARDEN_RETURN_IF_ERROR(
+          CheckDisk(*Find(look, member.id), wishes_, context_, context_.env.progress));
       if (Find(look, member.id)->is_leader && look.Diagnose().voters_working > 1) {
         WARDEN_RETURN_IF_ERROR(Members().GiveAwayLeadership(member.id));
-        WARDEN_ASSIGN_OR_RETURN(look, LookAtSpace(tools_));
+        WARDEN_ASSIGN_OR_RETURN(look, LookAtSpace(context_));
         WARDEN_RETURN_IF_ERROR(CheckMayBeAway(look, member, wishes_));
         if (Find(look, member.id) == nullptr) return IsSilent(member);
       }
@@ -77,7 +77,7 @@ class Work {
 
  private:
   Deadline Within(Milliseconds timeout) const {
-    return {.at = tools_.clock.Steady() + timeout, .stop = tools_.stop};
+    return {.at = context_.env.clock.Steady() + timeout, .stop = context_.env.stop};
   }
 
   static Status IsSilent(const etcd::Member& member) {
@@ -86,38 +86,37 @@ class Work {
   }
 
   Membership Members() const {
-    return Membership({.cluster = tools_.cluster,
-                       .upkeep = tools_.upkeep,
-                       .clock = tools_.clock,
-                       .say = [this](const std::string& line) { tools_.progress.Step(line); },
-                       .stop = tools_.stop,
-                       .look_timeout = tools_.look_timeout,
+    return Membership({.env = context_.env,
+                       .cluster = context_.cluster,
+                       .upkeep = context_.upkeep,
+                       .look_timeout = context_.look_timeout,
                        .timeout = kElectionMax,
-                       .pause = tools_.pause});
+                       .pause = context_.pause});
   }
 
   Result<Defragmented> DefragmentOne(const MemberSpace& space) {
     const std::string what = "defragment " + etcd::Describe(space.member);
-    tools_.progress.Step(what + ": " + FormatBytes(space.file_bytes) + ", of which " +
-                         FormatBytes(space.free_bytes) + " are free");
-    const SteadyTime started = tools_.clock.Steady();
-    const auto error = tools_.upkeep.Defragment(space.endpoint, Within(tools_.call_timeout));
+    context_.env.progress.Step(what + ": " + FormatBytes(space.file_bytes) + ", of which " +
+                               FormatBytes(space.free_bytes) + " are free");
+    const SteadyTime started = context_.env.clock.Steady();
+    const auto error = context_.upkeep.Defragment(space.endpoint, Within(context_.call_timeout));
     if (error && error->reason == etcd::Reason::kPermissionDenied) {
       return Status(Code::kPermissionDenied,
                     what + ": " + error->message + "; use a user with the role root");
     }
     if (error && IsBeforeTheStart(*error)) return ToStatus(*error).WithContext(what);
     if (error && error->reason == etcd::Reason::kTimeout) {
-      tools_.progress.Step(what + ": etcd has not finished after " +
-                           FormatDuration(tools_.call_timeout) + "; the other members wait");
+      context_.env.progress.Step(what + ": etcd has not finished after " +
+                                 FormatDuration(context_.call_timeout) +
+                                 "; the other members wait");
     }
     WARDEN_ASSIGN_OR_RETURN(const std::uint64_t bytes_after, AwaitReturn(space.member, what));
     const bool has_failed = error && error->reason != etcd::Reason::kTimeout;
     if (has_failed && bytes_after >= space.file_bytes) return ToStatus(*error).WithContext(what);
-    const Nanoseconds duration = tools_.clock.Steady() - started;
-    tools_.progress.Step(what + ": done in " +
-                         FormatDuration(std::chrono::ceil<Milliseconds>(duration)) + ", " +
-                         FormatBytes(bytes_after));
+    const Nanoseconds duration = context_.env.clock.Steady() - started;
+    context_.env.progress.Step(what + ": done in " +
+                               FormatDuration(std::chrono::ceil<Milliseconds>(duration)) + ", " +
+                               FormatBytes(bytes_after));
     return Defragmented{.member = space.member.name,
                         .bytes_before = space.file_bytes,
                         .bytes_after = bytes_after,
@@ -127,32 +126,32 @@ class Work {
   // Waits until the member reads from its database again and has caught up. Returns the size of its
   // file.
   Result<std::uint64_t> AwaitReturn(const etcd::Member& member, const std::string& what) {
-    const SteadyTime end = tools_.clock.Steady() + tools_.return_max;
-    SteadyTime news = tools_.clock.Steady() + kNewsInterval;
+    const SteadyTime end = context_.env.clock.Steady() + context_.return_max;
+    SteadyTime news = context_.env.clock.Steady() + kNewsInterval;
     while (true) {
-      if (tools_.stop.stop_requested()) {
+      if (context_.env.stop.stop_requested()) {
         return Status(
             Code::kCancelled,
             what +
                 ": interrupted; etcd continues the defragmentation if it has not finished. "
                 "Before you work on another member, wait until `status` shows this member as ok");
       }
-      const Result<SpaceLook> look = LookAtSpace(tools_);
+      const Result<SpaceLook> look = LookAtSpace(context_);
       const MemberSpace* space = look.ok() ? Find(*look, member.id) : nullptr;
       if (space != nullptr && HasCaughtUp(*look, member.id) &&
-          !tools_.upkeep.Read(space->endpoint, Within(kReadTimeout))) {
+          !context_.upkeep.Read(space->endpoint, Within(kReadTimeout))) {
         return space->file_bytes;
       }
-      if (tools_.clock.Steady() >= end) {
+      if (context_.env.clock.Steady() >= end) {
         return Status(Code::kUnavailable, what + ": the member is not back after " +
-                                              FormatDuration(tools_.return_max) +
+                                              FormatDuration(context_.return_max) +
                                               "; look at the log of this member");
       }
-      if (tools_.clock.Steady() >= news) {
+      if (context_.env.clock.Steady() >= news) {
         news += kNewsInterval;
-        tools_.progress.Step(what + ": the member is not back yet; the other members wait");
+        context_.env.progress.Step(what + ": the member is not back yet; the other members wait");
       }
-      Pause(tools_.pause, tools_.stop);
+      Pause(context_.pause, context_.env.stop);
     }
   }
 
@@ -162,16 +161,16 @@ class Work {
   }
 
   const DefragmentWishes& wishes_;
-  const DefragmentTools& tools_;
+  const DefragmentContext& context_;
 };
 
 }  // namespace
 
-Result<SpaceLook> LookAtSpace(const DefragmentTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(
-      Look look, LookAtMembers(tools.cluster, tools.clock, tools.look_timeout, tools.stop));
-  etcd::AddQuotas(tools.cluster, tools.clock, tools.stop, look.view);
-  std::vector<MemberSpace> spaces = MeasureSpace(look.view, look.members, tools.quota_bytes);
+Result<SpaceLook> LookAtSpace(const DefragmentContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(Look look, LookAtMembers(context.cluster, context.env.clock,
+                                                   context.look_timeout, context.env.stop));
+  etcd::AddQuotas(context.cluster, context.env.clock, context.env.stop, look.view);
+  std::vector<MemberSpace> spaces = MeasureSpace(look.view, look.members, context.quota_bytes);
   return SpaceLook{std::move(look), std::move(spaces)};
 }
 
@@ -227,16 +226,16 @@ bool MayPause(const SpaceLook& look) {
 }
 
 Status CheckDisk(const MemberSpace& space, const DefragmentWishes& wishes,
-                 const DefragmentTools& tools, const std::function<void(const std::string&)>& say) {
-  if (!tools.check_room) return {};
-  return machine::ReportPreflight({tools.check_room(space)},
-                                  {wishes.ignored.begin(), wishes.ignored.end()}, say)
+                 const DefragmentContext& context, ProgressSink& progress) {
+  if (!context.check_room) return {};
+  return machine::ReportPreflight({context.check_room(space)},
+                                  {wishes.ignored.begin(), wishes.ignored.end()}, progress)
       .WithContext("defragment " + etcd::Describe(space.member));
 }
 
-Status Defragment(const DefragmentWishes& wishes, const DefragmentTools& tools,
+Status Defragment(const DefragmentWishes& wishes, const DefragmentContext& context,
                   std::vector<Defragmented>& done) {
-  return Work(wishes, tools).Run(done);
+  return Work(wishes, context).Run(done);
 }
 
 std::int64_t SharedRevision(const SpaceLook& look) {
@@ -248,33 +247,33 @@ std::int64_t SharedRevision(const SpaceLook& look) {
   return revision;
 }
 
-Status CompactAfter(Milliseconds age, const DefragmentTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(tools));
+Status CompactAfter(Milliseconds age, const DefragmentContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
   const std::int64_t revision = SharedRevision(look);
   const std::string what = "compact to revision " + std::to_string(revision);
   if (look.spaces.empty()) return {Code::kUnavailable, what + ": no member answers"};
-  tools.progress.Step(what + ": begins in " + FormatDuration(age) +
-                      ", so that the history since now stays");
-  Pause(age, tools.stop);
-  if (tools.stop.stop_requested()) return {Code::kCancelled, what + ": interrupted"};
-  return CompactTo(revision, tools);
+  context.env.progress.Step(what + ": begins in " + FormatDuration(age) +
+                            ", so that the history since now stays");
+  Pause(age, context.env.stop);
+  if (context.env.stop.stop_requested()) return {Code::kCancelled, what + ": interrupted"};
+  return CompactTo(revision, context);
 }
 
-Status CompactTo(std::int64_t revision, const DefragmentTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(tools));
+Status CompactTo(std::int64_t revision, const DefragmentContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
   const std::string what = "compact to revision " + std::to_string(revision);
   if (look.spaces.empty()) return {Code::kUnavailable, what + ": no member answers"};
-  const auto error =
-      tools.upkeep.Compact(look.spaces.back().endpoint, revision,
-                           {.at = tools.clock.Steady() + tools.call_timeout, .stop = tools.stop});
+  const auto error = context.upkeep.Compact(
+      look.spaces.back().endpoint, revision,
+      {.at = context.env.clock.Steady() + context.call_timeout, .stop = context.env.stop});
   // Another client can have compacted the cluster meanwhile.
   if (error && !etcd::SaysCompacted(*error)) return ToStatus(*error).WithContext(what);
-  tools.progress.Step(what + ": done");
+  context.env.progress.Step(what + ": done");
   return {};
 }
 
-Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTools& tools) {
-  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(tools));
+Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentContext& context) {
+  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
   const std::vector<std::uint64_t> raised_by = FindNoSpace(look.view);
   if (raised_by.empty()) return {};
   const std::string what = "end the alarm NOSPACE";
@@ -292,12 +291,12 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTool
   if (!why.empty()) {
     return {Code::kResourceExhausted,
             what + ": " + why + "; delete keys or raise the quota" +
-                (tools.quota_bytes ? ", also in quota_backend_bytes of the configuration" : "")};
+                (context.quota_bytes ? ", also in quota_backend_bytes of the configuration" : "")};
   }
   for (const std::uint64_t id : raised_by) {
-    const auto error = tools.upkeep.EndAlarm(
+    const auto error = context.upkeep.EndAlarm(
         look.spaces.back().endpoint, etcd::AlarmType::kNoSpace, id,
-        {.at = tools.clock.Steady() + tools.look_timeout, .stop = tools.stop});
+        {.at = context.env.clock.Steady() + context.look_timeout, .stop = context.env.stop});
     if (error) return ToStatus(*error).WithContext(what);
   }
   // Only etcd's own word counts here, because the configuration can be wrong about the quota.
@@ -314,14 +313,14 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTool
                                             "); delete keys or raise the quota"};
     }
   }
-  tools.progress.Step("the alarm NOSPACE has ended: the cluster takes writes again");
+  context.env.progress.Step("the alarm NOSPACE has ended: the cluster takes writes again");
   if (look.spaces.size() < look.members.size()) {
-    tools.progress.Step(
+    context.env.progress.Step(
         "a member did not answer. If it comes back with a full database, the alarm returns: then "
         "run `defragment` again");
   }
   if (!is_quota_known) {
-    tools.progress.Step(
+    context.env.progress.Step(
         "etcd does not tell the quota of these members. If their databases are almost as "
         "large as the quota, the alarm returns soon: delete keys or raise the quota");
   }

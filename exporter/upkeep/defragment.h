@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/base/finding.h"
-#include "exporter/base/progress.h"
 #include "exporter/base/result.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/upkeep.h"
@@ -32,12 +32,10 @@ struct DefragmentWishes {
 };
 
 // What the work needs; all outlive the call.
-struct DefragmentTools {
+struct DefragmentContext {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Upkeep& upkeep;
-  const Clock& clock;
-  ProgressSink& progress;
-  std::stop_token stop;
   Milliseconds look_timeout{5'000};
   Milliseconds call_timeout{600'000};  // of one defragmentation; the wait continues after it
   Milliseconds pause{500};             // between two looks at a member
@@ -52,7 +50,7 @@ struct SpaceLook : Look {
   std::vector<MemberSpace> spaces;
 };
 // kUnavailable: no member told the member list.
-Result<SpaceLook> LookAtSpace(const DefragmentTools& tools);
+Result<SpaceLook> LookAtSpace(const DefragmentContext& context);
 
 // The wanted members with enough free pages, in the order of the work. kInvalidArgument: a wanted
 // member is not in the cluster. kUnavailable: a wanted member does not answer.
@@ -70,7 +68,7 @@ Status CheckMayBeAway(const SpaceLook& look, const etcd::Member& member,
 
 // Reports the free space on the disk of the member, and fails if it is too small.
 Status CheckDisk(const MemberSpace& space, const DefragmentWishes& wishes,
-                 const DefragmentTools& tools, const std::function<void(const std::string&)>& say);
+                 const DefragmentContext& context, ProgressSink& progress);
 
 // One member whose database was written anew.
 struct Defragmented {
@@ -82,15 +80,15 @@ struct Defragmented {
 
 // Defragments the chosen members. Stops at the first member that must not be away, or that fails;
 // `done` has the members before it.
-Status Defragment(const DefragmentWishes& wishes, const DefragmentTools& tools,
+Status Defragment(const DefragmentWishes& wishes, const DefragmentContext& context,
                   std::vector<Defragmented>& done);
 
 // Deletes the history of all keys up to the revision that the cluster has now, but only when `age`
 // is over: lagging watches and restores to an earlier moment need the newest history.
-Status CompactAfter(Milliseconds age, const DefragmentTools& tools);
+Status CompactAfter(Milliseconds age, const DefragmentContext& context);
 
 // The same at once, up to a revision that the cluster had long enough ago.
-Status CompactTo(std::int64_t revision, const DefragmentTools& tools);
+Status CompactTo(std::int64_t revision, const DefragmentContext& context);
 
 // The newest revision that every member has; 0: no member answers.
 std::int64_t SharedRevision(const SpaceLook& look);
@@ -98,6 +96,6 @@ std::int64_t SharedRevision(const SpaceLook& look);
 // Ends the alarm NOSPACE if it is raised and every file is below its quota. Members before etcd 3.6
 // do not tell their quota: `try_write` then writes to etcd, which raises the alarm again if a file
 // is too large. kResourceExhausted: the alarm stays.
-Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentTools& tools);
+Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentContext& context);
 
 }  // namespace warden::upkeep

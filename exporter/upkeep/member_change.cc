@@ -87,11 +87,12 @@ Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& look, etcd
 }
 
 // A learner gets its vote only from the leader's data. The comparison shows that it has the same.
-Status ConfirmPromotion(const Membership& membership, const MemberTools& tools, std::uint64_t id) {
+Status ConfirmPromotion(const Membership& membership, const MemberContext& context,
+                        std::uint64_t id) {
   return membership.Await(
       "the member has its vote, but its data", [&](const Look& /*look*/) -> Status {
         const collector::HashCheck check =
-            CompareMemberHashes(tools.cluster, tools.clock, tools.stop);
+            CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
         if (!check.mismatched.empty()) {
           return {Code::kAborted, "the members differ; `etcd-warden member replace " +
                                       FormatId(check.mismatched.front().id) +
@@ -103,8 +104,9 @@ Status ConfirmPromotion(const Membership& membership, const MemberTools& tools, 
 }
 
 // Members that fall behind get their data from the leader.
-Status CheckHasDataOfMajority(const MemberTools& tools, const etcd::Member& member) {
-  const collector::HashCheck check = CompareMemberHashes(tools.cluster, tools.clock, tools.stop);
+Status CheckHasDataOfMajority(const MemberContext& context, const etcd::Member& member) {
+  const collector::HashCheck check =
+      CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
   if (std::ranges::count(check.mismatched, member.id, &etcd::Member::id) == 0) return {};
   return {Code::kFailedPrecondition,
           "move the leadership to " + etcd::Describe(member) +
@@ -113,8 +115,8 @@ Status CheckHasDataOfMajority(const MemberTools& tools, const etcd::Member& memb
 }
 
 Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& planned,
-                                    const MemberTools& tools) {
-  const Membership membership(tools);
+                                    const MemberContext& context) {
+  const Membership membership(context);
   const std::uint64_t id = planned.member.id;
   if (change.kind != Kind::kAdd) change.member = FormatId(id);
   const auto guard = [&](const Look& look) { return PlanChange(change, look).status(); };
@@ -131,13 +133,13 @@ Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& plann
     }
     case Kind::kPromote:
       WARDEN_RETURN_IF_ERROR(membership.Promote(id));
-      WARDEN_RETURN_IF_ERROR(ConfirmPromotion(membership, tools, id));
+      WARDEN_RETURN_IF_ERROR(ConfirmPromotion(membership, context, id));
       break;
     case Kind::kUpdate:
       WARDEN_RETURN_IF_ERROR(membership.Update(id, change.peer_urls));
       break;
     case Kind::kMoveLeader:
-      WARDEN_RETURN_IF_ERROR(CheckHasDataOfMajority(tools, planned.member));
+      WARDEN_RETURN_IF_ERROR(CheckHasDataOfMajority(context, planned.member));
       WARDEN_RETURN_IF_ERROR(membership.MoveLeader(id));
       break;
   }
@@ -169,19 +171,18 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
 }
 
 Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
-                                 const MemberTools& tools, etcd::WorkLock& lock,
+                                 const MemberContext& context, etcd::WorkLock& lock,
                                  ProgressSink& progress) {
   // An earlier run can have given the vote, and then have failed to compare the data.
   if (!planned.is_needed && change.kind == Kind::kPromote) {
-    WARDEN_RETURN_IF_ERROR(ConfirmPromotion(Membership(tools), tools, planned.member.id));
+    WARDEN_RETURN_IF_ERROR(ConfirmPromotion(Membership(context), context, planned.member.id));
   }
   if (!planned.is_needed) return planned;
   WARDEN_ASSIGN_OR_RETURN(
-      etcd::Claim claim,
-      ClaimMembers(lock, kCommandNames.at(static_cast<std::size_t>(change.kind)),
-                   {.clock = tools.clock, .progress = progress, .stop = tools.stop}));
-  Result<ChangePlan> done = ExecuteUnderLock(change, planned, tools);
-  lock.GiveUp(claim, {.at = tools.clock.Steady() + tools.look_timeout, .stop = {}}).ok();
+      etcd::Claim claim, ClaimMembers(lock, kCommandNames.at(static_cast<std::size_t>(change.kind)),
+                                      context.env.WithProgress(progress)));
+  Result<ChangePlan> done = ExecuteUnderLock(change, planned, context);
+  lock.GiveUp(claim, {.at = context.env.clock.Steady() + context.look_timeout, .stop = {}}).ok();
   return done;
 }
 

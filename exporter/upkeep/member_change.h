@@ -33,7 +33,7 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look);
 
 // Fails if the change would no longer be that of `planned`. `lock` comes from MakeMemberLock.
 Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
-                                 const MemberTools& tools, etcd::WorkLock& lock,
+                                 const MemberContext& context, etcd::WorkLock& lock,
                                  ProgressSink& progress);
 
 }  // namespace warden::upkeep

@@ -78,16 +78,17 @@ std::string FindStraggler(const Look& look, std::uint64_t leader) {
 }  // namespace
 
 Deadline Membership::Soon() const {
-  return {.at = tools_.clock.Steady() + tools_.look_timeout, .stop = tools_.stop};
+  return {.at = context_.env.clock.Steady() + context_.look_timeout, .stop = context_.env.stop};
 }
 
 Result<Look> Membership::LookNow() const {
-  return LookAtMembers(tools_.cluster, tools_.clock, tools_.look_timeout, tools_.stop);
+  return LookAtMembers(context_.cluster, context_.env.clock, context_.look_timeout,
+                       context_.env.stop);
 }
 
 Status Membership::Await(const std::string& goal, const Guard& check) const {
-  const SteadyTime end = tools_.clock.Steady() + tools_.timeout;
-  SteadyTime news = tools_.clock.Steady() + kNewsAfter;
+  const SteadyTime end = context_.env.clock.Steady() + context_.timeout;
+  SteadyTime news = context_.env.clock.Steady() + kNewsAfter;
   while (true) {
     const Result<Look> look = LookNow();
     const Status status = look.ok() ? check(*look) : look.error();
@@ -98,16 +99,16 @@ Status Membership::Await(const std::string& goal, const Guard& check) const {
     if (status.ok() || code == Code::kInvalidArgument || code == Code::kAborted) {
       return status.WithContext(goal);
     }
-    if (tools_.stop.stop_requested()) return {Code::kCancelled, goal + ": interrupted"};
-    if (tools_.clock.Steady() >= end) {
+    if (context_.env.stop.stop_requested()) return {Code::kCancelled, goal + ": interrupted"};
+    if (context_.env.clock.Steady() >= end) {
       return {Code::kDeadlineExceeded,
-              goal + ": after " + FormatDuration(tools_.timeout) + ", " + status.message()};
+              goal + ": after " + FormatDuration(context_.timeout) + ", " + status.message()};
     }
-    if (tools_.clock.Steady() >= news) {
+    if (context_.env.clock.Steady() >= news) {
       news += kNewsAfter;
-      tools_.say(goal + ": " + status.message());
+      context_.env.progress.Step(goal + ": " + status.message());
     }
-    Pause(tools_.pause, tools_.stop);
+    Pause(context_.pause, context_.env.stop);
   }
 }
 
@@ -117,7 +118,7 @@ Status Membership::AwaitLeader(std::uint64_t to) const {
     const auto answers = etcd::StatusByMember(look.view);
     if (leader == to) return Status();
     if (!answers.contains(leader)) return NotYet("the leader does not answer");
-    return AfterCall(tools_.upkeep.MoveLeader(answers.at(leader)->endpoint, to, Soon()));
+    return AfterCall(context_.upkeep.MoveLeader(answers.at(leader)->endpoint, to, Soon()));
   });
 }
 
@@ -125,8 +126,8 @@ Status Membership::MoveLeader(std::uint64_t to) const {
   WARDEN_ASSIGN_OR_RETURN(const Look before, LookNow());
   const std::uint64_t old_leader = before.Diagnose().leader_id;
   WARDEN_RETURN_IF_ERROR(AwaitLeader(to));
-  MemberTools hurried = tools_;
-  hurried.timeout = std::min<Milliseconds>(tools_.timeout, kFollowPatience);
+  MemberContext hurried = context_;
+  hurried.timeout = std::min<Milliseconds>(context_.timeout, kFollowPatience);
   Status followed = Membership(hurried).Await("move the leadership", [&](const Look& look) {
     const std::string straggler = FindStraggler(look, to);
     return straggler.empty() ? Status() : NotYet(straggler + " does not follow the new leader");
@@ -154,8 +155,8 @@ Status Membership::GiveAwayLeadership(std::uint64_t from) const {
     return {Code::kFailedPrecondition,
             "move the leadership away from " + etcd::Describe(*leader) + ": no other voter works"};
   }
-  tools_.say("move the leadership from " + etcd::Describe(*leader) + " to " +
-             etcd::Describe(*heir));
+  context_.env.progress.Step("move the leadership from " + etcd::Describe(*leader) + " to " +
+                             etcd::Describe(*heir));
   return MoveLeader(heir->id);
 }
 
@@ -166,15 +167,16 @@ Status Membership::Remove(std::uint64_t id, const Guard& guard) const {
     if (member == nullptr) return {};
     WARDEN_RETURN_IF_ERROR(guard(look));
     if (!std::exchange(is_told, true)) {
-      tools_.say("remove the member " + etcd::Describe(*member) + " from the cluster");
+      context_.env.progress.Step("remove the member " + etcd::Describe(*member) +
+                                 " from the cluster");
     }
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, id));
-    return AfterCall(tools_.upkeep.Remove(contact, id, Soon()));
+    return AfterCall(context_.upkeep.Remove(contact, id, Soon()));
   });
 }
 
 Result<std::uint64_t> Membership::AddLearner(const std::vector<std::string>& peer_urls) const {
-  tools_.say("add the new member as a learner");
+  context_.env.progress.Step("add the new member as a learner");
   std::uint64_t id = 0;
   const Status has_added = Await("add the new member", [&](const Look& look) -> Status {
     if (const etcd::Member* added = look.FindAt(peer_urls)) {
@@ -184,14 +186,14 @@ Result<std::uint64_t> Membership::AddLearner(const std::vector<std::string>& pee
                                   " already, which another user has added"};
     }
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
-    return AfterCall(tools_.upkeep.AddLearner(contact, peer_urls, Soon()).error);
+    return AfterCall(context_.upkeep.AddLearner(contact, peer_urls, Soon()).error);
   });
   WARDEN_RETURN_IF_ERROR(has_added);
   return id;
 }
 
 Status Membership::Promote(std::uint64_t id) const {
-  tools_.say("wait until the new member has all data");
+  context_.env.progress.Step("wait until the new member has all data");
   std::string version;
   std::optional<std::uint64_t> target;
   const Status promoted = Await("promote the new member", [&](const Look& look) -> Status {
@@ -201,14 +203,15 @@ Status Membership::Promote(std::uint64_t id) const {
     version = look.OldestVersion();
     if (!member->is_learner) return {};
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, id));
-    return AfterCall(tools_.upkeep.Promote(contact, id, Soon()));
+    return AfterCall(context_.upkeep.Promote(contact, id, Soon()));
   });
   WARDEN_RETURN_IF_ERROR(promoted);
-  tools_.say("gave the new member its vote");
+  context_.env.progress.Step("gave the new member its vote");
   if (VersionAtLeast(version, 3, 5, 1) && !VersionAtLeast(version, 3, 5, 20)) {
-    tools_.say("etcd " + version +
-               " does not store this in its database, so etcd 3.6 would not start; before an "
-               "upgrade to 3.6, run etcd 3.5.26 or newer on all members");
+    context_.env.progress.Step(
+        "etcd " + version +
+        " does not store this in its database, so etcd 3.6 would not start; before an "
+        "upgrade to 3.6, run etcd 3.5.26 or newer on all members");
   }
   return {};
 }
@@ -219,24 +222,24 @@ Status Membership::Update(std::uint64_t id, const std::vector<std::string>& peer
     if (member == nullptr) return {Code::kAborted, "another user has removed the member"};
     if (std::ranges::is_permutation(member->peer_urls, peer_urls)) return {};
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
-    return AfterCall(tools_.upkeep.Update(contact, id, peer_urls, Soon()));
+    return AfterCall(context_.upkeep.Update(contact, id, peer_urls, Soon()));
   });
 }
 
 Status Membership::EndAlarm(const Look& look, const etcd::Alarm& alarm) const {
   WARDEN_ASSIGN_OR_RETURN(const config::Endpoint contact, ChooseContact(look, 0));
-  const auto error = tools_.upkeep.EndAlarm(contact, alarm.type, alarm.member_id, Soon());
+  const auto error = context_.upkeep.EndAlarm(contact, alarm.type, alarm.member_id, Soon());
   return error ? ToStatus(*error) : Status();
 }
 
 collector::HashCheck CompareMemberHashes(etcd::Cluster& cluster, const Clock& clock,
                                          const std::stop_token& stop) {
   metrics::Instruments instruments;
-  const collector::HashTools tools{
-      .cluster = cluster, .clock = clock, .instruments = instruments, .known = [] {
+  const collector::HashContext context{
+      .env = {.clock = clock}, .cluster = cluster, .instruments = instruments, .known = [] {
         return std::nullopt;
       }};
-  return collector::CheckHashes("", tools, stop);
+  return collector::CheckHashes("", context, stop);
 }
 
 }  // namespace warden::upkeep

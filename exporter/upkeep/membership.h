@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/collector/hashkv.h"
 #include "exporter/etcd/upkeep.h"
 #include "exporter/upkeep/look.h"
@@ -16,12 +17,10 @@
 namespace warden::upkeep {
 
 // The references outlive the work.
-struct MemberTools {
+struct MemberContext {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Upkeep& upkeep;
-  const Clock& clock;
-  std::function<void(const std::string& line)> say;
-  std::stop_token stop;
   Milliseconds look_timeout{5'000};
   Milliseconds timeout{600'000};  // of each change
   Milliseconds pause{500};        // between two looks
@@ -31,7 +30,7 @@ class Membership {
  public:
   using Guard = std::function<Status(const Look& look)>;
 
-  explicit Membership(MemberTools tools) : tools_(std::move(tools)) {}
+  explicit Membership(MemberContext context) : context_(std::move(context)) {}
 
   Result<Look> LookNow() const;
   // Looks at the cluster until `check` succeeds, and fails with its last failure if the time runs
@@ -56,7 +55,7 @@ class Membership {
   Deadline Soon() const;
   Status AwaitLeader(std::uint64_t to) const;
 
-  MemberTools tools_;
+  MemberContext context_;
 };
 
 // Compares the hashes of the voters that answer.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "exporter/base/files.h"
+#include "exporter/base/progress.h"
 #include "exporter/upkeep/replace_journal.h"
 
 namespace warden::upkeep {
@@ -15,7 +16,6 @@ Status GiveDirectory(Files& files, const Files::Path& directory, const FileOwner
 
 // Renames the data and the log of the old member, so that etcd begins without data. Nothing is
 // deleted.
-Status MoveDataAside(Files& files, const ReplaceJournal& journal,
-                     const std::function<void(const std::string& line)>& say);
+Status MoveDataAside(Files& files, const ReplaceJournal& journal, ProgressSink& progress);
 
 }  // namespace warden::upkeep

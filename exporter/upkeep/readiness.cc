@@ -47,7 +47,7 @@ Finding ReportNewAddress(const Look& look, const etcd::Member& member, const std
 
 // A member tells the cluster its client URL at each start, but its peer URL only once.
 std::optional<Finding> FindMovedMember(const Look& look, const etcd::Member& member,
-                                       const machine::PreflightTools& tools) {
+                                       const Env& env) {
   const auto answers = etcd::StatusByMember(look.view);
   if (member.peer_urls.empty() || !answers.contains(member.id)) return std::nullopt;
   const std::string& url = member.peer_urls.front();
@@ -56,7 +56,7 @@ std::optional<Finding> FindMovedMember(const Look& look, const etcd::Member& mem
   if (!peer.ok() || !client || client->host == peer->host) return std::nullopt;
   const auto accepts = [&](const std::string& each) {
     const auto answer = machine::AskAddress(
-        tools.resolver, each, {.at = tools.clock.Steady() + Seconds(2), .stop = tools.stop});
+        env.resolver, each, {.at = env.clock.Steady() + Seconds(2), .stop = env.stop});
     return answer.ok() && *answer == TcpAnswer::kAccepted;
   };
   const std::string moved =
@@ -80,14 +80,13 @@ std::optional<Finding> FindClosedPort(const Look& look, const etcd::Member& memb
 }
 
 Findings CheckLocalMember(const Look& look, const etcd::Member& member,
-                          const machine::InstalledEtcd& etcd,
-                          const machine::PreflightTools& tools) {
-  Findings all = machine::CheckStart(etcd, StartConditionsFor(look, member.id), tools);
-  all.push_back(CheckRoomToReplace(tools.files, etcd, etcd.data_dir.parent_path(), look));
+                          const machine::InstalledEtcd& etcd, const Env& env) {
+  Findings all = machine::CheckStart(etcd, StartConditionsFor(look, member.id), env);
+  all.push_back(CheckRoomToReplace(env.files, etcd, etcd.data_dir.parent_path(), look));
   if (!etcd.settings_files.empty() && look.members.size() > 1) {
     const std::string cluster = InitialCluster(look.members, &member, etcd.name, etcd.peer_urls);
     const Status edit =
-        machine::FindJoinEdit(tools.files, etcd, machine::ThisMachine(), cluster, machine::kJoin)
+        machine::FindJoinEdit(env.files, etcd, machine::ThisMachine(), cluster, machine::kJoin)
             .status();
     if (!edit.ok()) {
       all.push_back({.severity = Severity::kNote,
@@ -146,7 +145,7 @@ machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id) 
 }
 
 Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEtcd>& installed,
-                        const machine::PreflightTools& tools) {
+                        const Env& env) {
   Findings findings;
   std::vector<std::uint64_t> reported;
   for (const machine::InstalledEtcd& etcd : installed) {
@@ -154,7 +153,7 @@ Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEt
     const auto named = look.FindNamed(etcd.name);
     const etcd::Member* member = look.FindAt(etcd.peer_urls);
     if (member == nullptr && named.ok() && !etcd.peer_urls.empty()) {
-      if (machine::ShareAnAddress((*named)->peer_urls, etcd.peer_urls, tools)) {
+      if (machine::ShareAnAddress((*named)->peer_urls, etcd.peer_urls, env)) {
         member = *named;
       } else if (look.members.size() == 1 || NamesAMember(etcd.initial_cluster, look.members)) {
         const std::string urls = Join(etcd.peer_urls, ",");
@@ -167,14 +166,14 @@ Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEt
       findings.push_back(DescribeInstalled(etcd));
     }
     if (member == nullptr) continue;
-    std::ranges::move(CheckLocalMember(look, *member, etcd, tools), std::back_inserter(findings));
+    std::ranges::move(CheckLocalMember(look, *member, etcd, env), std::back_inserter(findings));
   }
   if (look.members.size() < 2) return findings;
   Look probed = look;
-  FindClosedUrls(probed, {}, tools.resolver, tools.clock, tools.stop);
+  FindClosedUrls(probed, {}, env.resolver, env.clock, env.stop);
   for (const etcd::Member& member : look.members) {
     if (std::ranges::count(reported, member.id) > 0) continue;
-    std::optional<Finding> finding = FindMovedMember(look, member, tools);
+    std::optional<Finding> finding = FindMovedMember(look, member, env);
     if (!finding) finding = FindClosedPort(probed, member);
     if (finding) findings.push_back(*std::move(finding));
   }

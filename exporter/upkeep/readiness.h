@@ -16,7 +16,7 @@ machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id);
 // Says what was read about each etcd, and warns about everything that would stop a repair of a
 // member. `look` has no members if the cluster does not answer. Changes nothing.
 Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEtcd>& installed,
-                        const machine::PreflightTools& tools);
+                        const Env& env);
 
 // Tries the peer URLs of the members and `more`, and notes in the look which refuse connections.
 void FindClosedUrls(Look& look, const std::vector<std::string>& more, Resolver& resolver,

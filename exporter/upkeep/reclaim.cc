@@ -8,6 +8,18 @@
 namespace warden::upkeep {
 namespace {
 
+// Keeps the lines of a check for the plan.
+class PlannedChecks final : public ProgressSink {
+ public:
+  explicit PlannedChecks(std::vector<std::string>& lines) : lines_(lines) {}
+  void Step(const std::string& line) override { lines_.push_back(line); }
+  void Note(const std::string& line) override { Step(line); }
+  ByteProgress Measure(const std::string& /*task*/) override { return {}; }
+
+ private:
+  std::vector<std::string>& lines_;
+};
+
 DefragmentWishes EffectiveSelection(const ReclaimOptions& options) {
   DefragmentWishes selection = *options.selection;
   if (options.compact_after || options.compact_to) selection.free_percent = 0;
@@ -27,48 +39,49 @@ Status CheckSelection(const SpaceLook& look, const DefragmentWishes& selection) 
 }
 
 // Waits until each selected member may be away, for example until an upgrade is done.
-Status AwaitSelection(const ReclaimOptions& options, const DefragmentTools& tools) {
-  const SteadyTime end = tools.clock.Steady() + options.patience;
+Status AwaitSelection(const ReclaimOptions& options, const DefragmentContext& context) {
+  const SteadyTime end = context.env.clock.Steady() + options.patience;
   for (bool is_first = true;; is_first = false) {
-    WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(tools));
+    WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
     Status ready = CheckSelection(look, EffectiveSelection(options));
     if (ready.ok()) return {};
-    if (tools.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-    if (ready.code() == Code::kDataLoss || tools.clock.Steady() >= end) return ready;
-    if (is_first) tools.progress.Step("waiting: " + ready.message());
-    Pause(options.poll, tools.stop);
+    if (context.env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+    if (ready.code() == Code::kDataLoss || context.env.clock.Steady() >= end) return ready;
+    if (is_first) context.env.progress.Step("waiting: " + ready.message());
+    Pause(options.poll, context.env.stop);
   }
 }
 
-Status ReclaimUnderLock(const ReclaimOptions& options, const DefragmentTools& tools,
+Status ReclaimUnderLock(const ReclaimOptions& options, const DefragmentContext& context,
                         etcd::WorkLock& lock, std::vector<Defragmented>& done) {
-  if (options.selection) WARDEN_RETURN_IF_ERROR(AwaitSelection(options, tools));
+  if (options.selection) WARDEN_RETURN_IF_ERROR(AwaitSelection(options, context));
   if (options.compact_to) {
-    WARDEN_RETURN_IF_ERROR(CompactTo(*options.compact_to, tools));
+    WARDEN_RETURN_IF_ERROR(CompactTo(*options.compact_to, context));
   } else if (options.compact_after) {
-    WARDEN_RETURN_IF_ERROR(CompactAfter(*options.compact_after, tools));
+    WARDEN_RETURN_IF_ERROR(CompactAfter(*options.compact_after, context));
   }
   if (options.selection) {
     const DefragmentWishes selection = EffectiveSelection(options);
-    WARDEN_RETURN_IF_ERROR(Defragment(selection, tools, done));
+    WARDEN_RETURN_IF_ERROR(Defragment(selection, context, done));
     if (done.empty()) {
-      tools.progress.Step("no wanted member has " + std::to_string(selection.free_percent) +
-                          " % of its database free, so no member was defragmented");
+      context.env.progress.Step("no wanted member has " + std::to_string(selection.free_percent) +
+                                " % of its database free, so no member was defragmented");
     }
   }
   const auto try_write = [&] {
-    return TryWrite(lock, {.at = tools.clock.Steady() + tools.look_timeout, .stop = tools.stop});
+    return TryWrite(
+        lock, {.at = context.env.clock.Steady() + context.look_timeout, .stop = context.env.stop});
   };
-  return EndNoSpace(try_write, tools);
+  return EndNoSpace(try_write, context);
 }
 
 }  // namespace
 
-Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentTools& tools) {
+Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentContext& context) {
   ReclaimPlan plan;
   if (!options.selection) return plan;
   const DefragmentWishes selection = EffectiveSelection(options);
-  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(tools));
+  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<MemberSpace> chosen, ChooseMembers(look, selection));
   for (const MemberSpace& space : look.spaces) {
     MemberAction& action = plan.actions.emplace_back(MemberAction{
@@ -79,8 +92,8 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentT
     Status allowed = CheckMayBeAway(look, space.member, selection);
     // A compaction makes the new file smaller, so the check before the work decides.
     if (allowed.ok() && !options.compact_after) {
-      allowed = CheckDisk(space, selection, tools,
-                          [&](const std::string& line) { plan.checks.push_back(line); });
+      PlannedChecks checks(plan.checks);
+      allowed = CheckDisk(space, selection, context, checks);
     }
     if (!allowed.ok()) {
       action.kind = MemberAction::Kind::kRefuse;
@@ -107,15 +120,12 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentT
   return plan;
 }
 
-Result<ReclaimResult> ExecuteReclaim(const ReclaimOptions& options, const DefragmentTools& tools,
-                                     etcd::WorkLock& lock) {
-  WARDEN_ASSIGN_OR_RETURN(
-      etcd::Claim claim,
-      ClaimMembers(lock, "defragment",
-                   {.clock = tools.clock, .progress = tools.progress, .stop = tools.stop}));
+Result<ReclaimResult> ExecuteReclaim(const ReclaimOptions& options,
+                                     const DefragmentContext& context, etcd::WorkLock& lock) {
+  WARDEN_ASSIGN_OR_RETURN(etcd::Claim claim, ClaimMembers(lock, "defragment", context.env));
   ReclaimResult result;
-  result.status = ReclaimUnderLock(options, tools, lock, result.members);
-  lock.GiveUp(claim, {.at = tools.clock.Steady() + tools.look_timeout, .stop = {}}).ok();
+  result.status = ReclaimUnderLock(options, context, lock, result.members);
+  lock.GiveUp(claim, {.at = context.env.clock.Steady() + context.look_timeout, .stop = {}}).ok();
   return result;
 }
 

@@ -37,7 +37,7 @@ struct ReclaimPlan {
 };
 
 // Changes nothing. Fails as LookAtSpace and ChooseMembers.
-Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentTools& tools);
+Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentContext& context);
 
 struct ReclaimResult {
   Status status;
@@ -46,7 +46,7 @@ struct ReclaimResult {
 
 // Checks the selected members under the lock, before the first change. Fails as ClaimMembers; every
 // later failure is in the result.
-Result<ReclaimResult> ExecuteReclaim(const ReclaimOptions& options, const DefragmentTools& tools,
-                                     etcd::WorkLock& lock);
+Result<ReclaimResult> ExecuteReclaim(const ReclaimOptions& options,
+                                     const DefragmentContext& context, etcd::WorkLock& lock);
 
 }  // namespace warden::upkeep

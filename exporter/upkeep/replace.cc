@@ -31,11 +31,11 @@ const etcd::Member* FindStranger(const ReplaceJournal& journal, const Look& look
 
 class Run {
  public:
-  Run(ReplaceJournal& journal, const ReplaceTools& tools)
+  Run(ReplaceJournal& journal, const ReplacerContext& context)
       : journal_(journal),
-        tools_(tools),
+        context_(context),
         what_("replace " + journal.member),
-        members_(MembersFor(tools.timeout)) {}
+        members_(MembersFor(context.timeout)) {}
 
   Status GoOn() {
     WARDEN_RETURN_IF_ERROR(Step(ReplaceStep::kSaved, [&] { return Save(); }));
@@ -69,8 +69,8 @@ class Run {
 
   Status Record(ReplaceStep step) {
     journal_.step = step;
-    if (step == ReplaceStep::kDone) journal_.ended = tools_.clock.Now();
-    return SaveReplaceJournal(tools_.files, journal_).WithContext(what_);
+    if (step == ReplaceStep::kDone) journal_.ended = context_.env.clock.Now();
+    return SaveReplaceJournal(context_.env.files, journal_).WithContext(what_);
   }
 
   // A failure from which the next run continues.
@@ -88,37 +88,36 @@ class Run {
   // back under its old id, and its vote would count for entries that it no longer has.
   Status GoBack(const Status& why) {
     if (!journal_.replaces.empty()) return Forward(why);  // no old member was stopped
-    if (!tools_.files.Stat(datadir::DatabaseIn(journal_.data_dir)).ok()) {
+    if (!context_.env.files.Stat(datadir::DatabaseIn(journal_.data_dir)).ok()) {
       return {why.code(), what_ + ": " + why.message() +
                               "; the cluster still has the old member, whose etcd has no data and "
                               "stays stopped; to continue, run the same command again"};
     }
-    tools_.say("start the old member again");
-    const Status started = tools_.node.Start();
+    context_.env.progress.Step("start the old member again");
+    const Status started = context_.node.Start();
     if (started.ok()) {
       return {why.code(), what_ + ": " + why.message() + "; the old member was started again"};
     }
     return {why.code(), what_ + ": " + why.message() + "; the old member could not be started (" +
-                            started.message() + "); start it with: " + tools_.node.StartCommand()};
+                            started.message() +
+                            "); start it with: " + context_.node.StartCommand()};
   }
 
   Membership MembersFor(Milliseconds timeout) const {
-    return Membership({.cluster = tools_.cluster,
-                       .upkeep = tools_.upkeep,
-                       .clock = tools_.clock,
-                       .say = tools_.say,
-                       .stop = tools_.stop,
-                       .look_timeout = tools_.look_timeout,
+    return Membership({.env = context_.env,
+                       .cluster = context_.cluster,
+                       .upkeep = context_.upkeep,
+                       .look_timeout = context_.look_timeout,
                        .timeout = timeout,
-                       .pause = tools_.pause});
+                       .pause = context_.pause});
   }
 
   Status Save() {
     Path file = journal_.data_dir;
-    if (!tools_.snapshot_dir.empty()) file = tools_.snapshot_dir / file.filename();
+    if (!context_.snapshot_dir.empty()) file = context_.snapshot_dir / file.filename();
     file += ".before-replace-" + journal_.id + ".db";
-    tools_.say("save a snapshot of the cluster to " + file.string());
-    const Status saved = tools_.save_snapshot(file);
+    context_.env.progress.Step("save a snapshot of the cluster to " + file.string());
+    const Status saved = context_.save_snapshot(file);
     // The run before may have ended between the file and the journal.
     if (!saved.ok() && saved.code() != Code::kAlreadyExists) return saved;
     journal_.snapshot = file;
@@ -133,7 +132,7 @@ class Run {
   }
   Status CheckOthersIn(const Look& look) const {
     WARDEN_RETURN_IF_ERROR(CheckPlace(look));
-    return CheckOthers(look, journal_.member, journal_.old_id, tools_.compare_hashes);
+    return CheckOthers(look, journal_.member, journal_.old_id, context_.compare_hashes);
   }
   Status CheckOthersNow() const {
     WARDEN_ASSIGN_OR_RETURN(const Look look, members_.LookNow());
@@ -141,22 +140,22 @@ class Run {
   }
 
   Status SetJoin(const Look& look, const etcd::Member* own) {
-    return tools_.node.SetJoin(
+    return context_.node.SetJoin(
         InitialCluster(look.members, own, journal_.member, journal_.peer_urls));
   }
 
   // Everything before the removal.
   Status Prepare() {
     WARDEN_RETURN_IF_ERROR(members_.GiveAwayLeadership(journal_.old_id));
-    WARDEN_RETURN_IF_ERROR(tools_.node.Stop());
+    WARDEN_RETURN_IF_ERROR(context_.node.Stop());
     WARDEN_ASSIGN_OR_RETURN(const Look look, members_.LookNow());
     if (journal_.replaces.empty() && etcd::StatusByMember(look.view).contains(journal_.old_id)) {
       return {Code::kFailedPrecondition,
               "the etcd of this machine is stopped, and the member still answers; run the command "
               "on the machine of the member"};
     }
-    if (tools_.owner) {
-      WARDEN_RETURN_IF_ERROR(GiveDirectory(tools_.files, journal_.data_dir, *tools_.owner));
+    if (context_.owner) {
+      WARDEN_RETURN_IF_ERROR(GiveDirectory(context_.env.files, journal_.data_dir, *context_.owner));
     }
     WARDEN_RETURN_IF_ERROR(SetJoin(look, look.Find(journal_.old_id)));
     return CheckOthersIn(look);
@@ -177,8 +176,8 @@ class Run {
       }
       for (const etcd::Alarm& alarm : alarms) {
         WARDEN_RETURN_IF_ERROR(members_.EndAlarm(look, alarm));
-        tools_.say("ended the alarm " + std::string(etcd::AlarmName(alarm.type)) +
-                   " of the old member");
+        context_.env.progress.Step("ended the alarm " + std::string(etcd::AlarmName(alarm.type)) +
+                                   " of the old member");
       }
       return {};
     });
@@ -186,7 +185,7 @@ class Run {
 
   // Returns the number of voters that answer. kAborted: they have different data.
   Result<std::size_t> CheckAllAgree(const Look& look) const {
-    const collector::HashCheck check = tools_.compare_hashes();
+    const collector::HashCheck check = context_.compare_hashes();
     if (const Status same = CheckOthersAgree(look, 0, check); !same.ok()) {
       return Status(Code::kAborted, same.message());
     }
@@ -203,8 +202,8 @@ class Run {
     WARDEN_ASSIGN_OR_RETURN(const Look look, members_.LookNow());
     WARDEN_RETURN_IF_ERROR(CheckPlace(look));
     // After a crash, the machine can have started etcd again.
-    WARDEN_RETURN_IF_ERROR(tools_.node.Stop());
-    return MoveDataAside(tools_.files, journal_, tools_.say);
+    WARDEN_RETURN_IF_ERROR(context_.node.Stop());
+    return MoveDataAside(context_.env.files, journal_, context_.env.progress);
   }
 
   Status Add() {
@@ -221,9 +220,9 @@ class Run {
     if (own->name.empty()) {
       WARDEN_RETURN_IF_ERROR(SetJoin(look, own));
       WARDEN_RETURN_IF_ERROR(
-          tools_.node.SetIdentity({.member_id = own->id, .cluster_id = journal_.cluster_id}));
+          context_.node.SetIdentity({.member_id = own->id, .cluster_id = journal_.cluster_id}));
     }
-    return tools_.node.Start();
+    return context_.node.Start();
   }
 
   // The log says why a new etcd does not start. The wait continues, because it can be only slow.
@@ -235,11 +234,11 @@ class Run {
                  ? Status()
                  : Status(Code::kUnavailable, "it has not joined");
     };
-    const Milliseconds patience = std::min<Milliseconds>(kStartPatience, tools_.timeout / 2);
+    const Milliseconds patience = std::min<Milliseconds>(kStartPatience, context_.timeout / 2);
     if (MembersFor(patience).Await("wait for the new member", has_started).code() !=
         Code::kDeadlineExceeded)
       return;
-    for (const std::string& line : tools_.node.DescribeLog()) tools_.say(line);
+    for (const std::string& line : context_.node.DescribeLog()) context_.env.progress.Step(line);
   }
 
   Status Promote() {
@@ -256,11 +255,13 @@ class Run {
   void SetJoined() {
     const Result<Look> look = members_.LookNow();
     const Status set =
-        look.ok() ? tools_.node.SetJoined(InitialCluster(look->members, look->Find(journal_.new_id),
-                                                         journal_.member, journal_.peer_urls))
-                  : look.error();
+        look.ok()
+            ? context_.node.SetJoined(InitialCluster(look->members, look->Find(journal_.new_id),
+                                                     journal_.member, journal_.peer_urls))
+            : look.error();
     if (!set.ok())
-      tools_.say("the member is replaced, but its settings are not final: " + set.message());
+      context_.env.progress.Step("the member is replaced, but its settings are not final: " +
+                                 set.message());
   }
 
   Status Compare() {
@@ -270,7 +271,7 @@ class Run {
         return {Code::kUnavailable, "the new member does not work yet"};
       }
       WARDEN_ASSIGN_OR_RETURN(const std::size_t count, CheckAllAgree(look));
-      tools_.say(std::to_string(count) + " members have the same data");
+      context_.env.progress.Step(std::to_string(count) + " members have the same data");
       return {};
     });
     WARDEN_RETURN_IF_ERROR(same);
@@ -279,7 +280,7 @@ class Run {
   }
 
   ReplaceJournal& journal_;
-  const ReplaceTools& tools_;
+  const ReplacerContext& context_;
   const std::string what_;
   const Membership members_;
 };
@@ -316,8 +317,8 @@ ReplaceJournal BeginJournal(const Replacement& replacement, const ReplaceTarget&
           .is_manual = target.is_manual};
 }
 
-Status Replace(ReplaceJournal& journal, const ReplaceTools& tools) {
-  return Run(journal, tools).GoOn();
+Status Replace(ReplaceJournal& journal, const ReplacerContext& context) {
+  return Run(journal, context).GoOn();
 }
 
 }  // namespace warden::upkeep

@@ -23,6 +23,7 @@
 #include <optional>
 #include <string>
 
+#include "exporter/base/env.h"
 #include "exporter/etcd/upkeep.h"
 #include "exporter/machine/member_node.h"
 #include "exporter/upkeep/replace_journal.h"
@@ -31,18 +32,15 @@
 namespace warden::upkeep {
 
 // What the work needs; all outlive the call.
-struct ReplaceTools {
+struct ReplacerContext {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Upkeep& upkeep;
-  Files& files;
-  const Clock& clock;
   machine::MemberNode& node;
   std::optional<FileOwner> owner;  // the user of etcd; nullopt: unknown, or root
   // Saves a verified snapshot of the cluster to this new file.
   std::function<Status(const Files::Path& file)> save_snapshot;
   std::function<collector::HashCheck()> compare_hashes;
-  std::function<void(const std::string& line)> say;
-  std::stop_token stop;
   Milliseconds look_timeout{5'000};
   Milliseconds timeout{600'000};  // of each step that waits for the cluster
   Milliseconds pause{500};        // between two looks
@@ -59,6 +57,6 @@ ReplaceJournal BeginJournal(const Replacement& replacement, const ReplaceTarget&
                             WallTime now, std::uint32_t random);
 
 // Makes all steps that the journal does not have yet. `journal` is up to date after a failure, too.
-Status Replace(ReplaceJournal& journal, const ReplaceTools& tools);
+Status Replace(ReplaceJournal& journal, const ReplacerContext& context);
 
 }  // namespace warden::upkeep

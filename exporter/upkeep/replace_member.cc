@@ -28,15 +28,12 @@ constexpr Seconds kSnapshotTimeout{3'600};
 constexpr Seconds kEtcdEndsWithin{10};
 constexpr Milliseconds kBetweenLooks{100};
 
-snapshot::Tools SnapshotTools(const ReplaceContext& context) {
-  return {.cluster = context.cluster,
-          .files = context.files,
-          .clock = context.clock,
-          .log = context.log};
+snapshot::Context SnapshotContext(const ReplaceContext& context) {
+  return {.env = context.env, .cluster = context.cluster};
 }
 
 Deadline SnapshotDeadline(const ReplaceContext& context) {
-  return {.at = context.clock.Steady() + kSnapshotTimeout, .stop = context.stop};
+  return {.at = context.env.clock.Steady() + kSnapshotTimeout, .stop = context.env.stop};
 }
 
 Files::Path SnapshotDirectory(const ReplaceOptions& options) {
@@ -46,23 +43,23 @@ Files::Path SnapshotDirectory(const ReplaceOptions& options) {
 
 Status SaveSafetySnapshot(const Files::Path& path, const ReplaceContext& context) {
   const backup::SaveResult saved = backup::SaveSnapshot(
-      {.path = path, .is_exclusive = true}, SnapshotTools(context), SnapshotDeadline(context));
+      {.path = path, .is_exclusive = true}, SnapshotContext(context), SnapshotDeadline(context));
   if (saved.file && !saved.file->has_member_list)
-    context.progress.Note(saved.file->taken.notes.back());
+    context.env.progress.Note(saved.file->taken.notes.back());
   return saved.status;
 }
 
 // Without a majority, any member can have the right data.
 Status SaveEveryMember(const ReplaceOptions& options, const ReplaceContext& context) {
-  const Files::Path path =
-      SnapshotDirectory(options) / ("disputed-" + backup::MakeId(context.clock.Now(), 0) + ".db");
-  snapshot::Tools tools = SnapshotTools(context);
-  tools.attest = config::AttestPolicy::kOff;
+  const Files::Path path = SnapshotDirectory(options) /
+                           ("disputed-" + backup::MakeId(context.env.clock.Now(), 0) + ".db");
+  snapshot::Context context = SnapshotContext(context);
+  context.attest = config::AttestPolicy::kOff;
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SaveAllResult saved,
-      backup::SaveAllMembers(path, tools, SnapshotDeadline(context), context.progress));
+      backup::SaveAllMembers(path, context, SnapshotDeadline(context), context.env.progress));
   for (const backup::SavedFile& file : saved.files)
-    context.progress.Step("saved " + file.path.string());
+    context.env.progress.Step("saved " + file.path.string());
   return {};
 }
 
@@ -71,7 +68,7 @@ Status CheckHashesOfOthers(const Look& look, const Replacement& replacement,
                            const ReplaceContext& context) {
   if (IsDisputed(look, hashes) && !options.is_preview) {
     const Status saved = SaveEveryMember(options, context);
-    if (!saved.ok()) context.progress.Note(saved.message());
+    if (!saved.ok()) context.env.progress.Note(saved.message());
   }
   return CheckOthersAgree(look, replacement.old_id, hashes)
       .WithContext("replace " + replacement.member);
@@ -90,14 +87,15 @@ Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replace
   }
   if (journal.step < ReplaceStep::kRemoving) {
     const machine::InstalledEtcd& etcd = options.target.etcd;
-    checks.push_back(CheckRoomToReplace(context.files,
+    checks.push_back(CheckRoomToReplace(context.env.files,
                                         journal.is_manual ? machine::InstalledEtcd() : etcd,
                                         SnapshotDirectory(options), look));
   }
-  const auto say = [&](const std::string& line) { context.progress.Step(line); };
-  WARDEN_RETURN_IF_ERROR(machine::ReportPreflight(checks, options.ignored, say)
+  WARDEN_RETURN_IF_ERROR(machine::ReportPreflight(checks, options.ignored, context.env.progress)
                              .WithContext("replace " + journal.member));
-  for (const std::string& line : DescribeReplacement(replacement, journal, context.node)) say(line);
+  for (const std::string& line : DescribeReplacement(replacement, journal, context.node)) {
+    context.env.progress.Step(line);
+  }
   return options.is_preview ? std::nullopt : std::optional(journal);
 }
 
@@ -105,9 +103,9 @@ Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& b
                                                          const Look& look,
                                                          const ReplaceOptions& options,
                                                          const ReplaceContext& context) {
-  context.progress.Step("continue the replacement of " + begun.member + " that began at " +
-                        FormatTime(begun.started) + ", after the step \"" +
-                        std::string(StepName(begun.step)) + "\"");
+  context.env.progress.Step("continue the replacement of " + begun.member + " that began at " +
+                            FormatTime(begun.started) + ", after the step \"" +
+                            std::string(StepName(begun.step)) + "\"");
   WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindPlace(look, options.target));
   if (replacement.peer_urls != begun.peer_urls) {
     return Status(Code::kFailedPrecondition,
@@ -115,7 +113,7 @@ Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& b
                       Join(begun.peer_urls, ",") +
                       "; to use another URL, remove the learner with "
                       "`etcd-warden member remove`, and delete " +
-                      ReplaceJournalPath(context.files, begun.data_dir).string());
+                      ReplaceJournalPath(context.env.files, begun.data_dir).string());
   }
   replacement.old_id = begun.old_id;
   return ReportPlan(look, replacement, begun, options, context);
@@ -135,24 +133,23 @@ Status RefuseGoodData(const Replacement& replacement, const ReplaceTarget& targe
 Result<Replacement> JudgeMember(const Look& look,
                                 const std::function<collector::HashCheck()>& compare_hashes,
                                 const ReplaceOptions& options, const ReplaceContext& context) {
-  const auto wait = [&, end = context.clock.Steady() + kEtcdEndsWithin] {
-    Pause(kBetweenLooks, context.stop);
-    return context.clock.Steady() < end && !context.stop.stop_requested();
+  const auto wait = [&, end = context.env.clock.Steady() + kEtcdEndsWithin] {
+    Pause(kBetweenLooks, context.env.stop);
+    return context.env.clock.Steady() < end && !context.env.stop.stop_requested();
   };
   const auto attest = [&](const mvcc::KeySpace& keys, std::int64_t revision) {
-    return snapshot::Attest({.cluster = context.cluster,
-                             .clock = context.clock,
+    return snapshot::Attest({.env = context.env,
+                             .cluster = context.cluster,
                              .policy = config::AttestPolicy::kAll,
                              .cluster_id = etcd::MainClusterId(look.view).value_or(0)},
                             keys, revision, SnapshotDeadline(context));
   };
   const auto is_same_place = [&](const auto& one, const auto& other) {
-    return machine::ShareAnAddress(one, other,
-                                   {context.files, context.clock, context.resolver, context.stop});
+    return machine::ShareAnAddress(one, other, context.env);
   };
-  return FindReplacement(
-      look, options.target, std::ranges::count(options.ignored, kClusterCheck) > 0,
-      {context.files, context.stop, compare_hashes, wait, attest, is_same_place});
+  return FindReplacement(look, options.target,
+                         std::ranges::count(options.ignored, kClusterCheck) > 0,
+                         {context.env, compare_hashes, wait, attest, is_same_place});
 }
 
 Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const ReplaceOptions& options,
@@ -160,13 +157,13 @@ Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const Repla
   const ReplaceTarget& target = options.target;
   std::optional<collector::HashCheck> hashes;
   const auto compare_hashes = [&] {
-    if (!hashes) hashes = CompareMemberHashes(context.cluster, context.clock, context.stop);
+    if (!hashes) hashes = CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
     return *hashes;
   };
   WARDEN_ASSIGN_OR_RETURN(const Replacement replacement,
                           JudgeMember(look, compare_hashes, options, context));
   const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
-  context.progress.Step("member " + name + ": " + replacement.found);
+  context.env.progress.Step("member " + name + ": " + replacement.found);
   // Whoever names a member that is gone on its successor, or with --manual, knows that it is lost.
   const bool is_given_up = replacement.fault == Fault::kAway && target.remark.empty();
   const bool is_wanted =
@@ -177,14 +174,14 @@ Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const Repla
   }
   if (!is_wanted && !options.is_preview) return RefuseGoodData(replacement, target);
   if (!is_wanted && replacement.fault != Fault::kAway) return std::optional<ReplaceJournal>();
-  if (!is_wanted) context.progress.Step(RefuseGoodData(replacement, target).message());
+  if (!is_wanted) context.env.progress.Step(RefuseGoodData(replacement, target).message());
   WARDEN_RETURN_IF_ERROR(CheckOthers(look, name, replacement.old_id, compare_hashes));
   if (!target.replaces.empty() && !target.is_manual) {
-    context.progress.Step(target.etcd.source + " on this machine takes its place, as " +
-                          replacement.member + " at " + Join(replacement.peer_urls, ","));
+    context.env.progress.Step(target.etcd.source + " on this machine takes its place, as " +
+                              replacement.member + " at " + Join(replacement.peer_urls, ","));
   }
   ReplaceJournal journal =
-      BeginJournal(replacement, target, context.clock.Now(), std::random_device()());
+      BeginJournal(replacement, target, context.env.clock.Now(), std::random_device()());
   journal.cluster_id = etcd::MainClusterId(look.view).value_or(0);
   return ReportPlan(look, replacement, journal, options, context);
 }
@@ -195,20 +192,21 @@ Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& o
                                                          const ReplaceContext& context) {
   const ReplaceTarget& target = options.target;
   WARDEN_ASSIGN_OR_RETURN(const auto begun,
-                          LoadReplaceJournal(context.files, target.etcd.data_dir));
-  WARDEN_ASSIGN_OR_RETURN(const Look look, LookAtMembers(context.cluster, context.clock,
-                                                         options.look_timeout, context.stop));
+                          LoadReplaceJournal(context.env.files, target.etcd.data_dir));
+  WARDEN_ASSIGN_OR_RETURN(const Look look, LookAtMembers(context.cluster, context.env.clock,
+                                                         options.look_timeout, context.env.stop));
   if (!target.remark.empty()) {
-    context.progress.Step(target.remark + ", so the steps on the machine of the member are yours");
+    context.env.progress.Step(target.remark +
+                              ", so the steps on the machine of the member are yours");
   }
-  if (begun && IsContinued(*begun, look, context.clock.Now())) {
+  if (begun && IsContinued(*begun, look, context.env.clock.Now())) {
     // The journal of one cluster must not be continued with the endpoints of another.
     const bool is_same_cluster =
         begun->cluster_id == 0 || begun->cluster_id == etcd::MainClusterId(look.view);
     if (is_same_cluster) return PlanRemainingSteps(*begun, look, options, context);
   }
   if (begun && !begun->is_over()) {
-    context.progress.Step(
+    context.env.progress.Step(
         "an earlier replacement was not finished, but the cluster no longer needs its next step, "
         "so the member is judged again" +
         (begun->snapshot.empty() ? "" : "; its snapshot is " + begun->snapshot.string()));
@@ -219,32 +217,28 @@ Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& o
 Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options,
                           const ReplaceContext& context, etcd::WorkLock& lock) {
   WARDEN_RETURN_IF_ERROR(
-      restore::MakeRoomFor(context.files, journal.data_dir, options.target.etcd.owner));
+      restore::MakeRoomFor(context.env.files, journal.data_dir, options.target.etcd.owner));
   WARDEN_ASSIGN_OR_RETURN(const auto directory_lock,
-                          restore::LockRuns(context.files, journal.data_dir, journal.wal_dir));
-  WARDEN_ASSIGN_OR_RETURN(
-      etcd::Claim claim,
-      ClaimMembers(lock, "member replace",
-                   {.clock = context.clock, .progress = context.progress, .stop = context.stop}));
+                          restore::LockRuns(context.env.files, journal.data_dir, journal.wal_dir));
+  WARDEN_ASSIGN_OR_RETURN(etcd::Claim claim, ClaimMembers(lock, "member replace", context.env));
   const Status replaced = Replace(
       journal,
-      {.cluster = context.cluster,
+      {.env = context.env,
+       .cluster = context.cluster,
        .upkeep = context.upkeep,
-       .files = context.files,
-       .clock = context.clock,
        .node = context.node,
        .owner = options.target.etcd.owner,
        .save_snapshot = [&](const auto& path) { return SaveSafetySnapshot(path, context); },
        .compare_hashes =
-           [&] { return CompareMemberHashes(context.cluster, context.clock, context.stop); },
-       .say = [&](const std::string& line) { context.progress.Step(line); },
-       .stop = context.stop,
+           [&] {
+             return CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
+           },
        .look_timeout = options.look_timeout,
        .timeout = options.timeout,
        .snapshot_dir = options.snapshot_dir});
-  lock.GiveUp(claim, {.at = context.clock.Steady() + options.look_timeout, .stop = {}}).ok();
+  lock.GiveUp(claim, {.at = context.env.clock.Steady() + options.look_timeout, .stop = {}}).ok();
   WARDEN_RETURN_IF_ERROR(replaced);
-  context.progress.Step(
+  context.env.progress.Step(
       "member " + journal.member + " is replaced. When you no longer need them, delete " +
       journal.snapshot.string() +
       (journal.is_manual ? ""
@@ -253,39 +247,28 @@ Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options
   return {};
 }
 
-Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Clock& clock,
-                                                     ProgressSink& progress,
-                                                     const std::stop_token& stop) {
+Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Env& caller) {
   ReplaceOptions& options = command.options;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
-  const auto log = MakeStderrLogger(LogLevel::kWarn, LogFormat::kLogfmt);
+  const Env env = caller.WithFiles(files);
+  const Clock& clock = env.clock;
   const auto cluster = etcd::MakeCluster(command.cluster, clock);
   const auto upkeep = etcd::MakeUpkeep(command.cluster, clock);
   const auto probes = machine::MakeNodeProbes({}, "crictl", clock);
-  SystemResolver resolver(clock);
   const auto search = machine::MachineOptions(command.manifests);
   WARDEN_ASSIGN_OR_RETURN(const Look look,
-                          LookAtMembers(*cluster, clock, options.look_timeout, stop));
+                          LookAtMembers(*cluster, clock, options.look_timeout, env.stop));
   const auto installed =
       command.etcd ? std::vector{*command.etcd} : machine::FindInstalled(files, search);
   WARDEN_ASSIGN_OR_RETURN(options.target,
                           FindReplaceTarget(command.request, look, installed, files));
   options.target.has_predecessors_data = command.has_predecessors_data;
   const ReplaceTarget& found = options.target;
-  const auto say = [&](const std::string& line) { progress.Step(line); };
-  const machine::NodeTools node_tools{files, clock, *probes, resolver, say, stop, options.timeout};
-  WARDEN_ASSIGN_OR_RETURN(const auto node, found.is_manual
-                                               ? machine::MakeManualNode(found.etcd.name, say)
-                                               : machine::OpenNode(found.etcd, search, node_tools));
-  const ReplaceContext context{.cluster = *cluster,
-                               .upkeep = *upkeep,
-                               .files = files,
-                               .clock = clock,
-                               .log = *log,
-                               .node = *node,
-                               .progress = progress,
-                               .resolver = resolver,
-                               .stop = stop};
+  const machine::NodeContext node_context{env, *probes, options.timeout};
+  WARDEN_ASSIGN_OR_RETURN(const auto node,
+                          found.is_manual ? machine::MakeManualNode(found.etcd.name, env.progress)
+                                          : machine::OpenNode(found.etcd, search, node_context));
+  const ReplaceContext context{.env = env, .cluster = *cluster, .upkeep = *upkeep, .node = *node};
   WARDEN_ASSIGN_OR_RETURN(auto journal, PrepareReplacement(options, context));
   if (!journal) return journal;
   if (command.confirm) WARDEN_RETURN_IF_ERROR(command.confirm());

@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/log.h"
-#include "exporter/base/progress.h"
+#include "exporter/base/env.h"
 #include "exporter/etcd/lock.h"
 #include "exporter/etcd/upkeep.h"
 #include "exporter/machine/member_node.h"
@@ -33,15 +32,10 @@ struct ReplaceOptions {
 
 // All references outlive the call.
 struct ReplaceContext {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Upkeep& upkeep;
-  Files& files;
-  const Clock& clock;
-  Logger& log;
   machine::MemberNode& node;
-  ProgressSink& progress;
-  Resolver& resolver;
-  std::stop_token stop;
 };
 
 // Reports the fault, the preflight and the steps, and changes nothing in the cluster or in etcd's
@@ -68,8 +62,6 @@ struct ReplaceCommand {
 
 // Finds the member on this machine, and prepares and executes its replacement. Returns the receipt;
 // nullopt for a preview.
-Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Clock& clock,
-                                                     ProgressSink& progress,
-                                                     const std::stop_token& stop);
+Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Env& caller);
 
 }  // namespace warden::upkeep

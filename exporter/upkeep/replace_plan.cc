@@ -37,14 +37,15 @@ bool ServesAnotherCluster(const Look& look, const etcd::Member& member) {
 
 // Checks an etcd of this machine whose address the cluster does not have.
 Status CheckBelongs(const Look& look, const machine::InstalledEtcd& etcd, bool trusts_machine,
-                    const FaultTools& tools) {
+                    const FaultContext& context) {
   const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
-  const Result<bool> is_locked = tools.files.IsLocked(database);
+  const Result<bool> is_locked = context.env.files.IsLocked(database);
   if (!is_locked.ok() && is_locked.error().code() != Code::kNotFound) return is_locked.error();
   etcd::MemberList members;
   if (is_locked.ok() && !*is_locked) {
-    const Result<snapshot::Verification> verified = snapshot::VerifyFile(
-        tools.files, database, {.with_digests = false, .stop = tools.stop, .progress = {}});
+    const Result<snapshot::Verification> verified =
+        snapshot::VerifyFile(context.env.files, database,
+                             {.with_digests = false, .stop = context.env.stop, .progress = {}});
     if (verified.ok() && verified->ok()) members = verified->inspection->contents.members;
   }
   if (KnowsOthers(members, look, 0)) return {};
@@ -68,7 +69,7 @@ Status CheckBelongs(const Look& look, const machine::InstalledEtcd& etcd, bool t
 
 // The faults that the answers of the cluster show; nullopt: the member does not answer.
 std::optional<FoundFault> JudgeAnswers(const Look& look, const etcd::Member& member,
-                                       const FaultTools& tools) {
+                                       const FaultContext& context) {
   if (member.name.empty()) return {{Fault::kNeverStarted, "it was added and never started"}};
   if (member.is_learner) return {{Fault::kLearner, "it is a learner without a vote"}};
   if (ServesAnotherCluster(look, member)) {
@@ -89,18 +90,18 @@ std::optional<FoundFault> JudgeAnswers(const Look& look, const etcd::Member& mem
     return {{Fault::kSilent, "its etcd accepts connections, but does not answer" + see_status}};
   }
   if (!etcd::StatusByMember(look.view).contains(member.id)) return std::nullopt;
-  return JudgeHashes(look, member.id, tools.compare_hashes());
+  return JudgeHashes(look, member.id, context.compare_hashes());
 }
 
 Result<FoundFault> FindFault(const Look& look, const ReplaceTarget& target, bool trusts_machine,
-                             const FaultTools& tools) {
+                             const FaultContext& context) {
   const machine::InstalledEtcd& etcd = target.etcd;
   const etcd::Member* member = FindOldMember(look, target);
   const bool is_here =
       member != nullptr && target.replaces.empty() &&
-      (etcd.peer_urls.empty() || tools.is_same_place(member->peer_urls, etcd.peer_urls));
+      (etcd.peer_urls.empty() || context.is_same_place(member->peer_urls, etcd.peer_urls));
   if (!is_here && !target.is_manual && !target.has_predecessors_data) {
-    WARDEN_RETURN_IF_ERROR(CheckBelongs(look, etcd, trusts_machine, tools));
+    WARDEN_RETURN_IF_ERROR(CheckBelongs(look, etcd, trusts_machine, context));
   }
   if (member == nullptr) return FoundFault{Fault::kRemoved, "the cluster has no such member"};
   if (!is_here && target.replaces.empty()) {
@@ -112,9 +113,9 @@ Result<FoundFault> FindFault(const Look& look, const ReplaceTarget& target, bool
                           NameInCommand(look.members, *member) + " --peer-urls " + ShellWord(urls) +
                           "`"};
   }
-  if (std::optional<FoundFault> found = JudgeAnswers(look, *member, tools))
+  if (std::optional<FoundFault> found = JudgeAnswers(look, *member, context))
     return *std::move(found);
-  if (is_here) return JudgeFiles(look, member->id, etcd, tools);
+  if (is_here) return JudgeFiles(look, member->id, etcd, context);
   return FoundFault{Fault::kAway,
                     "it does not answer, and its data cannot be seen from this machine"};
 }
@@ -155,9 +156,9 @@ Result<Replacement> FindPlace(const Look& look, const ReplaceTarget& target) {
 }
 
 Result<Replacement> FindReplacement(const Look& look, const ReplaceTarget& target,
-                                    bool trusts_machine, const FaultTools& tools) {
+                                    bool trusts_machine, const FaultContext& context) {
   WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindPlace(look, target));
-  WARDEN_ASSIGN_OR_RETURN(FoundFault found, FindFault(look, target, trusts_machine, tools));
+  WARDEN_ASSIGN_OR_RETURN(FoundFault found, FindFault(look, target, trusts_machine, context));
   replacement.fault = found.fault;
   replacement.found = std::move(found.text);
   return replacement;

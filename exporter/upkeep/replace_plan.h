@@ -33,7 +33,7 @@ Result<Replacement> FindPlace(const Look& look, const ReplaceTarget& target);
 // The same with the fault. Fails if the database cannot be read, or if this etcd belongs to another
 // cluster. Unless `trusts_machine` is set, its data or its settings must show that it belongs here.
 Result<Replacement> FindReplacement(const Look& look, const ReplaceTarget& target,
-                                    bool trusts_machine, const FaultTools& tools);
+                                    bool trusts_machine, const FaultContext& context);
 
 // Fails with all reasons if the others could not go on without the member. While the alarm CORRUPT
 // is raised, the hashes must show that all of them have the same data.

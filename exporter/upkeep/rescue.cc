@@ -38,13 +38,13 @@ class JobProgress final : public ProgressSink {
 
 class Rescue final : public backup::SpaceWork {
  public:
-  Rescue(RescueOptions options, RescueTools tools)
-      : options_(std::move(options)), tools_(std::move(tools)) {}
+  Rescue(RescueOptions options, RescueContext context)
+      : options_(std::move(options)), context_(std::move(context)) {}
 
   std::string WhyIdle(const std::stop_token& stop) override {
     const backup::SpaceRequest no_job{.say = [](const std::string& /*line*/) {}};
     JobProgress progress(no_job);
-    const Result<SpaceLook> look = LookAtSpace(WorkTools(progress, stop));
+    const Result<SpaceLook> look = LookAtSpace(WorkContext(progress, stop));
     if (!look.ok()) return "";
     if (!MayInterrupt(*look)) return kInterrupts;
     if (!WorthIt(*look).empty()) return "";
@@ -54,7 +54,7 @@ class Rescue final : public backup::SpaceWork {
 
   Status Free(const backup::SpaceRequest& request, std::uint64_t& freed_bytes) override {
     JobProgress progress(request);
-    const DefragmentTools work = WorkTools(progress, request.stop);
+    const DefragmentContext work = WorkContext(progress, request.stop);
     WARDEN_ASSIGN_OR_RETURN(const std::shared_ptr<void> turn, AwaitDrill(work));
     WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(work));
     if (!MayInterrupt(look)) return {Code::kFailedPrecondition, kInterrupts};
@@ -72,7 +72,7 @@ class Rescue final : public backup::SpaceWork {
     }
     if (!plan.why_not.empty()) return {Code::kResourceExhausted, plan.why_not};
     WARDEN_ASSIGN_OR_RETURN(const ReclaimResult result,
-                            ExecuteReclaim(MakeOptions(plan, known, look), work, *tools_.lock));
+                            ExecuteReclaim(MakeOptions(plan, known, look), work, *context_.lock));
     for (const Defragmented& each : result.members) {
       freed_bytes += each.bytes_before - std::min(each.bytes_before, each.bytes_after);
     }
@@ -80,17 +80,16 @@ class Rescue final : public backup::SpaceWork {
   }
 
  private:
-  DefragmentTools WorkTools(ProgressSink& progress, const std::stop_token& stop) const {
-    return {.cluster = *tools_.cluster,
-            .upkeep = *tools_.upkeep,
-            .clock = tools_.clock,
-            .progress = progress,
-            .stop = stop,
-            .pause = tools_.pause,
+  DefragmentContext WorkContext(ProgressSink& progress, const std::stop_token& stop) const {
+    return {.env = context_.env.WithProgress(progress).WithStop(stop),
+            .cluster = *context_.cluster,
+            .upkeep = *context_.upkeep,
+            .pause = context_.pause,
             .quota_bytes = options_.quota_bytes,
             .check_room = [this](const MemberSpace& space) {
-              const auto installed = machine::FindInstalled(tools_.files, {.host = HostName()});
-              return CheckRoomToDefragment(tools_.files, installed, space);
+              const auto installed =
+                  machine::FindInstalled(context_.env.files, {.host = HostName()});
+              return CheckRoomToDefragment(context_.env.files, installed, space);
             }};
   }
 
@@ -112,22 +111,23 @@ class Rescue final : public backup::SpaceWork {
 
   std::optional<std::int64_t> RevisionToKeep(const SpaceLook& look) const {
     const auto cluster_id = etcd::MainClusterId(look.view);
-    if (!cluster_id || !tools_.revision_at) return std::nullopt;
-    const auto known =
-        tools_.revision_at(tools_.clock.Steady() - options_.space.keep_history, *cluster_id);
+    if (!cluster_id || !context_.revision_at) return std::nullopt;
+    const auto known = context_.revision_at(
+        context_.env.clock.Steady() - options_.space.keep_history, *cluster_id);
     // A restore can have made the revisions lower.
     return known && *known <= SharedRevision(look) ? known : std::nullopt;
   }
 
   Result<SpacePlan> Plan(const backup::SpaceRequest& request, const SpaceLook& look,
                          std::int64_t revision) const {
-    WARDEN_ASSIGN_OR_RETURN(Occupancy occupancy, MeasureOccupancy(tools_.files, request.snapshot,
-                                                                  revision, request.stop));
+    WARDEN_ASSIGN_OR_RETURN(
+        Occupancy occupancy,
+        MeasureOccupancy(context_.env.files, request.snapshot, revision, request.stop));
     // Readers of the status page may not see the names of keys.
-    tools_.log.Log(LogLevel::kInfo, "the largest prefixes of keys",
-                   {{"etcd_cluster", options_.cluster},
-                    {"revision", revision},
-                    {"prefixes", DescribePrefixes(occupancy)}});
+    context_.env.log.Log(LogLevel::kInfo, "the largest prefixes of keys",
+                         {{"etcd_cluster", options_.cluster},
+                          {"revision", revision},
+                          {"prefixes", DescribePrefixes(occupancy)}});
     const std::uint64_t old_bytes =
         occupancy.defragmented_bytes -
         std::min(occupancy.defragmented_bytes, occupancy.compacted_bytes);
@@ -143,7 +143,7 @@ class Rescue final : public backup::SpaceWork {
 
   ReclaimOptions MakeOptions(const SpacePlan& plan, std::optional<std::int64_t> known,
                              const SpaceLook& look) const {
-    ReclaimOptions options{.patience = tools_.patience, .poll = tools_.poll};
+    ReclaimOptions options{.patience = context_.patience, .poll = context_.poll};
     if (plan.compacts) {
       options.compact_after = options_.space.keep_history;
       options.compact_to = known;
@@ -156,30 +156,30 @@ class Rescue final : public backup::SpaceWork {
   }
 
   // Drills and databases share the disks of small machines.
-  Result<std::shared_ptr<void>> AwaitDrill(const DefragmentTools& work) const {
-    const SteadyTime end = tools_.clock.Steady() + tools_.patience;
+  Result<std::shared_ptr<void>> AwaitDrill(const DefragmentContext& work) const {
+    const SteadyTime end = context_.env.clock.Steady() + context_.patience;
     for (bool is_first = true;; is_first = false) {
-      std::shared_ptr<void> turn = tools_.keep_drills_away();
+      std::shared_ptr<void> turn = context_.keep_drills_away();
       if (turn) return turn;
       const std::string what = "a restore drill is running";
-      if (work.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
-      if (tools_.clock.Steady() >= end) {
+      if (work.env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
+      if (context_.env.clock.Steady() >= end) {
         return Status(Code::kFailedPrecondition,
-                      what + " after " + FormatDuration(tools_.patience) + "; try again later");
+                      what + " after " + FormatDuration(context_.patience) + "; try again later");
       }
-      if (is_first) work.progress.Step("waiting, because " + what);
-      Pause(tools_.poll, work.stop);
+      if (is_first) work.env.progress.Step("waiting, because " + what);
+      Pause(context_.poll, work.env.stop);
     }
   }
 
   const RescueOptions options_;
-  const RescueTools tools_;
+  const RescueContext context_;
 };
 
 }  // namespace
 
-std::unique_ptr<backup::SpaceWork> MakeRescue(RescueOptions options, RescueTools tools) {
-  return std::make_unique<Rescue>(std::move(options), std::move(tools));
+std::unique_ptr<backup::SpaceWork> MakeRescue(RescueOptions options, RescueContext context) {
+  return std::make_unique<Rescue>(std::move(options), std::move(context));
 }
 
 }  // namespace warden::upkeep

@@ -9,9 +9,7 @@
 #include <string>
 
 #include "exporter/backup/space_work.h"
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/log.h"
+#include "exporter/base/env.h"
 #include "exporter/config/space_config.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/lock.h"
@@ -20,10 +18,8 @@
 namespace warden::upkeep {
 
 // The clock, the files and the log outlive the work.
-struct RescueTools {
-  Files& files;
-  const Clock& clock;
-  Logger& log;
+struct RescueContext {
+  Env env;
   std::shared_ptr<etcd::Cluster> cluster;
   std::unique_ptr<etcd::Upkeep> upkeep;
   std::unique_ptr<etcd::WorkLock> lock;  // as MakeMemberLock
@@ -45,6 +41,6 @@ struct RescueOptions {
 // For an alert, the work deletes old versions of keys and defragments, if this frees enough space.
 // It leaves the cluster alone if not. By schedule it only defragments. In the end, it ends the
 // alarm NOSPACE if every file is below its quota.
-std::unique_ptr<backup::SpaceWork> MakeRescue(RescueOptions options, RescueTools tools);
+std::unique_ptr<backup::SpaceWork> MakeRescue(RescueOptions options, RescueContext context);
 
 }  // namespace warden::upkeep

@@ -19,8 +19,8 @@ constexpr Seconds kObserveTimeout{5};
 // One look.
 class Look {
  public:
-  Look(const CheckTools& tools, const ExpectedCluster& expected, const std::stop_token& stop)
-      : tools_(tools), expected_(expected), stop_(stop) {}
+  Look(const CheckContext& context, const ExpectedCluster& expected, const std::stop_token& stop)
+      : context_(context), expected_(expected), stop_(stop) {}
 
   ClusterAnswers Collect() {
     Observe();
@@ -32,15 +32,15 @@ class Look {
 
  private:
   Deadline ForOneCall() const {
-    return {.at = tools_.clock.Steady() + tools_.call_timeout, .stop = stop_};
+    return {.at = context_.env.clock.Steady() + context_.call_timeout, .stop = stop_};
   }
 
   void Observe() {
     const std::optional<std::uint64_t> planned =
         expected_.cluster ? std::optional(expected_.cluster->id) : std::nullopt;
     const auto observation = etcd::ObserveAll(
-        tools_.cluster, tools_.clock,
-        2 * std::min<Milliseconds>(kObserveTimeout, tools_.call_timeout), stop_, planned);
+        context_.cluster, context_.env.clock,
+        2 * std::min<Milliseconds>(kObserveTimeout, context_.call_timeout), stop_, planned);
     const etcd::ClusterView& view = observation->Wait();
     const std::optional<std::uint64_t> main = etcd::MainClusterId(view, planned);
     answers_.cluster_id = planned.value_or(main.value_or(0));
@@ -82,9 +82,9 @@ class Look {
   void AskForKeysAndLeases(MemberAnswers& member) {
     const etcd::ReadAt alone{.revision = expected_.revision,
                              .consistency = etcd::Consistency::kSerializable};
-    member.keys_now = tools_.reads.CountKeys(member.endpoint, {}, ForOneCall());
-    member.keys = tools_.reads.CountKeys(member.endpoint, alone, ForOneCall());
-    member.leases = tools_.reads.CountLeases(member.endpoint, ForOneCall());
+    member.keys_now = context_.reads.CountKeys(member.endpoint, {}, ForOneCall());
+    member.keys = context_.reads.CountKeys(member.endpoint, alone, ForOneCall());
+    member.leases = context_.reads.CountLeases(member.endpoint, ForOneCall());
   }
 
   // At the revision that the cluster began with; where that has been compacted, at the highest that
@@ -103,7 +103,7 @@ class Look {
     for (MemberAnswers* member : Ours()) {
       if (!member->hash.ok() || etcd::HashedRevision(*member->hash.value) != expected_.revision)
         continue;
-      const auto wanted = tools_.wanted_hash(member->hash.value->compact_revision);
+      const auto wanted = context_.wanted_hash(member->hash.value->compact_revision);
       if (wanted.ok()) {
         member->wanted_hash = *wanted;
       } else {
@@ -119,7 +119,7 @@ class Look {
     const bool is_compacted = expected_.is_bumped && revision == expected_.revision;
     bool is_there = true;
     for (MemberAnswers* member : Ours()) {
-      member->hash = etcd::AskForHash(tools_.cluster,
+      member->hash = etcd::AskForHash(context_.cluster,
                                       {.endpoint = member->endpoint,
                                        .revision = revision,
                                        .compacted = is_compacted ? revision : -1},
@@ -132,10 +132,10 @@ class Look {
   void AskForAuth() {
     const std::vector<MemberAnswers*> ours = Ours();
     if (ours.empty()) return;
-    answers_.auth = tools_.reads.AuthEnabled(ours.front()->endpoint, ForOneCall());
+    answers_.auth = context_.reads.AuthEnabled(ours.front()->endpoint, ForOneCall());
   }
 
-  const CheckTools& tools_;
+  const CheckContext& context_;
   const ExpectedCluster& expected_;
   const std::stop_token& stop_;
   ClusterAnswers answers_;
@@ -143,18 +143,18 @@ class Look {
 
 }  // namespace
 
-ClusterAnswers Gather(const CheckTools& tools, const ExpectedCluster& expected,
+ClusterAnswers Gather(const CheckContext& context, const ExpectedCluster& expected,
                       const std::stop_token& stop) {
-  return Look(tools, expected, stop).Collect();
+  return Look(context, expected, stop).Collect();
 }
 
-Findings CheckCluster(const CheckTools& tools, const ExpectedCluster& expected,
+Findings CheckCluster(const CheckContext& context, const ExpectedCluster& expected,
                       const CheckWait& wait) {
   while (true) {
-    Findings report = Judge(expected, Gather(tools, expected, wait.until.stop));
+    Findings report = Judge(expected, Gather(context, expected, wait.until.stop));
     if (wait.on_look) wait.on_look(report);
     const bool is_last = IsFinal(report) || wait.until.stop.stop_requested() ||
-                         tools.clock.Steady() + wait.pause >= wait.until.at;
+                         context.env.clock.Steady() + wait.pause >= wait.until.at;
     if (is_last) return report;
     Pause(wait.pause, wait.until.stop);
   }

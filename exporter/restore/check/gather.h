@@ -6,17 +6,17 @@
 #include <functional>
 #include <stop_token>
 
-#include "exporter/base/clock.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/restore/check/check.h"
 
 namespace warden::restore {
 
 // All outlive the calls.
-struct CheckTools {
+struct CheckContext {
+  Env env;
   etcd::Cluster& cluster;
   etcd::Reads& reads;
-  const Clock& clock;
   // For each call. A hash takes seconds for every 10 GB, during which the member takes no writes.
   Milliseconds call_timeout = Seconds(60);
   // What a member that has compacted up to there answers, if it has all the snapshot had: see
@@ -26,7 +26,7 @@ struct CheckTools {
 
 // One look, through the endpoints and whatever members they name. Members are asked one after
 // another. `stop` cuts it short.
-ClusterAnswers Gather(const CheckTools& tools, const ExpectedCluster& expected,
+ClusterAnswers Gather(const CheckContext& context, const ExpectedCluster& expected,
                       const std::stop_token& stop);
 
 struct CheckWait {
@@ -37,7 +37,7 @@ struct CheckWait {
 };
 
 // Looks until all is well or something is wrong that will stay so; the last look's report.
-Findings CheckCluster(const CheckTools& tools, const ExpectedCluster& expected,
+Findings CheckCluster(const CheckContext& context, const ExpectedCluster& expected,
                       const CheckWait& wait);
 
 }  // namespace warden::restore

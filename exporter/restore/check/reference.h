@@ -24,12 +24,11 @@ struct Reference {
 
 // Reads the plan and verifies the snapshot. kInvalidArgument: both are missing, or the plan was
 // made from another snapshot.
-Result<Reference> LoadReference(const ReferenceOptions& options,
-                                const recovery_point::Tools& tools);
+Result<Reference> LoadReference(const ReferenceOptions& options, const Env& env);
 
-// Runs CheckCluster with the hashes of the reference, which replace `tools.wanted_hash`. Notes each
-// new reason for waiting once.
-Findings CompareWithReference(const Reference& reference, CheckTools tools, const Deadline& until,
-                              ProgressSink& progress);
+// Runs CheckCluster with the hashes of the reference, which replace `context.wanted_hash`. Notes
+// each new reason for waiting once.
+Findings CompareWithReference(const Reference& reference, CheckContext context,
+                              const Deadline& until, ProgressSink& progress);
 
 }  // namespace warden::restore

@@ -32,10 +32,12 @@ bool TakesOldPlace(const Plan& plan) {
   });
 }
 
-bool StandsApart(const Plan& plan) { return !OldUrls(plan).empty() && !TakesOldPlace(plan); }
+bool StandsApart(const Plan& plan) {
+  return !OldUrls(plan).empty() && !TakesOldPlace(plan);
+}
 
-Result<Listeners> FindOldListeners(const Plan& plan, const PeerTools& tools) {
-  return AskUrls(OldUrls(plan), tools);
+Result<Listeners> FindOldListeners(const Plan& plan, const Env& env) {
+  return AskUrls(OldUrls(plan), env);
 }
 
 bool HasDataOfTheSource(Files& files, const Plan& plan, const Files::Path& data_dir) {

@@ -19,7 +19,7 @@ bool TakesOldPlace(const Plan& plan);
 bool StandsApart(const Plan& plan);
 
 // Asks the peer addresses of the source cluster.
-Result<Listeners> FindOldListeners(const Plan& plan, const PeerTools& tools);
+Result<Listeners> FindOldListeners(const Plan& plan, const Env& env);
 
 // Whether the directory has the data of a member of the source cluster.
 bool HasDataOfTheSource(Files& files, const Plan& plan, const Files::Path& data_dir);

@@ -20,11 +20,11 @@ Status Refuse(std::string what) {
 
 }  // namespace
 
-Result<Listeners> AskUrls(const std::vector<std::string>& urls, const PeerTools& tools) {
+Result<Listeners> AskUrls(const std::vector<std::string>& urls, const Env& env) {
   Listeners listeners;
   for (const std::string& url : urls) {
     const Result<TcpAnswer> answer = machine::AskAddress(
-        tools.resolver, url, {.at = tools.clock.Steady() + kProbeTimeout, .stop = tools.stop});
+        env.resolver, url, {.at = env.clock.Steady() + kProbeTimeout, .stop = env.stop});
     if (!answer.ok()) {
       if (answer.error().code() == Code::kCancelled) return answer.error();
       listeners.unknown.push_back(url + " (" + answer.error().message() + ")");
@@ -37,8 +37,7 @@ Result<Listeners> AskUrls(const std::vector<std::string>& urls, const PeerTools&
   return listeners;
 }
 
-Result<Listeners> FindListeners(const Plan& plan, const std::string& except,
-                                const PeerTools& tools) {
+Result<Listeners> FindListeners(const Plan& plan, const std::string& except, const Env& env) {
   std::set<std::string> urls;
   for (const OldMember& member : plan.snapshot.members) {
     if (StandsApart(plan)) break;
@@ -50,7 +49,7 @@ Result<Listeners> FindListeners(const Plan& plan, const std::string& except,
   if (const datadir::NewMember* self = plan.cluster.Find(except)) {
     for (const std::string& url : self->peer_urls) urls.erase(url);
   }
-  return AskUrls({urls.begin(), urls.end()}, tools);
+  return AskUrls({urls.begin(), urls.end()}, env);
 }
 
 std::string DescribeDoubts(const Listeners& listeners) {
@@ -61,15 +60,15 @@ std::string DescribeDoubts(const Listeners& listeners) {
 }
 
 Result<std::string> CheckIsDown(const std::vector<std::string>& peer_urls, const Path& data_dir,
-                                const PeerTools& tools) {
+                                const Env& env) {
   const Path database = datadir::DatabaseIn(data_dir);
-  const Result<bool> locked = tools.files.IsLocked(database);
+  const Result<bool> locked = env.files.IsLocked(database);
   // Every other failure is of something that is no etcd's: no such file, or one on the way there.
   if (!locked.ok() && locked.error().code() == Code::kPermissionDenied) return locked.error();
   if (locked.ok() && *locked) {
     return Refuse("an etcd uses " + database.string() + "; stop it first");
   }
-  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, AskUrls(peer_urls, tools));
+  WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, AskUrls(peer_urls, env));
   if (!listeners.answered.empty()) {
     return Refuse("a process listens at " + listeners.answered.front() +
                   ", the peer URL of this member; stop the old member first");

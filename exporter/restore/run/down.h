@@ -6,20 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/resolver.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/restore/run/plan.h"
 
 namespace warden::restore {
-
-struct PeerTools {
-  Files& files;
-  Resolver& resolver;
-  const Clock& clock;
-  std::stop_token stop;
-};
 
 // What is known of URLs at which somebody may listen. A second for each that is silent.
 struct Listeners {
@@ -31,12 +22,11 @@ struct Listeners {
   bool none() const { return answered.empty() && silent.empty() && unknown.empty(); }
 };
 // kCancelled at a stop.
-Result<Listeners> AskUrls(const std::vector<std::string>& urls, const PeerTools& tools);
+Result<Listeners> AskUrls(const std::vector<std::string>& urls, const Env& env);
 
 // Asks the members of the plan and of the snapshot, without the plan's member `except` ("" for
 // none). Members of the snapshot are left out if the source cluster can run (apart.h).
-Result<Listeners> FindListeners(const Plan& plan, const std::string& except,
-                                const PeerTools& tools);
+Result<Listeners> FindListeners(const Plan& plan, const std::string& except, const Env& env);
 
 // "no answer from A, B; unknown of C (why)", what keeps one from saying that nobody listens; empty
 // if nothing does.
@@ -45,6 +35,6 @@ std::string DescribeDoubts(const Listeners& listeners);
 // That nobody holds the database, and nobody listens at the peer URLs of its member; what was found
 // then, in a few words. kFailedPrecondition: somebody does. kPermissionDenied: it cannot be told.
 Result<std::string> CheckIsDown(const std::vector<std::string>& peer_urls,
-                                const Files::Path& data_dir, const PeerTools& tools);
+                                const Files::Path& data_dir, const Env& env);
 
 }  // namespace warden::restore

@@ -22,11 +22,6 @@ namespace {
 
 using Path = Files::Path;
 
-PeerTools PeerToolsOf(const RunTools& tools) {
-  return {
-      .files = tools.files, .resolver = tools.resolver, .clock = tools.clock, .stop = tools.stop};
-}
-
 // An etcd that was started at the last moment serves its data from where that was moved to.
 Status CheckNobodyRunsAside(Files& files, const Journal& journal) {
   for (const Move& move : journal.moves) {
@@ -82,8 +77,8 @@ Status CheckMounts(const Journal& journal, const OldData& old) {
 // One call of Prepare.
 class Preparation {
  public:
-  Preparation(const RunOptions& options, const RunTools& tools)
-      : options_(options), tools_(tools), files_(tools.files) {}
+  Preparation(const RunOptions& options, const Env& env)
+      : options_(options), env_(env), files_(env.files) {}
 
   Result<Journal> Run() {
     const MemberPlace* place = options_.plan.PlaceOf(options_.member);
@@ -107,7 +102,7 @@ class Preparation {
     WARDEN_RETURN_IF_ERROR(TellTool());
     WARDEN_ASSIGN_OR_RETURN(
         const std::unique_ptr<SnapshotSource> source,
-        SnapshotSource::Open(files_, options_.readable(), options_.plan, tools_.stop));
+        SnapshotSource::Open(files_, options_.readable(), options_.plan, env_.stop));
     if (!begun) BeginJournal(old);
     WARDEN_RETURN_IF_ERROR(SaveAsWriting());
     Status status = WriteAndProve(*source, owner);
@@ -119,51 +114,52 @@ class Preparation {
   // Of a run that was begun before: whether it has come as far as this one is to come.
   Result<bool> Resume() {
     if (journal_.state < RunState::kReady) {
-      tools_.say("restore " + journal_.id + " was interrupted while it wrote: beginning anew");
+      env_.progress.Step("restore " + journal_.id +
+                         " was interrupted while it wrote: beginning anew");
       return false;
     }
-    tools_.say("going on with restore " + journal_.id + ", which is " +
-               std::string(RunStateName(journal_.state)));
+    env_.progress.Step("going on with restore " + journal_.id + ", which is " +
+                       std::string(RunStateName(journal_.state)));
     if (journal_.state > RunState::kReady) return true;
     // Who knows what became of it since that run has proven it.
     WARDEN_ASSIGN_OR_RETURN(
         const std::unique_ptr<SnapshotSource> source,
-        SnapshotSource::Open(files_, options_.readable(), options_.plan, tools_.stop));
+        SnapshotSource::Open(files_, options_.readable(), options_.plan, env_.stop));
     WARDEN_RETURN_IF_ERROR(source->CheckDigest());
-    const Status proven = ProveStaging(options_.plan, tools_, journal_, *source);
+    const Status proven = ProveStaging(options_.plan, env_, journal_, *source);
     if (proven.ok()) {
       if (options_.owner) {
-        WARDEN_RETURN_IF_ERROR(HandOver(options_, tools_, journal_, *options_.owner));
+        WARDEN_RETURN_IF_ERROR(HandOver(options_, env_, journal_, *options_.owner));
       }
       return true;
     }
     if (proven.code() != Code::kDataLoss) return proven;
-    tools_.say(proven.message() + ": beginning anew");
+    env_.progress.Step(proven.message() + ": beginning anew");
     return false;
   }
 
   Status TellPreflight(const OldData& old, const FileOwner& owner) {
     const Preflight preflight = CheckBeforeWriting(files_, options_, place_, old, owner);
     // The status of the preflight has the code of the first failure.
-    machine::ReportPreflight(preflight.checks, options_.ignored, tools_.say).ok();
+    machine::ReportPreflight(preflight.checks, options_.ignored, env_.progress).ok();
     return preflight.status;
   }
 
   Status TellTool() {
     if (options_.tool.empty()) return {};
     WARDEN_ASSIGN_OR_RETURN(
-        tool_, FindTool(options_.tool, {.at = tools_.clock.Steady() + options_.tool_timeout,
-                                        .stop = tools_.stop}));
+        tool_, FindTool(options_.tool,
+                        {.at = env_.clock.Steady() + options_.tool_timeout, .stop = env_.stop}));
     WARDEN_RETURN_IF_ERROR(CheckTool(*tool_, options_.plan));
-    tools_.say("preflight tool: ok: " + tool_->program.string() + " " + tool_->version);
+    env_.progress.Step("preflight tool: ok: " + tool_->program.string() + " " + tool_->version);
     const std::string alarms = DescribeKeptAlarms(*tool_, options_.plan);
-    if (!alarms.empty()) tools_.say("note: " + alarms);
+    if (!alarms.empty()) env_.progress.Step("note: " + alarms);
     return {};
   }
 
   void BeginJournal(const OldData& old) {
-    journal_.id = backup::MakeId(tools_.clock.Now(), std::random_device{}());
-    journal_.started = tools_.clock.Now();
+    journal_.id = backup::MakeId(env_.clock.Now(), std::random_device{}());
+    journal_.started = env_.clock.Now();
     journal_.plan_id = options_.plan.id;
     journal_.plan_digest = DigestOf(options_.plan);
     journal_.snapshot_sha256 = options_.plan.snapshot.sha256;
@@ -186,11 +182,11 @@ class Preparation {
   }
 
   Status WriteAndProve(SnapshotSource& source, const FileOwner& owner) {
-    WARDEN_RETURN_IF_ERROR(WriteStaging(options_, tools_, journal_, source));
+    WARDEN_RETURN_IF_ERROR(WriteStaging(options_, env_, journal_, source));
     // Whatever came of the writing: of another file it is worth nothing.
     WARDEN_RETURN_IF_ERROR(source.CheckDigest());
-    WARDEN_RETURN_IF_ERROR(ProveStaging(options_.plan, tools_, journal_, source));
-    WARDEN_RETURN_IF_ERROR(HandOver(options_, tools_, journal_, owner));
+    WARDEN_RETURN_IF_ERROR(ProveStaging(options_.plan, env_, journal_, source));
+    WARDEN_RETURN_IF_ERROR(HandOver(options_, env_, journal_, owner));
     journal_.state = RunState::kReady;
     return SaveJournal(files_, journal_);
   }
@@ -198,7 +194,7 @@ class Preparation {
   Status GiveUp(Status status) {
     journal_.error = status.message();
     journal_.state = RunState::kUndone;
-    journal_.ended = tools_.clock.Now();
+    journal_.ended = env_.clock.Now();
     const Status removed = RemoveStaging(files_, journal_);
     // Not removed, it stays to be taken up or undone.
     if (!removed.ok()) journal_.state = RunState::kWriting;
@@ -210,7 +206,7 @@ class Preparation {
   }
 
   const RunOptions& options_;
-  const RunTools& tools_;
+  const Env& env_;
   Files& files_;
   MemberPlace place_;
   std::optional<ForeignTool> tool_;
@@ -253,8 +249,8 @@ Result<std::optional<FileOwner>> OwnerToChange(Files& files, const Journal& jour
 }
 
 // The first step of the swap: what it will rename, and that nothing has changed that it goes by.
-Status BeginSwap(Journal& journal, const Plan& plan, const RunTools& tools) {
-  Files& files = tools.files;
+Status BeginSwap(Journal& journal, const Plan& plan, const Env& env) {
+  Files& files = env.files;
   const MemberPlace place = PlaceOf(journal);
   WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(files, place));
   WARDEN_RETURN_IF_ERROR(CheckMounts(journal, old));
@@ -265,10 +261,9 @@ Status BeginSwap(Journal& journal, const Plan& plan, const RunTools& tools) {
 }
 
 // Back from wherever the swap was.
-Status TakeBack(Journal& journal, const RunTools& tools) {
-  Files& files = tools.files;
-  WARDEN_RETURN_IF_ERROR(
-      CheckIsDown(journal.peer_urls, journal.data_dir, PeerToolsOf(tools)).status());
+Status TakeBack(Journal& journal, const Env& env) {
+  Files& files = env.files;
+  WARDEN_RETURN_IF_ERROR(CheckIsDown(journal.peer_urls, journal.data_dir, env).status());
   WARDEN_RETURN_IF_ERROR(CheckNobodyRunsAside(files, journal));
   WARDEN_RETURN_IF_ERROR(CheckOldIsKept(files, journal));
   if (journal.state != RunState::kUndoing) {
@@ -277,7 +272,7 @@ Status TakeBack(Journal& journal, const RunTools& tools) {
   }
   WARDEN_RETURN_IF_ERROR(SaveState(files, journal, RunState::kUndoing));
   for (auto move = journal.moves.rbegin(); move != journal.moves.rend(); ++move) {
-    tools.say("renaming " + move->to.string() + " back to " + move->from.string());
+    env.progress.Step("renaming " + move->to.string() + " back to " + move->from.string());
   }
   WARDEN_RETURN_IF_ERROR(TakeBackMoves(files, journal));
   if (journal.owner_before) {
@@ -310,77 +305,76 @@ Result<std::optional<Journal>> FindBegun(Files& files, const RunOptions& options
   return std::optional<Journal>();
 }
 
-Result<Journal> Prepare(const RunOptions& options, const RunTools& tools) {
-  return Preparation(options, tools).Run();
+Result<Journal> Prepare(const RunOptions& options, const Env& env) {
+  return Preparation(options, env).Run();
 }
 
-Status Swap(Journal& journal, const Plan& plan, const RunTools& tools) {
+Status Swap(Journal& journal, const Plan& plan, const Env& env) {
   if (journal.state >= RunState::kSwapped) return {};
   if (journal.state < RunState::kReady) {
     return {Code::kInternal, "a restore that is writing cannot be swapped"};
   }
-  Files& files = tools.files;
+  Files& files = env.files;
   // Also if it was begun before: who knows what was started since.
   WARDEN_RETURN_IF_ERROR(
-      CheckIsDown(PeerUrlsOf(plan, journal.member), journal.data_dir, PeerToolsOf(tools)).status());
+      CheckIsDown(PeerUrlsOf(plan, journal.member), journal.data_dir, env).status());
   WARDEN_RETURN_IF_ERROR(CheckNobodyRunsAside(files, journal));
-  if (journal.state == RunState::kReady) WARDEN_RETURN_IF_ERROR(BeginSwap(journal, plan, tools));
+  if (journal.state == RunState::kReady) WARDEN_RETURN_IF_ERROR(BeginSwap(journal, plan, env));
   if (journal.owner_before) {
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, files.Owner(journal.staging.data_dir));
     WARDEN_RETURN_IF_ERROR(files.ChangeOwner(journal.data_dir, owner));
   }
   for (const Move& move : journal.moves) {
-    tools.say("renaming " + move.from.string() + " to " + move.to.string());
+    env.progress.Step("renaming " + move.from.string() + " to " + move.to.string());
   }
   WARDEN_RETURN_IF_ERROR(MakeMoves(files, journal));
   WARDEN_RETURN_IF_ERROR(CheckNobodyRunsAside(files, journal));
   return SaveState(files, journal, RunState::kSwapped);
 }
 
-Status Finish(Journal& journal, const RunTools& tools) {
+Status Finish(Journal& journal, const Env& env) {
   if (journal.state == RunState::kDone) return {};
-  Files& files = tools.files;
+  Files& files = env.files;
   if (journal.state != RunState::kSwapped) {
     return {Code::kInternal, "a restore that is " + std::string(RunStateName(journal.state)) +
                                  " cannot be finished"};
   }
   WARDEN_RETURN_IF_ERROR(files.Stat(datadir::DatabaseIn(journal.data_dir)).status());
-  journal.ended = tools.clock.Now();
+  journal.ended = env.clock.Now();
   journal.error.clear();
   RemoveEmptyStaging(files, journal);
   WARDEN_RETURN_IF_ERROR(SaveState(files, journal, RunState::kDone));
   for (const Path& kept : KeptIn(journal)) {
-    tools.say("the old data is kept in " + kept.string());
+    env.progress.Step("the old data is kept in " + kept.string());
   }
-  tools.say("receipt in " + JournalPath(journal).string());
+  env.progress.Step("receipt in " + JournalPath(journal).string());
   return {};
 }
 
-Status Undo(Journal& journal, const RunTools& tools) {
+Status Undo(Journal& journal, const Env& env) {
   if (journal.state == RunState::kUndone) return {};
   WARDEN_RETURN_IF_ERROR(CheckWriter(journal));
-  Files& files = tools.files;
+  Files& files = env.files;
   if (journal.state < RunState::kSwapping) {
     WARDEN_RETURN_IF_ERROR(SaveState(files, journal, RunState::kUndoing));
-    tools.say("removing what was written in " + journal.staging.data_dir.string());
+    env.progress.Step("removing what was written in " + journal.staging.data_dir.string());
     WARDEN_RETURN_IF_ERROR(RemoveStaging(files, journal));
   } else if (journal.moves.empty()) {
     // An undo that was interrupted before the swap.
     WARDEN_RETURN_IF_ERROR(RemoveStaging(files, journal));
   } else {
-    WARDEN_RETURN_IF_ERROR(TakeBack(journal, tools));
+    WARDEN_RETURN_IF_ERROR(TakeBack(journal, env));
   }
-  journal.ended = tools.clock.Now();
+  journal.ended = env.clock.Now();
   return SaveState(files, journal, RunState::kUndone);
 }
 
-Status Redo(Journal& journal, const RunTools& tools) {
-  Files& files = tools.files;
-  WARDEN_RETURN_IF_ERROR(
-      CheckIsDown(journal.peer_urls, journal.data_dir, PeerToolsOf(tools)).status());
+Status Redo(Journal& journal, const Env& env) {
+  Files& files = env.files;
+  WARDEN_RETURN_IF_ERROR(CheckIsDown(journal.peer_urls, journal.data_dir, env).status());
   WARDEN_RETURN_IF_ERROR(ForgetMovesTakenBack(files, journal));
   WARDEN_RETURN_IF_ERROR(SaveState(files, journal, RunState::kSwapping));
-  tools.say("putting the restored data back into " + journal.data_dir.string());
+  env.progress.Step("putting the restored data back into " + journal.data_dir.string());
   WARDEN_RETURN_IF_ERROR(MakeMoves(files, journal));
   if (journal.owner_before) {
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, files.Owner(journal.data_dir / "member"));

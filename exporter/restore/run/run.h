@@ -11,9 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/base/clock.h"
-#include "exporter/base/files.h"
-#include "exporter/base/resolver.h"
+#include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/verify_directory.h"
 #include "exporter/restore/run/journal.h"
@@ -36,16 +34,6 @@ struct RunOptions {
   const Files::Path& readable() const { return unpacked.empty() ? snapshot : unpacked; }
 };
 
-struct RunTools {
-  Files& files;
-  const Clock& clock;
-  Resolver& resolver;
-  // Told of each step before it begins, and of what a finished one found; one line each.
-  std::function<void(const std::string& line)> say;
-  std::stop_token stop;
-  mvcc::Progress progress;  // of writing; may be empty
-};
-
 // The run of this plan that is to be gone on with, if one was begun. kAlreadyExists: the plan was
 // carried out here before, and `again` is not set. kFailedPrecondition: a restore by another plan
 // is not over, or this is another member's machine.
@@ -59,23 +47,23 @@ Result<std::optional<Journal>> FindBegun(Files& files, const RunOptions& options
 // Fails as FindBegun does. kFailedPrecondition: the tool cannot do it, or a check of preflight.h
 // says so. kDataLoss: the file is not the plan's snapshot, or what was written is not what was to
 // be. What was written is removed after a failure, and the journal says kUndone with the reason.
-Result<Journal> Prepare(const RunOptions& options, const RunTools& tools);
+Result<Journal> Prepare(const RunOptions& options, const Env& env);
 
 // Renames the old data aside and the new into its place, or the rest of it. The journal says
 // kSwapped then. The etcd of the member must be down: kFailedPrecondition if its database or its
 // peer port is held.
-Status Swap(Journal& journal, const Plan& plan, const RunTools& tools);
+Status Swap(Journal& journal, const Plan& plan, const Env& env);
 
 // The last step: the receipt. The journal says kDone.
-Status Finish(Journal& journal, const RunTools& tools);
+Status Finish(Journal& journal, const Env& env);
 
 // Puts back what was there before: kUndone then; what was restored stays beside it, where it was
 // written. From any state; before the swap, what was written is removed. After that, the etcd must
 // be down, as for Swap.
-Status Undo(Journal& journal, const RunTools& tools);
+Status Undo(Journal& journal, const Env& env);
 
 // Takes back an undo that followed the swap, from any state of this undo. The restored data returns
 // with all that etcd has written into it, and the journal says kSwapped. etcd must be down.
-Status Redo(Journal& journal, const RunTools& tools);
+Status Redo(Journal& journal, const Env& env);
 
 }  // namespace warden::restore

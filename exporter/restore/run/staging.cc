@@ -21,8 +21,8 @@ bool IsByTool(const Journal& journal) {
   return !journal.writer_version.empty();
 }
 
-Deadline ToolDeadline(const RunOptions& options, const RunTools& tools) {
-  return {.at = tools.clock.Steady() + options.tool_timeout, .stop = tools.stop};
+Deadline ToolDeadline(const RunOptions& options, const Env& env) {
+  return {.at = env.clock.Steady() + options.tool_timeout, .stop = env.stop};
 }
 
 // What is to be found there. A tool keeps alarms, whatever the plan says.
@@ -101,52 +101,51 @@ std::vector<Path> Tops(const Journal& journal) {
 
 }  // namespace
 
-Status WriteStaging(const RunOptions& options, const RunTools& tools, const Journal& journal,
+Status WriteStaging(const RunOptions& options, const Env& env, const Journal& journal,
                     SnapshotSource& source) {
-  tools.say("writing " + journal.staging.data_dir.string());
+  env.progress.Step("writing " + journal.staging.data_dir.string());
   if (!IsByTool(journal)) {
-    return datadir::WriteDataDirectory(tools.files, source.file(),
-                                       OptionsOf(options.plan, journal.member, journal.staging),
-                                       tools.stop, tools.progress)
+    return datadir::WriteDataDirectory(
+               env.files, source.file(), OptionsOf(options.plan, journal.member, journal.staging),
+               env.stop, env.progress.Measure(options.snapshot.filename().string()))
         .status;
   }
   const SnapshotFacts& snapshot = options.plan.snapshot;
   const std::vector<std::string> command =
       ToolCommand(journal.writer, options.plan, journal.staging, options.readable().string(),
                   snapshot.size_bytes != snapshot.database_bytes);
-  tools.say("running " + Join(command, " "));
-  return RunTool(command, ToolDeadline(options, tools));
+  env.progress.Step("running " + Join(command, " "));
+  return RunTool(command, ToolDeadline(options, env));
 }
 
-Status ProveStaging(const Plan& plan, const RunTools& tools, Journal& journal,
-                    SnapshotSource& source) {
+Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source) {
   WARDEN_ASSIGN_OR_RETURN(const datadir::DirectoryOptions staged, StagedOptions(plan, journal));
-  tools.say("verifying " + staged.path.string());
+  env.progress.Step("verifying " + staged.path.string());
   WARDEN_ASSIGN_OR_RETURN(datadir::DirectoryVerification verification,
-                          datadir::VerifyDirectory(tools.files, source.file(), staged,
+                          datadir::VerifyDirectory(env.files, source.file(), staged,
                                                    {.threads = 2,
-                                                    .stop = tools.stop,
+                                                    .stop = env.stop,
                                                     .known_hash = plan.RestoredFacts().hash,
                                                     .spare_pages = IsByTool(journal)}));
-  if (IsByTool(journal)) JudgeAsOfTool(tools.files, staged, plan, journal, verification);
+  if (IsByTool(journal)) JudgeAsOfTool(env.files, staged, plan, journal, verification);
   journal.verification = ToJson(verification);
   for (const Finding& check : verification.checks) {
-    if (check.ok()) tools.say("verified " + check.subject + ": " + check.found);
+    if (check.ok()) env.progress.Step("verified " + check.subject + ": " + check.found);
   }
   if (verification.ok()) return {};
   return {Code::kDataLoss, "the files that " + journal.writer +
                                " has written are wrong: " + FirstProblem(verification.checks)};
 }
 
-Status HandOver(const RunOptions& options, const RunTools& tools, const Journal& journal,
+Status HandOver(const RunOptions& options, const Env& env, const Journal& journal,
                 const FileOwner& owner) {
   std::vector<Path> found;
   for (const Path& top : Tops(journal)) {
     // We sync what we write.
-    if (IsByTool(journal)) WARDEN_RETURN_IF_ERROR(FindFiles(tools.files, top, found));
-    WARDEN_RETURN_IF_ERROR(tools.files.GiveTree(top, owner));
+    if (IsByTool(journal)) WARDEN_RETURN_IF_ERROR(FindFiles(env.files, top, found));
+    WARDEN_RETURN_IF_ERROR(env.files.GiveTree(top, owner));
   }
-  return found.empty() ? Status() : SyncFiles(found, ToolDeadline(options, tools));
+  return found.empty() ? Status() : SyncFiles(found, ToolDeadline(options, env));
 }
 
 Status CheckStagingIsThere(Files& files, const Journal& journal, const Plan& plan) {

@@ -12,16 +12,15 @@
 namespace warden::restore {
 
 // By whom the journal names as its writer.
-Status WriteStaging(const RunOptions& options, const RunTools& tools, const Journal& journal,
+Status WriteStaging(const RunOptions& options, const Env& env, const Journal& journal,
                     SnapshotSource& source);
 
 // Reads all of it anew, whoever wrote it and whenever; the journal keeps what was found. kDataLoss:
 // it is not what was to be. Else as VerifyDirectory.
-Status ProveStaging(const Plan& plan, const RunTools& tools, Journal& journal,
-                    SnapshotSource& source);
+Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source);
 
 // Gives all of it to the owner, on stable storage when it returns.
-Status HandOver(const RunOptions& options, const RunTools& tools, const Journal& journal,
+Status HandOver(const RunOptions& options, const Env& env, const Journal& journal,
                 const FileOwner& owner);
 
 // That what was proven is still there, before the old data leaves its place.

@@ -189,7 +189,7 @@ class Installation {
     WARDEN_ASSIGN_OR_RETURN(
         copy_,
         offsite::CopyBackup(offsite::CopySourceOf(cluster_), base_, destination(), copies_,
-                            {files_, clock_, *log_, instruments_}, {.at = SteadyTime::max()}));
+                            {{files_, clock_, *log_}, instruments_}, {.at = SteadyTime::max()}));
     return {};
   }
 
@@ -261,10 +261,14 @@ class Installation {
   const archive::ArchiveStore store_{files_, directory()};
   std::map<std::string, archive::SegmentFacts> facts_;
   archive::StandingBoard board_;
-  archive::SegmentCopier copier_{
-      {cluster_.name, directory(), clock_, *log_, board_, [] { return DigestKeys(); }, [] {}},
-      store_,
-      destination()};
+  archive::SegmentCopier copier_{{{.clock = clock_, .log = *log_},
+                                  cluster_.name,
+                                  directory(),
+                                  board_,
+                                  [] { return DigestKeys(); },
+                                  [] {}},
+                                 store_,
+                                 destination()};
 };
 
 Status AgeInstallation(std::span<char*> arguments) {

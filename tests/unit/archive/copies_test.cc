@@ -36,9 +36,13 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
   }
   // One round of a copier that has just started.
   void Copy() {
-    SegmentCopier copier(
-        {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
-        destination_);
+    SegmentCopier copier({{.clock = real_clock_, .log = log_},
+                          "prod",
+                          catalogue_,
+                          board_,
+                          [&] { return keys_; },
+                          [] {}},
+                         store_, destination_);
     const Status round = copier.Look({});
     EXPECT_TRUE(round.ok()) << round.message();
   }
@@ -101,9 +105,13 @@ TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
 
 TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
   MoveTo("other");
-  SegmentCopier copier(
-      {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
-      destination_);
+  SegmentCopier copier({{.clock = real_clock_, .log = log_},
+                        "prod",
+                        catalogue_,
+                        board_,
+                        [&] { return keys_; },
+                        [] {}},
+                       store_, destination_);
   Chain later = store_.List()->chains[0];
   later.ended.clear();
   Chain first = later;
@@ -192,8 +200,9 @@ TEST_F(ArchiveCopiesTest, ADestinationThatIsPutOnlyHasAFolderForEachLaterDay) {
   }
   for (const SegmentFile& each : segments_) {
     std::filesystem::rename(dir_ / each.name, store_.directory() / each.name);
-    SegmentCopier copier({"prod", catalogue_, days, log_, board_, [&] { return keys_; }, [] {}},
-                         store_, destination_);
+    SegmentCopier copier(
+        {{.clock = days, .log = log_}, "prod", catalogue_, board_, [&] { return keys_; }, [] {}},
+        store_, destination_);
     ASSERT_EQ(copier.Look({}).message(), "");
     days.Advance(std::chrono::hours(25));
   }

@@ -99,12 +99,10 @@ class FollowerTest : public ArchiveTest {
   ScriptedWatcher watcher_{clock_, board_};
   testing::RecordingLogger log_;
   std::string broken_;
-  Follower follower_{{.cluster = "prod",
+  Follower follower_{{.env = {.files = files_, .clock = clock_, .log = log_},
+                      .cluster = "prod",
                       .find_members = [this](const Deadline&) { return ListMembers(); },
                       .watcher = watcher_,
-                      .files = files_,
-                      .clock = clock_,
-                      .log = log_,
                       .board = board_},
                      store_,
                      {}};

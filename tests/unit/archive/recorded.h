@@ -93,7 +93,7 @@ class ArchiveWriter {
     WARDEN_ASSIGN_OR_RETURN(const FoundMoment found, Find(reader, moment));
     if (!found.is_replayed()) return found.base.manifest;
     return AssembleBackup(catalogue_, reader, found,
-                          {.files = store_.files(), .clock = clock_, .keys = keys_});
+                          {.env = {.files = store_.files(), .clock = clock_}, .keys = keys_});
   }
 
   // Makes all merges that are due.

@@ -52,9 +52,13 @@ class RestartTest : public ::testing::Test, protected RestartFiles, protected Ar
 
   // Also checks that no file at the destination gets another content.
   void Copy() {
-    SegmentCopier copier(
-        {"prod", catalogue_, real_clock_, log_, board_, [&] { return keys_; }, [] {}}, store_,
-        destination_);
+    SegmentCopier copier({{.clock = real_clock_, .log = log_},
+                          "prod",
+                          catalogue_,
+                          board_,
+                          [&] { return keys_; },
+                          [] {}},
+                         store_, destination_);
     ASSERT_EQ(copier.Look({}).message(), "");
     for (const auto& entry : std::filesystem::recursive_directory_iterator(dir_ / "far")) {
       if (!entry.is_regular_file()) continue;

@@ -14,14 +14,15 @@ class ClientTest : public WorkerTest {
   ClientTest() { options_.settings.config.directory = kDirectory; }
 
   Result<Job> RunClient() {
-    return RunJob({.trigger = {.kind = TriggerKind::kManual}}, options_, tools_, progress_);
+    return RunJob({.trigger = {.kind = TriggerKind::kManual}}, options_, context_, progress_);
   }
   // Holds the catalogue and never looks for requests.
-  void OpenStuckWorker() { worker_ = *Worker::Open("prod", kDirectory, settings_, tools_); }
+  void OpenStuckWorker() { worker_ = *Worker::Open("prod", kDirectory, settings_, context_); }
 
   FakeCluster own_cluster_;
   testing::RecordedProgress progress_;
-  const WorkerTools tools_{files_, clock_, log_, instruments_, Milliseconds(0), Milliseconds(5)};
+  const WorkerContext context_{
+      {files_, clock_, log_}, instruments_, Milliseconds(0), Milliseconds(5)};
   ClientOptions options_{.cluster_name = "prod",
                          .settings = {.cluster = Borrow(own_cluster_)},
                          .poll = Milliseconds(1)};

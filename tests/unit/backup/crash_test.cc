@@ -49,7 +49,7 @@ Status BackUp(Files& files, int n) {
   WARDEN_ASSIGN_OR_RETURN(Catalogue catalogue, Catalogue::Open(files, kDirectory, log));
   const std::string id = IdOfBackup(n);
   const snapshot::TakeOutcome outcome =
-      snapshot::Take({cluster, files, clock, log}, catalogue.PartialPath(id),
+      snapshot::Take({{files, clock, log}, cluster}, catalogue.PartialPath(id),
                      {.at = clock.Steady() + Seconds(60), .stop = {}});
   if (!outcome.taken) return outcome.error.status;
   Manifest manifest = DescribeTaken(*outcome.taken);

@@ -33,7 +33,7 @@ const std::string kJobId = MakeId(kNow, 0x10b);
 class Life {
  public:
   explicit Life(Files& files)
-      : tools_{files, clock_, log_, instruments_, Milliseconds(0), Milliseconds(0)} {
+      : context_{{files, clock_, log_}, instruments_, Milliseconds(0), Milliseconds(0)} {
     cluster_.SetDatabase(testing::MakeEtcdDatabase(16 * 1024));
     settings_.cluster = {std::shared_ptr<void>(), &cluster_};
     settings_.config.retention.emplace();
@@ -43,8 +43,10 @@ class Life {
 
   // Fails if the request was not accepted, or its job did not succeed.
   Status Run(const std::string& job_id) {
-    WARDEN_ASSIGN_OR_RETURN(Catalogue catalogue, Catalogue::Open(tools_.files, kDirectory, log_));
-    WARDEN_ASSIGN_OR_RETURN(JobStore store, JobStore::Open(tools_.files, kDirectory / kJobsName));
+    WARDEN_ASSIGN_OR_RETURN(Catalogue catalogue,
+                            Catalogue::Open(context_.env.files, kDirectory, log_));
+    WARDEN_ASSIGN_OR_RETURN(JobStore store,
+                            JobStore::Open(context_.env.files, kDirectory / kJobsName));
     queue_.emplace("prod", std::move(store), clock_, log_);
     WARDEN_ASSIGN_OR_RETURN(const Listing listing, catalogue.List());
     WARDEN_RETURN_IF_ERROR(queue_->Recover(listing));
@@ -52,7 +54,7 @@ class Life {
     const Trigger alert{.kind = TriggerKind::kWebhook};
     WARDEN_RETURN_IF_ERROR(queue_->Enqueue(job_id, {.trigger = alert}));
     accepted_ = true;
-    Engine engine("prod", catalogue, tools_, [] { return false; });
+    Engine engine("prod", catalogue, context_, [] { return false; });
     while (queue_->Depth() > 0) {
       std::optional<Job> job = queue_->Next();
       job->state = JobState::kRunning;
@@ -74,7 +76,7 @@ class Life {
   metrics::Instruments instruments_;
   testing::FakeCluster cluster_;
   Settings settings_;
-  const WorkerTools tools_;
+  const WorkerContext context_;
   std::optional<JobQueue> queue_;
   bool accepted_ = false;
 };

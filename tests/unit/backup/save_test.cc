@@ -19,25 +19,25 @@ class SaveTest : public WorkerTest {
   const Files::Path path_ = directory_ / "a.db";
   PosixFiles real_files_;
   testing::RecordedProgress progress_;
-  const snapshot::Tools tools_{
-      .cluster = cluster_, .files = real_files_, .clock = clock_, .log = log_};
+  const snapshot::Context context_{.env = {.files = real_files_, .clock = clock_, .log = log_},
+                                   .cluster = cluster_};
   const Deadline deadline_{.at = clock_.Steady() + Seconds(60), .stop = {}};
 };
 
 TEST_F(SaveTest, StoresTheMemberListAndNeverReplacesAFile) {
-  const SaveResult saved = SaveSnapshot({.path = path_}, tools_, deadline_);
+  const SaveResult saved = SaveSnapshot({.path = path_}, context_, deadline_);
   ASSERT_TRUE(saved.status.ok()) << saved.status.message();
   EXPECT_EQ(std::filesystem::file_size(path_), saved.file->taken.stream.size_bytes);
   const auto origin = FindOrigin(real_files_, path_, saved.file->taken.stream.sha256);
   ASSERT_TRUE(origin.ok());
   EXPECT_EQ(origin->members, testing::MakeList(3));
-  EXPECT_EQ(SaveSnapshot({.path = path_}, tools_, deadline_).status.code(), Code::kAlreadyExists);
+  EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kAlreadyExists);
   EXPECT_EQ(cluster_.asked().size(), 1U);
 }
 
 TEST_F(SaveTest, KeepsTheSnapshotIfTheMemberListCannotBeStored) {
   directory_.Write(kOriginsDirectory, "not a directory");
-  const SaveResult saved = SaveSnapshot({.path = path_}, tools_, deadline_);
+  const SaveResult saved = SaveSnapshot({.path = path_}, context_, deadline_);
   ASSERT_TRUE(saved.status.ok()) << saved.status.message();
   EXPECT_FALSE(saved.file->has_member_list);
   EXPECT_TRUE(Exists("a.db"));
@@ -45,21 +45,21 @@ TEST_F(SaveTest, KeepsTheSnapshotIfTheMemberListCannotBeStored) {
 
 TEST_F(SaveTest, PutsASnapshotThatTheVotersContradictInQuarantine) {
   SayHash(1);
-  EXPECT_EQ(SaveSnapshot({.path = path_}, tools_, deadline_).status.code(), Code::kDataLoss);
+  EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kDataLoss);
   EXPECT_TRUE(Exists("a.db.quarantined"));
   EXPECT_EQ(CheckSaveTarget(real_files_, path_).code(), Code::kAlreadyExists);
   // A replacement would take kAlreadyExists for a good snapshot of an earlier run.
-  EXPECT_EQ(SaveSnapshot({.path = path_}, tools_, deadline_).status.code(), Code::kDataLoss);
+  EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kDataLoss);
   EXPECT_FALSE(Exists("a.db"));
 }
 
 TEST_F(SaveTest, RemovesALeftoverOnlyUnderALock) {
   const std::string leftover = "a.db" + std::string(kPartialSuffix);
   directory_.Write(leftover, "half");
-  ASSERT_TRUE(SaveSnapshot({.path = path_}, tools_, deadline_).status.ok());
+  ASSERT_TRUE(SaveSnapshot({.path = path_}, context_, deadline_).status.ok());
   EXPECT_TRUE(Exists(leftover));
   std::filesystem::remove(path_);
-  ASSERT_TRUE(SaveSnapshot({.path = path_, .is_exclusive = true}, tools_, deadline_).status.ok());
+  ASSERT_TRUE(SaveSnapshot({.path = path_, .is_exclusive = true}, context_, deadline_).status.ok());
   EXPECT_FALSE(Exists(leftover));
 }
 
@@ -68,7 +68,7 @@ TEST_F(SaveTest, SavesTheOtherMembersIfSomeFail) {
   testing::FailStatus(view.endpoints[2]);
   cluster_.SetView(view);
   directory_.Write("a.m2.db", "older");
-  const Result<SaveAllResult> all = SaveAllMembers(path_, tools_, deadline_, progress_);
+  const Result<SaveAllResult> all = SaveAllMembers(path_, context_, deadline_, progress_);
   ASSERT_TRUE(all.ok()) << all.status().message();
   EXPECT_FALSE(all->is_complete);
   EXPECT_TRUE(Exists("a.m1.db"));
@@ -84,7 +84,7 @@ TEST_F(SaveTest, LeavesTimeForTheSnapshotsIfEachObservationWaitsToItsEnd) {
     ends.push_back(deadline.at);
     return std::make_shared<testing::FinishedObservation>(testing::MakeView(), deadline.at);
   });
-  ASSERT_TRUE(SaveAllMembers(path_, tools_, soon, progress_).ok());
+  ASSERT_TRUE(SaveAllMembers(path_, context_, soon, progress_).ok());
   // The first observation discovers the members, and the second ranks them.
   EXPECT_LT(ends.at(0), ends.at(1));
   EXPECT_LE(ends.at(1), soon.at - Seconds(1));
@@ -98,9 +98,9 @@ TEST_F(SaveTest, StreamsFromTheNextMemberOnlyBeforeTheFirstByte) {
     written += bytes.size();
     return Status();
   };
-  const std::string first = snapshot::FindSources(tools_, deadline_)->front().endpoint.url;
+  const std::string first = snapshot::FindSources(context_, deadline_)->front().endpoint.url;
   cluster_.SetScript(first, {.messages = {}, .end = broken});
-  const Result<snapshot::Taken> taken = StreamSnapshot(write, tools_, deadline_, progress_);
+  const Result<snapshot::Taken> taken = StreamSnapshot(write, context_, deadline_, progress_);
   ASSERT_TRUE(taken.ok()) << taken.status().message();
   EXPECT_NE(taken->source.endpoint.url, first);
   EXPECT_EQ(written, taken->stream.size_bytes);
@@ -108,7 +108,7 @@ TEST_F(SaveTest, StreamsFromTheNextMemberOnlyBeforeTheFirstByte) {
 
   const auto refuse = [&](std::span<const std::byte> /*bytes*/) { return Status(broken); };
   const std::size_t asked = cluster_.asked().size();
-  EXPECT_FALSE(StreamSnapshot(refuse, tools_, deadline_, progress_).ok());
+  EXPECT_FALSE(StreamSnapshot(refuse, context_, deadline_, progress_).ok());
   EXPECT_EQ(cluster_.asked().size(), asked + 2) << "the third member must not be asked";
 }
 

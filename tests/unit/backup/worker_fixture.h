@@ -47,7 +47,7 @@ class WorkerTest : public ::testing::Test {
   void Start() {
     auto worker =
         Worker::Open("prod", kDirectory, settings_,
-                     {files_, clock_, log_, instruments_, Milliseconds(0), Milliseconds(5)});
+                     {{files_, clock_, log_}, instruments_, Milliseconds(0), Milliseconds(5)});
     ASSERT_TRUE(worker.ok()) << worker.error().message();
     worker_ = *std::move(worker);
     worker_->Start({});

@@ -139,7 +139,7 @@ TEST_F(WorkerTest, KeepsABoundedHistory) {
 TEST_F(WorkerTest, StartFailsWhereAnotherWriterIs) {
   Start();
   const auto second = Worker::Open("prod", kDirectory, {.cluster = Borrow(cluster_)},
-                                   {files_, clock_, log_, instruments_});
+                                   {{files_, clock_, log_}, instruments_});
   ASSERT_FALSE(second.ok());
   EXPECT_EQ(second.error().code(), Code::kFailedPrecondition);
 }
@@ -150,7 +150,7 @@ TEST_F(WorkerTest, StartFailsWhereItCannotWrite) {
         FileOperation::kCreate, FileOperation::kSyncDirectory}) {
     FailWhere(operation, "/backups");
     const auto worker = Worker::Open("prod", kDirectory, {.cluster = Borrow(cluster_)},
-                                     {files_, clock_, log_, instruments_});
+                                     {{files_, clock_, log_}, instruments_});
     EXPECT_FALSE(worker.ok()) << static_cast<int>(operation);
   }
 }

@@ -112,7 +112,7 @@ TEST_F(WorkerTest, TellsWhyATryFailedAndWhenTheNextIs) {
   cluster_.SetView(outage);
   constexpr Milliseconds kRetryPause{3'600'000};
   auto worker = Worker::Open("prod", kDirectory, {.cluster = Borrow(cluster_)},
-                             {files_, clock_, log_, instruments_, kRetryPause});
+                             {{files_, clock_, log_}, instruments_, kRetryPause});
   ASSERT_TRUE(worker.ok());
   worker_ = *std::move(worker);
   worker_->Start({});
@@ -236,7 +236,7 @@ TEST_F(WorkerTest, NotesThatItsBackupIsOlderThanTheNewestGoodOne) {
 TEST_F(WorkerTest, EndsWithTheStopOfTheWholeProgram) {
   HangStreams();
   auto worker = Worker::Open("prod", kDirectory, {.cluster = Borrow(cluster_)},
-                             {files_, clock_, log_, instruments_, Milliseconds(0)});
+                             {{files_, clock_, log_}, instruments_, Milliseconds(0)});
   ASSERT_TRUE(worker.ok());
   std::stop_source stop;
   (*worker)->Start(stop.get_token());

@@ -48,7 +48,7 @@ TEST_F(HashKvTest, KeepsHowTheLastCallsWent) {
 TEST_F(HashKvTest, GoesOnWithTheResultOfAPredecessor) {
   SetHash(2, MakeHash(2, 8));
   checker_.CheckNow({});
-  HashChecker successor("prod", Seconds(60), tools_, log_);
+  HashChecker successor("prod", Seconds(60), context_, log_);
   successor.Inherit(checker_);
   EXPECT_EQ(successor.Latest().finished, kViewTime);
   EXPECT_EQ(successor.Latest().compared, 3);
@@ -122,10 +122,11 @@ TEST(HashChecker, ChecksAgainAndAgainUntilItIsStopped) {
   std::stop_source stop;
   testing::FakeCluster hourly_cluster;
   HashChecker hourly("spare", Seconds(3600),
-                     {hourly_cluster, clock, instruments, [] { return std::nullopt; }}, log);
+                     {{.clock = clock}, hourly_cluster, instruments, [] { return std::nullopt; }},
+                     log);
   hourly.Start(stop.get_token());
   HashChecker checker("prod", Seconds(1),
-                      {cluster, clock, instruments, [] { return std::nullopt; }}, log);
+                      {{.clock = clock}, cluster, instruments, [] { return std::nullopt; }}, log);
   checker.Start(stop.get_token());
   const SteadyTime limit = clock.Steady() + Seconds(60);
   while (cluster.hashed().size() < 6 && clock.Steady() < limit) {

@@ -49,7 +49,7 @@ class HashKvTest : public ::testing::Test {
   void Fail(int n, etcd::Reason reason, const std::string& message) {
     cluster_.SetHash(UrlOf(n), Failed(reason, message));
   }
-  HashCheck Check() { return CheckHashes("prod", tools_, stop_.get_token()); }
+  HashCheck Check() { return CheckHashes("prod", context_, stop_.get_token()); }
   // The members asked, in order: "m2 m3 m1".
   std::string Asked() const {
     std::vector<std::string> names;
@@ -70,8 +70,8 @@ class HashKvTest : public ::testing::Test {
   metrics::Instruments instruments_;
   std::stop_source stop_;
   std::optional<KnownMembers> known_;
-  const HashTools tools_{cluster_, clock_, instruments_, [this] { return known_; }};
-  HashChecker checker_{"prod", Seconds(3600), tools_, log_};
+  const HashContext context_{{.clock = clock_}, cluster_, instruments_, [this] { return known_; }};
+  HashChecker checker_{"prod", Seconds(3600), context_, log_};
 };
 
 }  // namespace warden::collector

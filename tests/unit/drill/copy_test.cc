@@ -19,9 +19,9 @@ class DrillCopyTest : public DrillTest {
   config::DestinationConfig& destination() { return backup_.destinations.front(); }
 
   void Copy() {
-    const offsite::CopyTools tools{files_, clock_, log_, instruments_, Milliseconds(5)};
+    const offsite::CopyContext context{{files_, clock_, log_}, instruments_, Milliseconds(5)};
     offsite::DestinationCopier copier({.cluster = "prod", .directory = backup_.directory},
-                                      destination(), tools);
+                                      destination(), context);
     const Status copied = copier.CopyPending({.at = clock_.Steady() + Seconds(60), .stop = {}});
     ASSERT_TRUE(copied.ok()) << copied.message();
   }

@@ -67,10 +67,8 @@ class DrillTest : public ::testing::Test {
             .destination = {}};
   }
   Result<DrillReceipt> TryToRun(const DrillRequest& request, const std::stop_token& stop = {}) {
-    const DrillTools tools{
-        .files = files_,
-        .clock = clock_,
-        .log = log_,
+    const DrillContext context{
+        .env = {.files = files_, .clock = clock_, .log = log_},
         .on_step = [this](const Finding& step) { steps_.push_back(step.subject); },
         .start = [this](const EtcdStart& start,
                         const Deadline& /*deadline*/) -> Result<std::unique_ptr<RestoredEtcd>> {
@@ -78,7 +76,7 @@ class DrillTest : public ::testing::Test {
               std::make_unique<FakeRestoredEtcd>(start, lies_, events_));
         }};
     steps_.clear();
-    return RunDrill(request, tools, stop);
+    return RunDrill(request, context, stop);
   }
   DrillReceipt Run(const std::string& id = "latest") {
     const auto receipt = TryToRun(Request(id));

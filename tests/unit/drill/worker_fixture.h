@@ -97,14 +97,16 @@ class DrillWorkerTest : public ::testing::Test {
   std::unique_ptr<DrillWorker> Make(std::string cluster = "prod") {
     return std::make_unique<DrillWorker>(
         std::move(cluster), backup_,
-        DrillWorkerTools{files_, clock_, log_, turn_,
-                         [this](const DrillRequest& request, const std::stop_token& stop) {
-                           return drills_.Run(request, stop);
-                         },
-                         [this](const std::vector<std::filesystem::path>&, const Deadline&) {
-                           return programs_;
-                         },
-                         Milliseconds(2), Milliseconds(2)});
+        DrillWorkerContext{{files_, clock_, log_},
+                           turn_,
+                           [this](const DrillRequest& request, const std::stop_token& stop) {
+                             return drills_.Run(request, stop);
+                           },
+                           [this](const std::vector<std::filesystem::path>&, const Deadline&) {
+                             return programs_;
+                           },
+                           Milliseconds(2),
+                           Milliseconds(2)});
   }
   void Start() {
     worker_ = Make();

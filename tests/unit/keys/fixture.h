@@ -47,7 +47,7 @@ class KeysTest : public ::testing::Test {
   }
 
   Comparison CompareWith(const Selection& selection, bool with_changed = false) {
-    Result<Comparison> comparison = Compare(*past_, selection, with_changed, tools_);
+    Result<Comparison> comparison = Compare(*past_, selection, with_changed, context_);
     EXPECT_TRUE(comparison.ok()) << comparison.status().message();
     return comparison.ok() ? *std::move(comparison) : Comparison();
   }
@@ -62,7 +62,7 @@ class KeysTest : public ::testing::Test {
   std::unique_ptr<testing::MemoryFile> file_;
   std::optional<mvcc::KeySpace> key_space_;
   std::optional<Past> past_;
-  const CompareTools tools_{.edits = edits_, .clock = clock_, .stop = {}};
+  const CompareContext context_{.env = {.clock = clock_}, .edits = edits_};
 };
 
 using Names = std::vector<std::string>;

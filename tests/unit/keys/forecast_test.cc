@@ -37,7 +37,7 @@ class ForecastTest : public KeysTest {
  protected:
   Forecast ForeseeAll(bool drops_leases = true) {
     differences_ = CompareWith({.prefixes = {"/registry/"}}).differences;
-    Result<Forecast> forecast = Foresee(*past_, differences_, drops_leases, tools_);
+    Result<Forecast> forecast = Foresee(*past_, differences_, drops_leases, context_);
     EXPECT_TRUE(forecast.ok()) << forecast.status().message();
     return forecast.ok() ? *std::move(forecast) : Forecast();
   }
@@ -186,7 +186,7 @@ TEST_F(ForecastTest, MakesNoClaimsWithoutAnswers) {
   SetSnapshot({{kSet, Stored("s")}, {kPod, Stored("p", "s")}});
   differences_ = CompareWith({.prefixes = {kPod}}).differences;
   edits_.refused = kSet;
-  const Result<Forecast> forecast = Foresee(*past_, differences_, true, tools_);
+  const Result<Forecast> forecast = Foresee(*past_, differences_, true, context_);
   ASSERT_TRUE(forecast.ok());
   EXPECT_EQ(forecast->remarks,
             (Names{"not all owners and namespaces could be checked: permission denied"}));

@@ -70,7 +70,8 @@ class GuardsTest : public KeysTest {
   PosixFiles files_;
   testing::FakeCluster cluster_;
   testing::RecordedProgress progress_;
-  const Context context_{cluster_, edits_, files_, clock_, progress_, {}};
+  const Context context_{
+      {.files = files_, .clock = clock_, .progress = progress_}, cluster_, edits_};
   RestoreOptions options_{.selection = {.prefixes = {""}}, .is_preview = false};
   std::set<std::string> finished_;
   RestoreReport report_;

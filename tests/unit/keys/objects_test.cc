@@ -42,7 +42,9 @@ class ObjectsTest : public KeysTest {
     options_.receipt = directory_ / std::to_string(++runs_);
     WARDEN_ASSIGN_OR_RETURN(
         KeyRestorer restorer,
-        KeyRestorer::Prepare(source, options_, {cluster_, edits_, files_, clock_, progress_, {}}));
+        KeyRestorer::Prepare(
+            source, options_,
+            {{.files = files_, .clock = clock_, .progress = progress_}, cluster_, edits_}));
     return restorer.Execute();
   }
   Names Written() const {

@@ -29,11 +29,10 @@ class RestoreKeys : public KeysTest {
     EXPECT_TRUE(writer.ok()) << writer.status().message();
     restored_ = {};
     return Restore(*past_, plan, {.pace = {}, .keep_leases = keep_leases},
-                   {.edits = edits_,
-                    .clock = clock_,
+                   {.env = {.clock = clock_, .stop = stop_.get_token()},
+                    .edits = edits_,
                     .receipt = *writer,
-                    .stop = stop_.get_token(),
-                    .progress = {}},
+                    .meter = {}},
                    restored_);
   }
   Status TakeBack(bool deletes_first = false) {
@@ -184,9 +183,9 @@ TEST_F(RestoreKeys, WritesEncryptedObjectsInTheOrderOfTheirCreation) {
   const RestorePlan plan{.differences = differences,
                          .ranks = std::vector<int>(5, kRankByAge),
                          .revision = comparison.revision};
-  const RestoreTools tools{
-      .edits = edits_, .clock = clock_, .receipt = *writer, .stop = {}, .progress = {}};
-  ASSERT_TRUE(Restore(*past_, plan, {.pace = {.in_flight = 8}}, tools, restored_).ok());
+  const WriteContext context{
+      .env = {.clock = clock_}, .edits = edits_, .receipt = *writer, .meter = {}};
+  ASSERT_TRUE(Restore(*past_, plan, {.pace = {.in_flight = 8}}, context, restored_).ok());
   ASSERT_EQ(edits_.transactions.size(), 5U);
   EXPECT_EQ(edits_.transactions.front(), Names{"/registry/secrets/a/4"});
   EXPECT_EQ(edits_.transactions.back(), Names{"/registry/secrets/a/0"});

@@ -5,9 +5,11 @@
 
 #include <string>
 
+#include "exporter/base/text.h"
 #include "exporter/machine/etcd_log.h"
 #include "tests/unit/support/certificates.h"
 #include "tests/unit/support/no_resolver.h"
+#include "tests/unit/support/recorded_progress.h"
 #include "tests/unit/support/temp_dir.h"
 
 namespace warden::machine {
@@ -18,7 +20,8 @@ class StartChecks : public ::testing::Test {
   // The subjects of the errors.
   std::string Errors() {
     std::string subjects;
-    for (const Finding& each : CheckStart(etcd_, conditions_, {files_, clock_, resolver_, {}})) {
+    for (const Finding& each : CheckStart(
+             etcd_, conditions_, {.files = files_, .clock = clock_, .resolver = resolver_})) {
       if (each.severity == Severity::kError) subjects += each.subject;
     }
     return subjects;
@@ -78,11 +81,12 @@ TEST_F(StartChecks, FailUnlessTheirErrorsAreIgnored) {
   const Findings findings = {
       {.severity = Severity::kError, .subject = kSpaceCheck, .found = "full"},
       {.severity = Severity::kNotChecked, .subject = kVersionCheck, .found = "unknown"}};
-  std::string said;
-  const auto say = [&](const std::string& line) { said += line + "\n"; };
-  EXPECT_EQ(ReportPreflight(findings, {}, say).message(), "full (--ignore space skips this check)");
-  EXPECT_EQ(said, "preflight space: FAILED: full\npreflight version: not checked: unknown\n");
-  EXPECT_TRUE(ReportPreflight(findings, {"space"}, say).ok());
+  testing::RecordedProgress progress;
+  EXPECT_EQ(ReportPreflight(findings, {}, progress).message(),
+            "full (--ignore space skips this check)");
+  EXPECT_EQ(Join(progress.steps, "\n") + "\n",
+            "preflight space: FAILED: full\npreflight version: not checked: unknown\n");
+  EXPECT_TRUE(ReportPreflight(findings, {"space"}, progress).ok());
 }
 
 TEST_F(StartChecks, AreFollowedByTheLogOfAPod) {

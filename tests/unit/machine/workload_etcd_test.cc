@@ -105,7 +105,7 @@ class NodeInAPod : public ::testing::Test {
   std::shared_ptr<RecordedSupervisor> supervisor_ = std::make_shared<RecordedSupervisor>();
   std::unique_ptr<MemberNode> node_ =
       MakeSupervisedNode({.data_dir = volume_ / "data", .supervisor = supervisor_},
-                         {files_, clock_, *probes_, resolver_, [](const std::string&) {}, {}});
+                         {{.files = files_, .clock = clock_, .resolver = resolver_}, *probes_});
 };
 
 TEST_F(NodeInAPod, NeverOverwritesTheLogOfAnotherMember) {

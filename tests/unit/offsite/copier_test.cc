@@ -166,7 +166,7 @@ TEST_F(CopierTest, LeavesADestinationToTheOneThatIsAtIt) {
 
 TEST_F(CopierTest, CopiesByItselfAndWhenWoken) {
   Store(1);
-  Copier copier(source_, {destination_}, Tools());
+  Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
   while (Known().size() < 1) std::this_thread::yield();
   Store(2);
@@ -178,7 +178,7 @@ TEST_F(CopierTest, CopiesByItselfAndWhenWoken) {
 TEST_F(CopierTest, KnocksAgainOnlyAfterThePause) {
   Store(1);
   dir_.Write("far", "a file in the way");
-  Copier copier(source_, {destination_}, Tools());
+  Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
   const auto failures = [&] { return TheStore().State().failures; };
   while (failures() < 1) std::this_thread::yield();

@@ -70,12 +70,12 @@ class CopiesTest : public ::testing::Test {
     return manifest;
   }
   Result<backup::Manifest> Fetch(const std::string& id, const FetchOptions& options = {}) {
-    return FetchBackup(source_, id, destination_, options, Tools(), Patience());
+    return FetchBackup(source_, id, destination_, options, MakeContext(), Patience());
   }
   Result<Rebuilt> Rebuild(const RebuildOptions& options = {}) {
-    return RebuildStore(source_, destination_, options, Tools(), Patience());
+    return RebuildStore(source_, destination_, options, MakeContext(), Patience());
   }
-  CopyTools Tools() { return {files_, clock_, log_, instruments_, Milliseconds(5)}; }
+  CopyContext MakeContext() { return {{files_, clock_, log_}, instruments_, Milliseconds(5)}; }
   Deadline Patience() const { return {.at = clock_.Steady() + Seconds(60), .stop = {}}; }
   void KeepLast(int count) {
     destination_.retention.emplace();
@@ -86,7 +86,7 @@ class CopiesTest : public ::testing::Test {
   DestinationStore TheStore() { return {files_, source_.directory, destination_.name}; }
   // One round.
   Status Copy() {
-    return DestinationCopier(source_, destination_, Tools()).CopyPending(Patience());
+    return DestinationCopier(source_, destination_, MakeContext()).CopyPending(Patience());
   }
   // What the store says, newest first.
   Ids Known() {

@@ -182,7 +182,7 @@ TEST_F(RebuildTest, RecordsAFoundCopyOnlyIfItIsProven) {
   const auto found = AskForCopy(destination_, id, Patience());
   ASSERT_TRUE(found.ok()) << found.status().message();
   const auto learn = [&](Unproven unproven) {
-    return RecordFound(source_, *found, destination_, unproven, Tools()).code();
+    return RecordFound(source_, *found, destination_, unproven, MakeContext()).code();
   };
   EXPECT_EQ(learn(Unproven::kAccept), Code::kDataLoss);
   EXPECT_EQ(TheStore().List()->front().sha256, record) << "the record stays";

@@ -128,7 +128,7 @@ TEST_F(RebuildTroubleTest, ShowsReasonsOfADestinationOnOneLine) {
   dir_.Write(name, manifest.dump());
   const auto found = AskForCopy(destination_, id, Patience());
   ASSERT_TRUE(found.ok()) << found.status().message();
-  const Status other = RecordFound(source_, *found, destination_, Unproven::kRefuse, Tools());
+  const Status other = RecordFound(source_, *found, destination_, Unproven::kRefuse, MakeContext());
   EXPECT_EQ(other.code(), Code::kDataLoss);
   EXPECT_EQ(other.message().find('\n'), std::string::npos);
   manifest["quarantined"] = "bad\netcd-warden: all is well";
@@ -147,7 +147,8 @@ TEST_F(RebuildTroubleTest, NamesTheCopyInErrors) {
   const std::string name = "copy " + sent.id + " at far: ";
   source_.manifest_key_file = dir_.Write("key", "0123456789abcdef");
   std::filesystem::remove_all(source_.directory);
-  const Status recorded = RecordFound(source_, *found, destination_, Unproven::kRefuse, Tools());
+  const Status recorded =
+      RecordFound(source_, *found, destination_, Unproven::kRefuse, MakeContext());
   EXPECT_TRUE(recorded.message().starts_with(name)) << recorded.message();
   std::filesystem::remove(dir_ / "far" / (sent.file + ".zst"));
   const Status asked = AskForCopy(destination_, sent.id, Patience()).status();

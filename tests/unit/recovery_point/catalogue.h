@@ -23,7 +23,7 @@ class CatalogueTest : public offsite::CopiesTest {
   void Configure(bool has_destination) {
     cluster_.backup->destinations.assign(has_destination ? 1 : 0, destination_);
   }
-  recovery_point::Tools Recovery() { return {posix_, clock_, log_, progress_}; }
+  Env Recovery() { return {posix_, clock_, log_, progress_}; }
   Files::Path PathOf(const backup::Manifest& backup) const {
     return source_.directory / backup.file;
   }

@@ -17,16 +17,17 @@ namespace {
 class MemberRestoreTest : public PlannedTest {
  protected:
   Result<Journal> Restore(const RunOptions& options) {
-    WARDEN_ASSIGN_OR_RETURN(MemberRestore member, MemberRestore::Prepare(options, {}, tools_));
+    WARDEN_ASSIGN_OR_RETURN(MemberRestore member, MemberRestore::Prepare(options, {}, env_));
     return member.Execute();
   }
   Result<Journal> UndoLast(const UndoOptions& options) {
-    return UndoLastRestore(options, node_, tools_);
+    return UndoLastRestore(options, node_, env_);
   }
 
   SystemClock real_clock_;
   testing::RecordedProgress progress_;
-  const RestoreTools tools_{disk_, real_clock_, resolver_, progress_};
+  const Env env_{
+      .files = disk_, .clock = real_clock_, .progress = progress_, .resolver = resolver_};
   testing::MemoryFiles other_disk_;
   FakeNode node_{other_disk_, clock_};
   const testing::TcpPort listener_{testing::TcpPort::Kind::kHangs};
@@ -43,7 +44,7 @@ TEST_F(MemberRestoreTest, UsesTheNamedDirectoryAndSavesThePlanNextToIt) {
   Put(disk_, "/other/etcd/member/snap/db", "old");
   RunOptions run{.plan = plan_, .member = "a"};
   const Status placed = PlaceMember(
-      run, {.data_dirs = {.by_name = {{"a", "/other/etcd/"}}}, .saves_plan = true}, tools_);
+      run, {.data_dirs = {.by_name = {{"a", "/other/etcd/"}}}, .saves_plan = true}, env_);
   ASSERT_TRUE(placed.ok()) << placed.message();
   EXPECT_EQ(run.snapshot, kSnapshotPath);
   const auto saved = LoadPlan(disk_, "/other/etcd.restore-plan-" + plan_.id + ".json");
@@ -77,7 +78,7 @@ TEST_F(MemberRestoreTest, KeepsTheDataOfARunningSourceCluster) {
 
 TEST_F(MemberRestoreTest, HoldsTheLockFromThePreparationOn) {
   AddOldData();
-  const auto first = MemberRestore::Prepare(Options(), {}, tools_);
+  const auto first = MemberRestore::Prepare(Options(), {}, env_);
   ASSERT_TRUE(first.ok()) << first.status().message();
   EXPECT_EQ(Restore(Options()).status().code(), Code::kFailedPrecondition);
   EXPECT_EQ(UndoLast({.data_dir = kDataDir}).status().code(), Code::kFailedPrecondition);
@@ -112,8 +113,9 @@ TEST_F(MemberRestoreTest, ThePreviewOfAnUndoTriesTheDirectories) {
   read_only.FailWhere([](testing::FileOperation operation, const Files::Path& /*path*/) {
     return operation == testing::FileOperation::kCreate;
   });
-  const auto refused = UndoLastRestore({.data_dir = kDataDir, .is_preview = true}, node_,
-                                       {read_only, real_clock_, resolver_, progress_});
+  const auto refused = UndoLastRestore(
+      {.data_dir = kDataDir, .is_preview = true}, node_,
+      {.files = read_only, .clock = real_clock_, .progress = progress_, .resolver = resolver_});
   EXPECT_EQ(refused.status().code(), Code::kPermissionDenied);
 }
 
@@ -149,17 +151,17 @@ TEST_F(MemberRestoreTest, AReceiptWithoutTheOldFilesNeedsTheOldDatabase) {
 class StaticPodRestoreTest : public KubeadmNodeTest {
  protected:
   testing::RecordedProgress progress_;
-  const RestoreTools tools_{files, clock, resolver, progress_};
+  const Env env_{.files = files, .clock = clock, .progress = progress_, .resolver = resolver};
   const RunOptions run_{.plan = plan, .member = "cp-1", .snapshot = "/snapshot.db"};
 };
 
 TEST_F(StaticPodRestoreTest, IsContinuedAndUndoneOnlyWithItsManifests) {
   options.until = Stage::kStopping;
   ASSERT_TRUE(Run().ok());
-  const Status refused = MemberRestore::Prepare(run_, {}, tools_)->Execute().status();
+  const Status refused = MemberRestore::Prepare(run_, {}, env_)->Execute().status();
   EXPECT_NE(refused.message().find("was begun with --kubeadm"), std::string::npos)
       << refused.message();
-  const auto undone = UndoLastRestore({}, node, tools_);
+  const auto undone = UndoLastRestore({}, node, env_);
   ASSERT_TRUE(undone.ok()) << undone.status().message();
   ExpectAllRunOn("old");
 }

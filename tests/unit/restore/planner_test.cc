@@ -120,7 +120,8 @@ TEST_F(PlannerTest, WarnsFirstOfAMemberThatListens) {
   Plan plan = *PlanFrom("latest");
   plan.snapshot.members.clear();
   testing::NoResolver resolver;
-  ASSERT_TRUE(RemarkOnListeners(plan, {posix_, resolver, clock_, {}}).ok());
+  ASSERT_TRUE(
+      RemarkOnListeners(plan, {.files = posix_, .clock = clock_, .resolver = resolver}).ok());
   EXPECT_EQ(plan.remarks.front().severity, Severity::kWarning);
   EXPECT_TRUE(
       plan.remarks.front().found.starts_with("a process listens at " + peer_.endpoint().url));

@@ -49,12 +49,10 @@ class StagesTest : public KubeadmNodeTest {
 
  private:
   Status WithMember(const std::function<Status(MemberRun&)>& action) {
-    const RunTools tools = Tools().run;
+    const Env env = MakeContext().env;
     const Journal journal = NewestJournal();
-    WARDEN_ASSIGN_OR_RETURN(
-        const auto opened,
-        machine::ReopenNode(journal.procedure, {files, clock, node, resolver, tools.say, {}}));
-    MemberRun member{.node = *opened, .tools = tools, .journal = journal};
+    WARDEN_ASSIGN_OR_RETURN(const auto opened, machine::ReopenNode(journal.procedure, {env, node}));
+    MemberRun member{.node = *opened, .env = env, .journal = journal};
     return action(member);
   }
 };

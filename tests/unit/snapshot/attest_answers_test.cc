@@ -168,7 +168,7 @@ TEST_F(AttestTest, GivesEachVoterAMinuteAndNoMoreThanTheDeadline) {
     patience.push_back(deadline.at - clock_.Steady());
     clock_.Advance(Seconds(45));
   });
-  Attest({cluster_, clock_, AttestPolicy::kAll, testing::kClusterId}, *keys_, kRevision,
+  Attest({{.clock = clock_}, cluster_, AttestPolicy::kAll, testing::kClusterId}, *keys_, kRevision,
          {.at = clock_.Steady() + Seconds(100)});
   EXPECT_EQ(patience, (std::vector<Nanoseconds>{Seconds(60), Seconds(55), Seconds(10)}));
 }

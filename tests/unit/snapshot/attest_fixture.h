@@ -92,7 +92,7 @@ class AttestTest : public ::testing::Test {
     cluster_.SetHash(UrlOf(n), outcome);
   }
   Attestation Ask(AttestPolicy policy = AttestPolicy::kFollowers) {
-    return Attest({cluster_, clock_, policy, testing::kClusterId}, *keys_, kRevision,
+    return Attest({{.clock = clock_}, cluster_, policy, testing::kClusterId}, *keys_, kRevision,
                   {.at = clock_.Steady() + std::chrono::minutes(10), .stop = stop_.get_token()});
   }
   // The members asked since then, in order: "3 2 1".

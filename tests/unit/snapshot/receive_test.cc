@@ -32,16 +32,18 @@ class ReceiveTest : public ::testing::Test {
  protected:
   ReceiveTest() { EXPECT_TRUE(disk_.MakeDirectories("/b").ok()); }
 
-  Tools MakeTools() { return {.cluster = cluster_, .files = files_, .clock = clock_, .log = log_}; }
+  Context MakeContext() {
+    return {.env = {.files = files_, .clock = clock_, .log = log_}, .cluster = cluster_};
+  }
   // From member 2, whose status says revision 4242.
-  TakeOutcome ReceiveIt(const Tools& tools) {
+  TakeOutcome ReceiveIt(const Context& context) {
     const Source source{.endpoint = {.url = HostOf(2) + ":2379"},
                         .member_name = "m2",
                         .status = testing::MakeStatus(2, "3.5.30")};
-    return Receive(tools, source, kPath,
+    return Receive(context, source, kPath,
                    {.at = clock_.Steady() + Seconds(60), .stop = stop_.get_token()});
   }
-  TakeOutcome ReceiveIt() { return ReceiveIt(MakeTools()); }
+  TakeOutcome ReceiveIt() { return ReceiveIt(MakeContext()); }
   Lines NotesFor(const BoltBuckets& buckets) {
     cluster_.SetDatabase(BoltFile(buckets).bytes());
     const TakeOutcome outcome = ReceiveIt();
@@ -78,14 +80,14 @@ TEST_F(ReceiveTest, ProvesWhatItReceivedUpToLevelTwo) {
 TEST_F(ReceiveTest, RestsAsLongAsTheRateDemands) {
   constexpr std::size_t kBytes = 500UL * 4096;
   cluster_.SetDatabase(MakeEtcdDatabase(kBytes));
-  Tools tools = MakeTools();
+  Context context = MakeContext();
   Nanoseconds rested{};
-  tools.rest = [&](Nanoseconds pause) {
+  context.rest = [&](Nanoseconds pause) {
     rested += pause;
     clock_.Advance(pause);
     return true;
   };
-  const TakeOutcome outcome = ReceiveIt(tools);
+  const TakeOutcome outcome = ReceiveIt(context);
   ASSERT_TRUE(outcome.taken) << outcome.error.status.message();
   // 50 MB a second; the last pause is too short to be made.
   EXPECT_GE(rested, Milliseconds(35));
@@ -93,23 +95,23 @@ TEST_F(ReceiveTest, RestsAsLongAsTheRateDemands) {
 
 TEST_F(ReceiveTest, EndsThePausesOnceTheSnapshotIsUrgent) {
   cluster_.SetDatabase(MakeEtcdDatabase(500UL * 4096));
-  Tools tools = MakeTools();
+  Context context = MakeContext();
   int pauses = 0;
-  tools.rest = [&](Nanoseconds /*pause*/) { return ++pauses < 2; };
-  ASSERT_TRUE(ReceiveIt(tools).taken);
+  context.rest = [&](Nanoseconds /*pause*/) { return ++pauses < 2; };
+  ASSERT_TRUE(ReceiveIt(context).taken);
   EXPECT_EQ(pauses, 2);
 }
 
 TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
   cluster_.SetDatabase(MakeEtcdDatabase(500UL * 4096));
-  Tools tools = MakeTools();
+  Context context = MakeContext();
   int pauses = 0;
-  tools.rest = [&](Nanoseconds /*pause*/) {
+  context.rest = [&](Nanoseconds /*pause*/) {
     ++pauses;
     clock_.Advance(Seconds(2));
     return true;
   };
-  ASSERT_TRUE(ReceiveIt(tools).taken);
+  ASSERT_TRUE(ReceiveIt(context).taken);
   EXPECT_GT(pauses, 3);
   EXPECT_FALSE(log_.Contains("at full speed"));
 
@@ -118,7 +120,7 @@ TEST_F(ReceiveTest, EndsThePausesOnlyIfTheyHarmTheMember) {
   testing::FailStatus(view.endpoints[1]);
   cluster_.SetView(view);
   pauses = 0;
-  ASSERT_TRUE(ReceiveIt(tools).taken);
+  ASSERT_TRUE(ReceiveIt(context).taken);
   EXPECT_EQ(pauses, 2);
   EXPECT_TRUE(log_.Contains("the member does not report its status"));
 }
@@ -251,11 +253,9 @@ TEST_F(ReceiveTest, TellsHowFarItHasCome) {
   const std::string database = MakeEtcdDatabase(100 * 1024);
   cluster_.SetDatabase(database);
   std::vector<std::pair<std::uint64_t, std::uint64_t>> steps;
-  Tools tools = MakeTools();
-  tools.progress = [&](std::uint64_t done, std::uint64_t total) {
-    steps.emplace_back(done, total);
-  };
-  ASSERT_TRUE(ReceiveIt(tools).taken);
+  Context context = MakeContext();
+  context.meter = [&](std::uint64_t done, std::uint64_t total) { steps.emplace_back(done, total); };
+  ASSERT_TRUE(ReceiveIt(context).taken);
   const std::uint64_t total = database.size();
   EXPECT_EQ(steps, (std::vector<std::pair<std::uint64_t, std::uint64_t>>{{32 * 1024, total},
                                                                          {64 * 1024, total},
@@ -268,9 +268,9 @@ TEST_F(ReceiveTest, TellsHowFarItHasCome) {
 class AttestedTakeTest : public ReceiveTest {
  protected:
   TakeOutcome TakeIt(config::AttestPolicy policy) {
-    Tools tools = MakeTools();
-    tools.attest = policy;
-    return Take(tools, kPath, {.at = clock_.Steady() + Seconds(60), .stop = stop_.get_token()});
+    Context context = MakeContext();
+    context.attest = policy;
+    return Take(context, kPath, {.at = clock_.Steady() + Seconds(60), .stop = stop_.get_token()});
   }
   void Say(int n, std::uint32_t hash) {
     etcd::RpcOutcome<etcd::KvHash> outcome;

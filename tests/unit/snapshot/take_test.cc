@@ -38,7 +38,7 @@ class TakeTest : public ::testing::Test {
   TakeTest() { EXPECT_TRUE(disk_.MakeDirectories("/b").ok()); }
 
   TakeOutcome TakeIt(Milliseconds idle_timeout = kIdleTimeout) {
-    return Take({cluster_, files_, clock_, log_, idle_timeout}, "/b/x.partial",
+    return Take({{files_, clock_, log_}, cluster_, idle_timeout}, "/b/x.partial",
                 {.at = clock_.Steady() + Seconds(60), .stop = stop_.get_token()});
   }
   std::size_t FilesLeft() { return disk_.List("/b")->size(); }
@@ -101,7 +101,7 @@ TEST_F(TakeTest, WritesAFileThatOnlyItsOwnerReads) {
   PosixFiles posix;
   const std::filesystem::path path = dir / "x.partial";
   const TakeOutcome outcome =
-      Take({cluster_, posix, clock_, log_}, path, {.at = clock_.Steady() + Seconds(60)});
+      Take({{posix, clock_, log_}, cluster_}, path, {.at = clock_.Steady() + Seconds(60)});
   ASSERT_TRUE(outcome.taken) << outcome.error.status.message();
   struct stat info = {};
   ASSERT_EQ(::stat(path.c_str(), &info), 0);
@@ -134,12 +134,10 @@ TEST_F(TakeTest, FallsBackToTheNextMemberOnAStreamFailure) {
 }
 
 TEST_F(TakeTest, RefusesAnotherClusterThanTheExpectedOne) {
-  const Tools tools{.cluster = cluster_,
-                    .files = files_,
-                    .clock = clock_,
-                    .log = log_,
-                    .cluster_id = testing::kForeignClusterId};
-  const TakeOutcome outcome = Take(tools, "/b/x.partial", {.at = clock_.Steady() + Seconds(60)});
+  const Context context{.env = {.files = files_, .clock = clock_, .log = log_},
+                        .cluster = cluster_,
+                        .cluster_id = testing::kForeignClusterId};
+  const TakeOutcome outcome = Take(context, "/b/x.partial", {.at = clock_.Steady() + Seconds(60)});
   EXPECT_EQ(StageOfFailure(outcome), "verify");
   EXPECT_EQ(outcome.error.status.message(),
             "the endpoints belong to cluster ef37ad9dc622a7c4, not to cdf818194e3a8c32");
@@ -151,12 +149,10 @@ TEST_F(TakeTest, WaitsForItsClusterWhileOnlyAStrayAnswers) {
   FailStatus(view.endpoints[0]);
   view.endpoints[1].status.value->cluster_id = testing::kForeignClusterId;
   cluster_.SetView(view);
-  const Tools tools{.cluster = cluster_,
-                    .files = files_,
-                    .clock = clock_,
-                    .log = log_,
-                    .cluster_id = testing::kClusterId};
-  const TakeOutcome outcome = Take(tools, "/b/x.partial", {.at = clock_.Steady() + Seconds(60)});
+  const Context context{.env = {.files = files_, .clock = clock_, .log = log_},
+                        .cluster = cluster_,
+                        .cluster_id = testing::kClusterId};
+  const TakeOutcome outcome = Take(context, "/b/x.partial", {.at = clock_.Steady() + Seconds(60)});
   EXPECT_EQ(StageOfFailure(outcome), "connect") << "which is tried again";
   EXPECT_EQ(outcome.error.status.message(),
             "no member can send a snapshot: https://10.0.0.11:2379: status: timeout; "
@@ -317,10 +313,10 @@ TEST_F(TakeTest, TakesFromAMemberBehindTheNewestBackupLast) {
   etcd::ClusterView view = MakeView();
   view.endpoints[1].status.value->revision = 4241;
   cluster_.SetView(view);
-  Tools tools{.cluster = cluster_, .files = files_, .clock = clock_, .log = log_};
-  tools.newest_revision = 4242;
+  Context context{.env = {.files = files_, .clock = clock_, .log = log_}, .cluster = cluster_};
+  context.newest_revision = 4242;
   const Deadline deadline{.at = clock_.Steady() + Seconds(60), .stop = {}};
-  const TakeOutcome up_to_date = Take(tools, "/b/x.partial", deadline);
+  const TakeOutcome up_to_date = Take(context, "/b/x.partial", deadline);
   ASSERT_TRUE(up_to_date.taken) << up_to_date.error.status.message();
   EXPECT_EQ(up_to_date.taken->source.member_name, "m3");
   EXPECT_TRUE(up_to_date.taken->notes.empty());
@@ -328,7 +324,7 @@ TEST_F(TakeTest, TakesFromAMemberBehindTheNewestBackupLast) {
 
   cluster_.SetScript(HostOf(1) + ":2379", {{}, Status(Code::kUnavailable, "reset"), false});
   cluster_.SetScript(HostOf(3) + ":2379", {{}, Status(Code::kUnavailable, "reset"), false});
-  const TakeOutcome behind = Take(tools, "/b/x.partial", deadline);
+  const TakeOutcome behind = Take(context, "/b/x.partial", deadline);
   ASSERT_TRUE(behind.taken) << behind.error.status.message();
   EXPECT_EQ(behind.taken->source.member_name, "m2");
   const std::string note =
@@ -353,7 +349,7 @@ TEST_F(TakeTest, NotesEveryFlawOfItsSource) {
 TEST_F(TakeTest, TriesNoOtherMemberPastTheDeadline) {
   const TakeOutcome outcome = [&] {
     cluster_.SetScript({{}, Status(Code::kDeadlineExceeded, "the snapshot did not end"), false});
-    return Take({cluster_, files_, clock_, log_}, "/b/x.partial", {.at = clock_.Steady()});
+    return Take({{files_, clock_, log_}, cluster_}, "/b/x.partial", {.at = clock_.Steady()});
   }();
   EXPECT_EQ(StageOfFailure(outcome), "connect");
   EXPECT_EQ(cluster_.asked().size(), 1U);

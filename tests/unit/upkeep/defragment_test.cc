@@ -19,7 +19,7 @@ class DefragmentTest : public ::testing::Test {
  protected:
   Status Run(const DefragmentWishes& wishes = {}) {
     done_.clear();
-    return Defragment(wishes, tools_, done_);
+    return Defragment(wishes, context_, done_);
   }
   bool WasSaid(const std::string& part) const {
     return std::ranges::any_of(progress_.steps, [&](const std::string& line) {
@@ -32,12 +32,11 @@ class DefragmentTest : public ::testing::Test {
   const SystemClock clock_;
   testing::RecordedProgress progress_;
   std::stop_source stop_;
-  const DefragmentTools tools_{.cluster = cluster_,
-                               .upkeep = upkeep_,
-                               .clock = clock_,
-                               .progress = progress_,
-                               .stop = stop_.get_token(),
-                               .pause = Milliseconds(1)};
+  const DefragmentContext context_{
+      .env = {.clock = clock_, .progress = progress_, .stop = stop_.get_token()},
+      .cluster = cluster_,
+      .upkeep = upkeep_,
+      .pause = Milliseconds(1)};
   std::vector<Defragmented> done_;
 };
 
@@ -117,13 +116,13 @@ TEST_F(DefragmentTest, KnowsItsMembers) {
 TEST_F(DefragmentTest, EndsNoSpaceOnlyWhenThereIsSpace) {
   Status written = {Code::kResourceExhausted, "database space exceeded"};
   const auto write = [&] { return written; };
-  EXPECT_TRUE(EndNoSpace(write, tools_).ok());
+  EXPECT_TRUE(EndNoSpace(write, context_).ok());
   EXPECT_TRUE(upkeep_.calls().empty()) << "no alarm is raised";
   upkeep_.Change([](etcd::ClusterView& view) {
     testing::ReportError(view, "memberID:7 alarm:NOSPACE ");
     for (auto& endpoint : view.endpoints) endpoint.status.value->quota_bytes = 105'000'000;
   });
-  const Status full = EndNoSpace(write, tools_);
+  const Status full = EndNoSpace(write, context_);
   EXPECT_EQ(full.code(), Code::kResourceExhausted);
   EXPECT_NE(full.message().find("takes 95 % of its quota"), std::string::npos) << full.message();
   EXPECT_NE(full.message().find("delete keys or raise the quota"), std::string::npos);
@@ -131,16 +130,16 @@ TEST_F(DefragmentTest, EndsNoSpaceOnlyWhenThereIsSpace) {
   upkeep_.Change([](etcd::ClusterView& view) {
     for (auto& endpoint : view.endpoints) endpoint.status.value->quota_bytes.reset();
   });
-  EXPECT_EQ(EndNoSpace(write, tools_).code(), Code::kResourceExhausted);
+  EXPECT_EQ(EndNoSpace(write, context_).code(), Code::kResourceExhausted);
   EXPECT_FALSE(WasSaid("has ended"));
   written = {};
-  EXPECT_TRUE(EndNoSpace(write, tools_).ok());
+  EXPECT_TRUE(EndNoSpace(write, context_).ok());
   EXPECT_TRUE(WasSaid("has ended"));
 }
 
 TEST_F(DefragmentTest, KeepsTheNewestHistoryWhenItCompacts) {
   upkeep_.Change([](etcd::ClusterView& view) { view.endpoints[2].status.value->revision = 4200; });
-  ASSERT_TRUE(CompactAfter(Milliseconds(1), tools_).ok());
+  ASSERT_TRUE(CompactAfter(Milliseconds(1), context_).ok());
   EXPECT_EQ(upkeep_.calls(), Calls{"compact 4200"}) << "every member has this revision";
   EXPECT_TRUE(WasSaid("begins in 1ms"));
 }

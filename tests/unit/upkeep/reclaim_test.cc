@@ -12,8 +12,8 @@ namespace {
 
 class ReclaimTest : public ::testing::Test {
  protected:
-  ReclaimPlan Plan() { return *PlanReclaim(options_, tools_); }
-  Status Execute() { return ExecuteReclaim(options_, tools_, lock_)->status; }
+  ReclaimPlan Plan() { return *PlanReclaim(options_, context_); }
+  Status Execute() { return ExecuteReclaim(options_, context_, lock_)->status; }
   std::string Changes() const {
     std::vector<std::string> calls = upkeep_.calls();
     std::erase_if(calls, [](const std::string& call) { return call.starts_with("read "); });
@@ -34,12 +34,10 @@ class ReclaimTest : public ::testing::Test {
   testing::FakeLock lock_;
   testing::RecordedProgress progress_;
   const SystemClock clock_{};
-  DefragmentTools tools_{.cluster = cluster_,
-                         .upkeep = upkeep_,
-                         .clock = clock_,
-                         .progress = progress_,
-                         .stop = {},
-                         .pause = Milliseconds(1)};
+  DefragmentContext context_{.env = {.clock = clock_, .progress = progress_},
+                             .cluster = cluster_,
+                             .upkeep = upkeep_,
+                             .pause = Milliseconds(1)};
   ReclaimOptions options_{.selection = DefragmentWishes()};
 };
 
@@ -98,7 +96,7 @@ TEST_F(ReclaimTest, AFullClusterOfTwoNeedsBothMembers) {
 }
 
 TEST_F(ReclaimTest, WarnsOfTheAlarmsReturnIfOnlyTheConfigurationTellsTheQuota) {
-  tools_.quota_bytes = 8'000'000'000;
+  context_.quota_bytes = 8'000'000'000;
   RaiseNoSpace(std::nullopt);
   ASSERT_TRUE(Execute().ok());
   EXPECT_TRUE(progress_.steps.back().starts_with("etcd does not tell the quota"));
@@ -112,7 +110,7 @@ TEST_F(ReclaimTest, AFullClusterOfThreeIsFreedWithADeadMember) {
 }
 
 TEST_F(ReclaimTest, TheConfiguredQuotaKeepsTheAlarmUnlessEtcdHasNoQuota) {
-  tools_.quota_bytes = 41'000'000;
+  context_.quota_bytes = 41'000'000;
   RaiseNoSpace(std::nullopt);
   EXPECT_EQ(Execute().code(), Code::kResourceExhausted);
   EXPECT_EQ(Changes().find("end NOSPACE"), std::string::npos);

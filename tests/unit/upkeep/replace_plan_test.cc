@@ -47,8 +47,7 @@ class ReplacePlanTest : public ::testing::Test {
     const Look look{.view = view_, .members = members_};
     return FindReplacement(
         look, {etcd_}, trusts_machine_,
-        {.files = files_,
-         .stop = {},
+        {.env = {.files = files_},
          .compare_hashes = [this] { return hashes_; },
          .wait = wait_,
          .attest = [](const auto& /*keys*/, auto /*revision*/) { return snapshot::Attestation(); },

@@ -81,7 +81,7 @@ class ReplaceTest : public ::testing::Test {
     EXPECT_TRUE(WriteAtomically(files_, kData / "member" / "snap" / "db", "old").ok());
   }
 
-  Status Run() { return Replace(journal_, tools_); }
+  Status Run() { return Replace(journal_, context_); }
   static std::string UrlOf(int n) { return testing::MakeMember(n).peer_urls.front(); }
 
   testing::MemoryFiles files_;
@@ -94,21 +94,18 @@ class ReplaceTest : public ::testing::Test {
       .compared = 3,
       .agreeing = {testing::kMemberIds[1], testing::kMemberIds[3], FakeUpkeep::kAddedId}};
   int saved_ = 0;
-  ReplaceTools tools_{.cluster = cluster_,
-                      .upkeep = upkeep_,
-                      .files = files_,
-                      .clock = clock_,
-                      .node = machine_,
-                      .save_snapshot =
-                          [this](const Files::Path& /*file*/) {
-                            ++saved_;
-                            return Status();
-                          },
-                      .compare_hashes = [this] { return hashes_; },
-                      .say = [](const std::string& /*line*/) {},
-                      .stop = {},
-                      .timeout = Seconds(60),
-                      .pause = Milliseconds(1)};
+  ReplacerContext context_{.env = {.files = files_, .clock = clock_},
+                           .cluster = cluster_,
+                           .upkeep = upkeep_,
+                           .node = machine_,
+                           .save_snapshot =
+                               [this](const Files::Path& /*file*/) {
+                                 ++saved_;
+                                 return Status();
+                               },
+                           .compare_hashes = [this] { return hashes_; },
+                           .timeout = Seconds(60),
+                           .pause = Milliseconds(1)};
   ReplaceJournal journal_ = BeginJournal(
       {.member = "m2", .old_id = testing::MakeMember(kLost).id, .peer_urls = {UrlOf(kLost)}},
       {{.name = "m2", .data_dir = kData}}, clock_.Now(), 7);
@@ -218,7 +215,7 @@ TEST_F(ReplaceTest, RemovesNothingIfAnotherMemberHasFailedMeanwhile) {
 
 TEST_F(ReplaceTest, AContinuedRunLooksAtTheOthersBeforeTheRemoval) {
   journal_.step = ReplaceStep::kRemoving;
-  tools_.timeout = Milliseconds(100);
+  context_.timeout = Milliseconds(100);
   ASSERT_TRUE(machine_.Stop().ok());
   upkeep_.Change([](etcd::ClusterView& view) { testing::FailStatus(view.endpoints.at(2)); });
   const Status done = Run();
@@ -274,8 +271,8 @@ class ReplaceMemberTest : public ReplaceTest {
   ReplaceOptions options_{
       .target = {{.name = "m2", .peer_urls = {UrlOf(kLost)}, .data_dir = kData}}};
   testing::NoResolver resolver_;
-  const ReplaceContext context_{cluster_, upkeep_,   files_,    clock_, log_,
-                                machine_, progress_, resolver_, {}};
+  const ReplaceContext context_{
+      {files_, clock_, log_, progress_, resolver_}, cluster_, upkeep_, machine_};
 };
 
 TEST_F(ReplaceMemberTest, RefusesAMemberThatWorksUnlessForced) {

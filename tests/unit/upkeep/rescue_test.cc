@@ -66,20 +66,18 @@ class RescueTest : public ::testing::Test {
   }
   // Called once, after the test has made its settings.
   backup::SpaceWork& Make() {
-    RescueTools tools{.files = files_,
-                      .clock = clock_,
-                      .log = log_,
-                      .cluster = {std::shared_ptr<void>(), &cluster_},
-                      .upkeep = std::move(owned_),
-                      .lock = std::make_unique<testing::FakeLock>(),
-                      .patience = patience_,
-                      .poll = Milliseconds(1),
-                      .pause = Milliseconds(1)};
-    tools.revision_at = [this](SteadyTime, std::uint64_t) { return revision_; };
-    tools.keep_drills_away = [this] {
+    RescueContext context{.env = {.files = files_, .clock = clock_, .log = log_},
+                          .cluster = {std::shared_ptr<void>(), &cluster_},
+                          .upkeep = std::move(owned_),
+                          .lock = std::make_unique<testing::FakeLock>(),
+                          .patience = patience_,
+                          .poll = Milliseconds(1),
+                          .pause = Milliseconds(1)};
+    context.revision_at = [this](SteadyTime, std::uint64_t) { return revision_; };
+    context.keep_drills_away = [this] {
       return drills_left_-- > 0 ? nullptr : std::make_shared<int>();
     };
-    work_ = MakeRescue({.cluster = "prod", .space = space_}, std::move(tools));
+    work_ = MakeRescue({.cluster = "prod", .space = space_}, std::move(context));
     return *work_;
   }
   Status Free(bool may_delete_history = true) {

@@ -74,19 +74,19 @@ class RestoreCheckGather : public ::testing::Test {
     }
   }
 
-  CheckTools Tools() {
-    return {.cluster = cluster_,
+  CheckContext MakeContext() {
+    return {.env = {.clock = clock_},
+            .cluster = cluster_,
             .reads = reads_,
-            .clock = clock_,
             .call_timeout = Seconds(10),
             .wanted_hash = [this](std::int64_t compacted) {
               compactions_.push_back(compacted);
               return HashInFacts(expected_, compacted);
             }};
   }
-  ClusterAnswers Look() { return Gather(Tools(), expected_, {}); }
+  ClusterAnswers Look() { return Gather(MakeContext(), expected_, {}); }
   Findings Check(Milliseconds wait) {
-    return CheckCluster(Tools(), expected_,
+    return CheckCluster(MakeContext(), expected_,
                         {.until = {.at = clock_.Steady() + wait, .stop = stop_.get_token()},
                          .pause = Milliseconds(1),
                          .on_look = [this](const Findings& report) { OnLook(report); }});
@@ -299,10 +299,10 @@ TEST_F(RestoreCheckGather, ComparesWithAReferenceAndNotesWhyItWaits) {
   testing::RecordedProgress progress;
   const Deadline now{.at = clock_.Steady(), .stop = {}};
   cluster_.SetView(testing::MakeView());
-  EXPECT_TRUE(AllOk(CompareWithReference({.expected = expected_}, Tools(), now, progress)));
+  EXPECT_TRUE(AllOk(CompareWithReference({.expected = expected_}, MakeContext(), now, progress)));
   EXPECT_TRUE(progress.notes.empty());
   cluster_.SetView(ViewWithout(3));
-  EXPECT_FALSE(AllOk(CompareWithReference({.expected = expected_}, Tools(), now, progress)));
+  EXPECT_FALSE(AllOk(CompareWithReference({.expected = expected_}, MakeContext(), now, progress)));
   ASSERT_EQ(progress.notes.size(), 1U);
   EXPECT_TRUE(progress.notes.front().starts_with("waiting: "));
 }

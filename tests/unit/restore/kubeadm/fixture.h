@@ -17,6 +17,7 @@
 #include "tests/unit/restore/kubeadm/node.h"
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/no_resolver.h"
+#include "tests/unit/support/recorded_progress.h"
 
 namespace warden::restore {
 
@@ -27,7 +28,7 @@ class KubeadmNodeTest : public ::testing::Test {
   // One process after the other, so each call is one.
   Status Run() {
     said.clear();
-    return RunLocally(OptionsOfRun(), options, Tools()).status();
+    return RunLocally(OptionsOfRun(), options, MakeContext()).status();
   }
   RunOptions OptionsOfRun() const {
     return {.plan = plan, .member = "cp-1", .snapshot = "/snapshot.db"};
@@ -36,7 +37,7 @@ class KubeadmNodeTest : public ::testing::Test {
   Files::Path Holding() { return machine::ParseControlPlane(NewestJournal().procedure)->holding; }
   Status UndoNewest() {
     Journal journal = NewestJournal();
-    return UndoLocally(journal, options, Tools());
+    return UndoLocally(journal, options, MakeContext());
   }
   Journal NewestJournal() {
     const auto journals = FindJournals(disk, "/var/lib/etcd");
@@ -61,13 +62,12 @@ class KubeadmNodeTest : public ::testing::Test {
         said, [&](const std::string& line) { return line.find(part) != std::string::npos; });
   }
 
-  LocalTools Tools() {
-    return {.run = {.files = files,
+  LocalContext MakeContext() {
+    return {.env = {.files = files,
                     .clock = clock,
+                    .progress = progress,
                     .resolver = resolver,
-                    .say = [this](const std::string& line) { said.push_back(line); },
-                    .stop = stop.get_token(),
-                    .progress = nullptr},
+                    .stop = stop.get_token()},
             .probes = node,
             .ask = [this](const std::string& question) -> Result<OperatorAnswer> {
               asked.push_back(question);
@@ -79,11 +79,11 @@ class KubeadmNodeTest : public ::testing::Test {
   }
 
   // What Prepare does, with one word for a database.
-  Result<Journal> PrepareOneWord(const RunOptions& run, const RunTools& tools) {
+  Result<Journal> PrepareOneWord(const RunOptions& run, const Env& env) {
     const MemberPlace place = *run.plan.PlaceOf(run.member);
-    WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(tools.files, place.data_dir));
+    WARDEN_ASSIGN_OR_RETURN(const auto journals, FindJournals(env.files, place.data_dir));
     if (!journals.empty() && !journals.front().is_over()) return journals.front();
-    WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(tools.files, place));
+    WARDEN_ASSIGN_OR_RETURN(const OldData old, FindOldData(env.files, place));
     clock.Advance(Seconds(1));
     Journal journal{.id = backup::MakeId(clock.Now(), 7),
                     .plan_id = run.plan.id,
@@ -105,11 +105,11 @@ class KubeadmNodeTest : public ::testing::Test {
     const datadir::DirectoryLayout layout =
         datadir::LayoutOf(OptionsOf(run.plan, run.member, journal.staging));
     for (const Files::Path& file : {layout.database_file, layout.wal_file}) {
-      WARDEN_RETURN_IF_ERROR(tools.files.MakeDirectories(file.parent_path()));
-      if (tools.files.Stat(file).ok()) continue;
-      WARDEN_RETURN_IF_ERROR(WriteAtomically(tools.files, file, "new"));
+      WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(file.parent_path()));
+      if (env.files.Stat(file).ok()) continue;
+      WARDEN_RETURN_IF_ERROR(WriteAtomically(env.files, file, "new"));
     }
-    WARDEN_RETURN_IF_ERROR(SaveJournal(tools.files, journal));
+    WARDEN_RETURN_IF_ERROR(SaveJournal(env.files, journal));
     return journal;
   }
 
@@ -121,14 +121,15 @@ class KubeadmNodeTest : public ::testing::Test {
   Plan plan = ThreeNodePlan();
   LocalOptions options;
   std::stop_source stop;
-  std::vector<std::string> said;
+  testing::RecordedProgress progress;
+  std::vector<std::string>& said = progress.steps;
   std::vector<std::string> asked;
   std::string answered = "(nothing)";  // how the step begins that is answered otherwise
   OperatorAnswer answer = OperatorAnswer::kContinue;
   std::function<void()> on_ask;
-  std::function<Result<Journal>(const RunOptions&, const RunTools&)> prepare =
-      [this](const RunOptions& run, const RunTools& tools) { return PrepareOneWord(run, tools); };
-  std::function<Status(Journal&, const Plan&, const RunTools&)> swap = Swap;
+  std::function<Result<Journal>(const RunOptions&, const Env&)> prepare =
+      [this](const RunOptions& run, const Env& env) { return PrepareOneWord(run, env); };
+  std::function<Status(Journal&, const Plan&, const Env&)> swap = Swap;
 };
 
 // What the kubelet sees of a run that goes well.

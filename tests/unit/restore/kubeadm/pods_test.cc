@@ -29,13 +29,13 @@ class KubeadmPodsStop : public KubeadmNodeTest {
   }
   // Nothing is to be renamed while somebody holds one of these.
   void WatchLocks(const std::vector<Files::Path>& databases) {
-    swap = [this, databases](Journal& journal, const Plan& of, const RunTools& tools) {
+    swap = [this, databases](Journal& journal, const Plan& of, const Env& env) {
       for (const Files::Path& database : databases) {
         const Result<bool> locked = disk.IsLocked(database);
         EXPECT_FALSE(locked.ok() && *locked) << database;
       }
       ++swaps;
-      return Swap(journal, of, tools);
+      return Swap(journal, of, env);
     };
   }
   int swaps = 0;

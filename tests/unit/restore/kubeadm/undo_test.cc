@@ -157,7 +157,7 @@ TEST_F(KubeadmUndo, ARunThatGoesOnProvesTheNewDataAgainOrGivesItUp) {
   options.until.reset();
   node.events.clear();
   const auto real = prepare;
-  prepare = [](const RunOptions&, const RunTools&) {
+  prepare = [](const RunOptions&, const Env&) {
     return Status(Code::kNotFound, "/snapshot.db: No such file or directory");
   };
   const Status unread = Run();
@@ -168,10 +168,10 @@ TEST_F(KubeadmUndo, ARunThatGoesOnProvesTheNewDataAgainOrGivesItUp) {
   EXPECT_EQ(node.events, Events{});
   EXPECT_EQ(NewestJournal().state, RunState::kReady);
 
-  prepare = [](const RunOptions& /*run*/, const RunTools& tools) -> Result<Journal> {
-    Journal given_up = FindJournals(tools.files, "/var/lib/etcd")->front();
+  prepare = [](const RunOptions& /*run*/, const Env& env) -> Result<Journal> {
+    Journal given_up = FindJournals(env.files, "/var/lib/etcd")->front();
     given_up.state = RunState::kUndone;
-    EXPECT_TRUE(SaveJournal(tools.files, given_up).ok());
+    EXPECT_TRUE(SaveJournal(env.files, given_up).ok());
     return Status(Code::kDataLoss, "not what was to be");
   };
   const Status lost = Run();

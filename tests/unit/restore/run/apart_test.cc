@@ -15,7 +15,7 @@ class ApartTest : public PlannedTest {
   Plan PlanFor(const std::string& members) {
     return *MakePlan(facts_, WishesFor(members), clock_.Now());
   }
-  PeerTools Peers() { return {.files = disk_, .resolver = resolver_, .clock = clock_, .stop = {}}; }
+  Env Peers() { return {.files = disk_, .clock = clock_, .resolver = resolver_}; }
 };
 
 TEST_F(ApartTest, IsOneWithoutAnyOldAddress) {

@@ -17,7 +17,7 @@ const std::string kNowhere = "http://255.255.255.255:2380";  // no way there, an
 
 class DownTest : public PlannedTest {
  protected:
-  PeerTools Tools() { return {.files = disk_, .resolver = resolver_, .clock = now_, .stop = {}}; }
+  Env MakeEnv() { return {.files = disk_, .clock = now_, .resolver = resolver_}; }
 
   const SystemClock now_;
   const TcpPort port_{TcpPort::Kind::kHangs};
@@ -28,14 +28,14 @@ class DownTest : public PlannedTest {
 
 TEST_F(DownTest, TellsRefusalSilenceAndNoIdeaApart) {
   const auto found =
-      AskUrls({listens_, refuses_, kNowhere, "http://a:2380", "unix:///run/x.sock"}, Tools());
+      AskUrls({listens_, refuses_, kNowhere, "http://a:2380", "unix:///run/x.sock"}, MakeEnv());
   ASSERT_TRUE(found.ok());
   EXPECT_EQ(found->answered, std::vector<std::string>{listens_});
   EXPECT_EQ(found->silent, std::vector<std::string>{kNowhere});
   ASSERT_EQ(found->unknown.size(), 2U);
   EXPECT_EQ(found->unknown.front(), "http://a:2380 (a: no such name)");
   EXPECT_FALSE(found->none());
-  EXPECT_TRUE(AskUrls({refuses_}, Tools())->none());
+  EXPECT_TRUE(AskUrls({refuses_}, MakeEnv())->none());
 }
 
 TEST_F(DownTest, SaysWhatItDoesNotKnow) {
@@ -55,7 +55,7 @@ TEST_F(DownTest, SaysWhatItDoesNotKnow) {
 
 // The plan's members and those of the snapshot: a is in both, and x in neither.
 TEST_F(DownTest, AsksEveryMemberButOne) {
-  const auto all = FindListeners(plan_, "", Tools());
+  const auto all = FindListeners(plan_, "", MakeEnv());
   ASSERT_TRUE(all.ok());
   std::vector<std::string> expected;
   for (const std::string name : {"a", "b", "c"}) {
@@ -63,32 +63,32 @@ TEST_F(DownTest, AsksEveryMemberButOne) {
   }
   EXPECT_EQ(all->unknown, expected);
   expected.erase(expected.begin() + 1);
-  EXPECT_EQ(FindListeners(plan_, "b", Tools())->unknown, expected);
+  EXPECT_EQ(FindListeners(plan_, "b", MakeEnv())->unknown, expected);
 }
 
 TEST_F(DownTest, EndsAtAStop) {
   std::stop_source stop;
   stop.request_stop();
-  PeerTools tools = Tools();
-  tools.stop = stop.get_token();
-  EXPECT_EQ(AskUrls({"http://127.0.0.1:2380"}, tools).status().code(), Code::kCancelled);
+  Env env = MakeEnv();
+  env.stop = stop.get_token();
+  EXPECT_EQ(AskUrls({"http://127.0.0.1:2380"}, env).status().code(), Code::kCancelled);
 }
 
 TEST_F(DownTest, IsRefusedWhileSomebodyHoldsTheDataOrListens) {
   AddOldData();
-  const auto down = CheckIsDown({refuses_}, kDataDir, Tools());
+  const auto down = CheckIsDown({refuses_}, kDataDir, MakeEnv());
   ASSERT_TRUE(down.ok()) << down.status().message();
   EXPECT_EQ(*down, "no etcd uses /disk/etcd, and no process listens at " + refuses_);
-  const auto doubtful = CheckIsDown({"http://b:2380"}, kDataDir, Tools());
+  const auto doubtful = CheckIsDown({"http://b:2380"}, kDataDir, MakeEnv());
   ASSERT_TRUE(doubtful.ok());
   EXPECT_EQ(*doubtful,
             "no etcd uses /disk/etcd; it is uncertain whether a process listens at the peer URLs: "
             "cannot check http://b:2380 (b: no such name)");
-  const auto listened = CheckIsDown({refuses_, listens_}, kDataDir, Tools());
+  const auto listened = CheckIsDown({refuses_, listens_}, kDataDir, MakeEnv());
   EXPECT_EQ(listened.status().code(), Code::kFailedPrecondition);
   EXPECT_NE(listened.status().message().find(listens_), std::string::npos);
   const auto lock = disk_.Lock(kDataDir / "member" / "snap" / "db");
-  const auto held = CheckIsDown({refuses_}, kDataDir, Tools());
+  const auto held = CheckIsDown({refuses_}, kDataDir, MakeEnv());
   EXPECT_EQ(held.status().code(), Code::kFailedPrecondition);
   EXPECT_NE(held.status().message().find("an etcd uses"), std::string::npos);
 }

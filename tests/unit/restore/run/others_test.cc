@@ -32,19 +32,19 @@ TEST_F(OthersTest, StayWhereTheyAre) {
   for (const DirectoryEntry& entry : *disk_.List(kDataDir.parent_path())) {
     EXPECT_TRUE(entry.name == "etcd" || entry.name.ends_with(".json")) << entry.name;
   }
-  ASSERT_TRUE(Undo(*journal, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
   ExpectOldDataIsAt(kDataDir);
 }
 
 // A snapshot can appear in the directory while the restore writes the new data.
 TEST_F(OthersTest, StayThatComeBeforeTheSwap) {
   AddOldData();
-  Result<Journal> journal = Prepare(Options(), Tools(disk_));
+  Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(journal.ok());
   Put(disk_, kDataDir / "late.db", "a snapshot");
-  ASSERT_TRUE(Swap(*journal, plan_, Tools(disk_)).ok());
+  ASSERT_TRUE(Swap(*journal, plan_, MakeEnv(disk_)).ok());
   EXPECT_EQ(*disk_.ReadAll(kDataDir / "late.db", 100), "a snapshot");
-  ASSERT_TRUE(Undo(*journal, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
   EXPECT_EQ(*disk_.ReadAll(kDataDir / "late.db", 100), "a snapshot");
   EXPECT_EQ(*disk_.ReadAll(kDataDir / "member" / "snap" / "db", 100), "the old database");
 }
@@ -58,14 +58,14 @@ TEST_F(OthersTest, AreNotTheLog) {
   Result<Journal> journal = Run(disk_, Options());
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   ExpectOldDataIsAt(KeptPath(*journal));
-  ASSERT_TRUE(Undo(*journal, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
   Put(disk_, kDataDir / "name", "x");
   old_ = TreeOf(disk_, kDataDir);
   journal = Run(disk_, Options());
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   EXPECT_EQ(*disk_.ReadAll(kDataDir / "name", 100), "x");
   EXPECT_TRUE(disk_.Stat(kDataDir / "log" / "0000000000000000-0000000000000000.wal").ok());
-  ASSERT_TRUE(Undo(*journal, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
   ExpectOldDataIsAt(kDataDir);
 }
 
@@ -89,7 +89,7 @@ TEST_F(OthersTest, LeaveTheDirectoryToTheUserOfTheNewData) {
   EXPECT_EQ(*files.Owner(data_dir / "lost+found"), FileOwner{});
   const auto found = FindJournals(files, data_dir);
   ASSERT_EQ(found->front().owner_before, FileOwner{});
-  ASSERT_TRUE(Undo(*journal, Tools(files)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(files)).ok());
   EXPECT_EQ(*files.Owner(data_dir), FileOwner{});
 }
 
@@ -119,7 +119,7 @@ TEST_F(OthersTest, AreNotTheFilesOfTheRestoreOnANewDisk) {
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   EXPECT_TRUE(journal->inside);
   EXPECT_EQ(*files.Owner(data_dir), kEtcd);
-  ASSERT_TRUE(Undo(*journal, Tools(files)).ok());
+  ASSERT_TRUE(Undo(*journal, MakeEnv(files)).ok());
   EXPECT_EQ(*files.Owner(data_dir), FileOwner{});
 }
 
@@ -144,13 +144,13 @@ TEST_F(OthersTest, AreNotMovedByAJournalOfAnotherUser) {
   EXPECT_EQ(*files.Owner(JournalPath(*done)), FileOwner{}) << "only root can change it";
   ASSERT_TRUE(files.ChangeOwner(JournalPath(*done), kEtcd).ok());
   Journal forged = FindJournals(files, data_dir)->front();
-  const Status refused = Undo(forged, Tools(files));
+  const Status refused = Undo(forged, MakeEnv(files));
   EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
   EXPECT_NE(refused.message().find("belongs to user 1234"), std::string::npos);
   EXPECT_TRUE(FindBegun(files, options).ok()) << "a receipt stops no other restore";
   ASSERT_TRUE(files.ChangeOwner(JournalPath(*done), {}).ok());
   Journal trusted = FindJournals(files, data_dir)->front();
-  const Status undone = Undo(trusted, Tools(files));
+  const Status undone = Undo(trusted, MakeEnv(files));
   EXPECT_TRUE(undone.ok()) << undone.message();
 }
 

@@ -76,7 +76,7 @@ TEST_F(PlaceTest, IsWhereTheDataIsIfNothingIsInstalled) {
 TEST_F(PlaceTest, IsFoundAgainByTheJournal) {
   AddData(kDebian);
   plan_.places.at(1).data_dir = kDebian;
-  const Result<Journal> journal = Prepare(Options(), Tools(disk_));
+  const Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   plan_.places.at(1).data_dir = kUsual;
   ASSERT_TRUE(disk_.Rename(kDebian, "/aside").ok());

@@ -15,6 +15,7 @@
 #include "tests/unit/support/fake_clock.h"
 #include "tests/unit/support/memory_files.h"
 #include "tests/unit/support/no_resolver.h"
+#include "tests/unit/support/recorded_progress.h"
 
 namespace warden::restore {
 
@@ -72,20 +73,15 @@ class PlannedTest : public ::testing::Test {
     old_ = TreeOf(disk_, kDataDir);
   }
   RunOptions Options() const { return {.plan = plan_, .member = "b", .snapshot = kSnapshotPath}; }
-  RunTools Tools(Files& files) {
-    return {.files = files,
-            .clock = clock_,
-            .resolver = resolver_,
-            .say = [this](const std::string& line) { said_.push_back(line); },
-            .stop = {},
-            .progress = {}};
+  Env MakeEnv(Files& files) {
+    return {.files = files, .clock = clock_, .progress = progress_, .resolver = resolver_};
   }
   // All three steps.
   Result<Journal> Run(Files& files, const RunOptions& options) {
-    const RunTools tools = Tools(files);
-    WARDEN_ASSIGN_OR_RETURN(Journal journal, Prepare(options, tools));
-    WARDEN_RETURN_IF_ERROR(Swap(journal, options.plan, tools));
-    WARDEN_RETURN_IF_ERROR(Finish(journal, tools));
+    const Env env = MakeEnv(files);
+    WARDEN_ASSIGN_OR_RETURN(Journal journal, Prepare(options, env));
+    WARDEN_RETURN_IF_ERROR(Swap(journal, options.plan, env));
+    WARDEN_RETURN_IF_ERROR(Finish(journal, env));
     return journal;
   }
   // The new data is in its place and proven, and the old beside it.
@@ -121,7 +117,8 @@ class PlannedTest : public ::testing::Test {
   ReadFacts facts_;
   Plan plan_;
   std::map<std::string, std::string> old_;  // what was in the data directory
-  std::vector<std::string> said_;
+  testing::RecordedProgress progress_;
+  std::vector<std::string>& said_ = progress_.steps;
 };
 
 }  // namespace warden::restore

@@ -26,7 +26,7 @@ class ResumeTest : public PlannedTest {
  protected:
   // Where a run was cut short: before the swap, or at that rename of it.
   Journal PrepareOnly() {
-    const Result<Journal> journal = Prepare(Options(), Tools(disk_));
+    const Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
     EXPECT_TRUE(journal.ok()) << journal.status().message();
     said_.clear();
     return *journal;
@@ -39,7 +39,7 @@ class ResumeTest : public PlannedTest {
       const bool is_move = operation == FileOperation::kRename && path.extension() != ".json";
       return is_move && made++ >= moves;
     });
-    EXPECT_FALSE(Swap(journal, plan_, Tools(files)).ok());
+    EXPECT_FALSE(Swap(journal, plan_, MakeEnv(files)).ok());
     EXPECT_EQ(Newest().moved, moves);
     return Newest();
   }
@@ -57,14 +57,7 @@ class ResumeTest : public PlannedTest {
   void PlanWithPort(const std::string& url) {
     plan_ = *MakePlan(facts_, WishesFor("a=http://a:2380,b=" + url), clock_.Now());
   }
-  RunTools ToolsWithTime() {
-    return {.files = disk_,
-            .clock = now_,
-            .resolver = resolver_,
-            .say = [](const std::string& /*line*/) {},
-            .stop = {},
-            .progress = {}};
-  }
+  Env EnvWithTime() { return {.files = disk_, .clock = now_, .resolver = resolver_}; }
   const SystemClock now_;
 };
 
@@ -102,7 +95,7 @@ TEST_F(ResumeTest, WritesAnewWhatIsNotAsItWas) {
     EXPECT_EQ(journal->id, begun.id);
     EXPECT_TRUE(WasSaid("beginning anew"));
     ExpectRestored(*journal);
-    ASSERT_TRUE(Undo(*journal, Tools(disk_)).ok());
+    ASSERT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
     ASSERT_TRUE(disk_.RemoveTree(kDataDir).ok());
     clock_.Advance(Seconds(1));
   }
@@ -120,7 +113,7 @@ TEST_F(ResumeTest, GivesWhatWasWrittenToWhomItIsTold) {
     if (operation == FileOperation::kChangeOwner) given.insert(path);
     return false;
   });
-  ASSERT_TRUE(Prepare(options, Tools(files)).ok());
+  ASSERT_TRUE(Prepare(options, MakeEnv(files)).ok());
   EXPECT_TRUE(given.contains(begun.staging.data_dir));
   EXPECT_TRUE(given.contains(begun.staging.data_dir / "member" / "snap" / "db"));
 }
@@ -139,7 +132,7 @@ TEST_F(ResumeTest, WritesNothingWhereItWouldNotBelongAnyMore) {
       << refused.status().message();
   EXPECT_FALSE(WasSaid("writing " + begun.staging.data_dir.string()));
   ExpectOldDataIsAt(kDataDir);
-  ASSERT_TRUE(Undo(begun, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(begun, MakeEnv(disk_)).ok());
   EXPECT_TRUE(Run(disk_, Options()).ok());
 }
 
@@ -158,7 +151,7 @@ TEST_F(ResumeTest, SwapsNothingInThatIsNotProven) {
   AddOldData();
   Journal journal = PrepareOnly();
   journal.state = RunState::kWriting;
-  EXPECT_EQ(Swap(journal, plan_, Tools(disk_)).code(), Code::kInternal);
+  EXPECT_EQ(Swap(journal, plan_, MakeEnv(disk_)).code(), Code::kInternal);
   ExpectOldDataIsAt(kDataDir);
 }
 
@@ -168,15 +161,15 @@ TEST_F(ResumeTest, RenamesNothingMoreUnderAnEtcd) {
   Journal journal = SwapUpTo(1);
   const Path aside = journal.moves.front().to;
   auto lock = disk_.Lock(aside / "member" / "snap" / "db");
-  const Status swapped = Swap(journal, plan_, Tools(disk_));
+  const Status swapped = Swap(journal, plan_, MakeEnv(disk_));
   EXPECT_EQ(swapped.code(), Code::kFailedPrecondition);
   EXPECT_NE(swapped.message().find("runs on " + aside.string()), std::string::npos)
       << swapped.message();
-  EXPECT_EQ(Undo(journal, Tools(disk_)).code(), Code::kFailedPrecondition);
+  EXPECT_EQ(Undo(journal, MakeEnv(disk_)).code(), Code::kFailedPrecondition);
   ExpectOldDataIsAt(aside);
   EXPECT_FALSE(disk_.Stat(kDataDir).ok());
   lock = Status(Code::kUnknown, "released");
-  EXPECT_TRUE(Swap(journal, plan_, Tools(disk_)).ok());
+  EXPECT_TRUE(Swap(journal, plan_, MakeEnv(disk_)).ok());
 }
 
 TEST_F(ResumeTest, LooksAtThePeerPortEveryTime) {
@@ -187,13 +180,13 @@ TEST_F(ResumeTest, LooksAtThePeerPortEveryTime) {
     AddOldData();
     Journal journal = SwapUpTo(moves);
     ASSERT_EQ(listen(port->fd(), 1), 0);
-    const Status swapped = Swap(journal, plan_, ToolsWithTime());
+    const Status swapped = Swap(journal, plan_, EnvWithTime());
     EXPECT_EQ(swapped.code(), Code::kFailedPrecondition);
     EXPECT_NE(swapped.message().find("a process listens at " + url), std::string::npos);
-    EXPECT_EQ(Undo(journal, ToolsWithTime()).code(), Code::kFailedPrecondition);
+    EXPECT_EQ(Undo(journal, EnvWithTime()).code(), Code::kFailedPrecondition);
     EXPECT_EQ(Newest().moved, moves) << "nothing was renamed";
     port.reset();
-    ASSERT_TRUE(Undo(journal, ToolsWithTime()).ok());
+    ASSERT_TRUE(Undo(journal, EnvWithTime()).ok());
     ASSERT_TRUE(disk_.RemoveTree("/disk").ok());
   }
 }
@@ -207,7 +200,7 @@ TEST_F(ResumeTest, IsNotUndoneUnderAnEtcdThatListens) {
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   ASSERT_EQ(listen(port.fd(), 1), 0);
   Journal found = Newest();
-  const Status undone = Undo(found, ToolsWithTime());
+  const Status undone = Undo(found, EnvWithTime());
   EXPECT_EQ(undone.code(), Code::kFailedPrecondition);
   EXPECT_NE(undone.message().find("a process listens at " + url), std::string::npos)
       << undone.message();
@@ -222,7 +215,7 @@ TEST_F(ResumeTest, IsNotUndoneOnceTheOldDataIsDeleted) {
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   const auto restored = TreeOf(disk_, kDataDir);
   ASSERT_TRUE(disk_.RemoveTree(KeptPath(*journal)).ok());
-  const Status undone = Undo(*journal, Tools(disk_));
+  const Status undone = Undo(*journal, MakeEnv(disk_));
   EXPECT_EQ(undone.code(), Code::kFailedPrecondition);
   EXPECT_NE(undone.message().find("not in " + KeptPath(*journal).string() + " any more"),
             std::string::npos)
@@ -236,7 +229,7 @@ TEST_F(ResumeTest, IsUndoneWithoutTheNewData) {
   Result<Journal> journal = Run(disk_, Options());
   ASSERT_TRUE(journal.ok()) << journal.status().message();
   ASSERT_TRUE(disk_.RemoveTree(kDataDir).ok());
-  const Status undone = Undo(*journal, Tools(disk_));
+  const Status undone = Undo(*journal, MakeEnv(disk_));
   ASSERT_TRUE(undone.ok()) << undone.message();
   ExpectOldDataIsAt(kDataDir);
   EXPECT_EQ(Newest().state, RunState::kUndone);
@@ -247,7 +240,7 @@ TEST_F(ResumeTest, IsUndoneAfterSomebodyHasDoneSo) {
   AddOldData();
   Journal journal = SwapUpTo(1);
   ASSERT_TRUE(disk_.RenameNew(KeptPath(journal), kDataDir).ok());
-  const Status undone = Undo(journal, Tools(disk_));
+  const Status undone = Undo(journal, MakeEnv(disk_));
   ASSERT_TRUE(undone.ok()) << undone.message();
   ExpectOldDataIsAt(kDataDir);
 }
@@ -265,14 +258,14 @@ TEST_F(ResumeTest, IsNotUndoneUnderAnEtcdThatWasStartedMeanwhile) {
     if (is_last) lock = disk_.Lock(aside / "member" / "snap" / "db");
     return false;
   });
-  const Status undone = Undo(*journal, Tools(files));
+  const Status undone = Undo(*journal, MakeEnv(files));
   EXPECT_EQ(undone.code(), Code::kFailedPrecondition);
   EXPECT_NE(undone.message().find("runs on " + aside.string()), std::string::npos)
       << undone.message();
   lock = Status(Code::kUnknown, "stopped");
   Journal found = Newest();
   EXPECT_EQ(found.state, RunState::kUndoing);
-  ASSERT_TRUE(Undo(found, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(found, MakeEnv(disk_)).ok());
   ExpectOldDataIsAt(kDataDir);
 }
 
@@ -282,7 +275,7 @@ TEST_F(ResumeTest, IsUndoneBesideAnEtcdBeforeTheSwap) {
   PlanWithPort(listens.endpoint().url);
   AddOldData();
   Journal journal = PrepareOnly();
-  EXPECT_TRUE(Undo(journal, ToolsWithTime()).ok());
+  EXPECT_TRUE(Undo(journal, EnvWithTime()).ok());
   ExpectOldDataIsAt(kDataDir);
 }
 
@@ -291,9 +284,9 @@ TEST_F(ResumeTest, KnowsWhatWasBegunAndWhatIsDone) {
   EXPECT_FALSE(FindBegun(disk_, Options())->has_value());
   Journal journal = PrepareOnly();
   EXPECT_EQ((*FindBegun(disk_, Options()))->id, journal.id);
-  ASSERT_TRUE(Swap(journal, plan_, Tools(disk_)).ok());
+  ASSERT_TRUE(Swap(journal, plan_, MakeEnv(disk_)).ok());
   EXPECT_EQ((*FindBegun(disk_, Options()))->state, RunState::kSwapped);
-  ASSERT_TRUE(Finish(journal, Tools(disk_)).ok());
+  ASSERT_TRUE(Finish(journal, MakeEnv(disk_)).ok());
   EXPECT_EQ(FindBegun(disk_, Options()).status().code(), Code::kAlreadyExists);
   RunOptions other = Options();
   other.member = "a";

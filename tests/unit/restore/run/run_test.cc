@@ -113,16 +113,16 @@ TEST_F(RunTest, TakesNoOtherFileThanThePlans) {
 TEST_F(RunTest, RefusesToSwapUnderARunningEtcd) {
   AddOldData();
   auto lock = disk_.Lock(kDataDir / "member" / "snap" / "db");
-  Result<Journal> journal = Prepare(Options(), Tools(disk_));
+  Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(journal.ok()) << "an etcd may run while the new data is written";
-  const Status swapped = Swap(*journal, plan_, Tools(disk_));
+  const Status swapped = Swap(*journal, plan_, MakeEnv(disk_));
   EXPECT_EQ(swapped.code(), Code::kFailedPrecondition);
   EXPECT_NE(swapped.message().find("stop it first"), std::string::npos);
   ExpectOldDataIsAt(kDataDir);
   lock = Status(Code::kUnknown, "released");
-  ASSERT_TRUE(Swap(*journal, plan_, Tools(disk_)).ok());
+  ASSERT_TRUE(Swap(*journal, plan_, MakeEnv(disk_)).ok());
   lock = disk_.Lock(kDataDir / "member" / "snap" / "db");
-  EXPECT_EQ(Undo(*journal, Tools(disk_)).code(), Code::kFailedPrecondition);
+  EXPECT_EQ(Undo(*journal, MakeEnv(disk_)).code(), Code::kFailedPrecondition);
 }
 
 TEST_F(RunTest, RefusesTheDataOfAnotherCluster) {
@@ -162,22 +162,22 @@ TEST_F(RunTest, IsNotDoneForTwoMembersInOnePlace) {
 
 TEST_F(RunTest, SwapsNothingInThatIsNotThereAnyMore) {
   AddOldData();
-  Result<Journal> journal = Prepare(Options(), Tools(disk_));
+  Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(journal.ok());
   ASSERT_TRUE(disk_.Remove(journal->staging.data_dir / "member" / "snap" / "db").ok());
-  EXPECT_FALSE(Swap(*journal, plan_, Tools(disk_)).ok());
+  EXPECT_FALSE(Swap(*journal, plan_, MakeEnv(disk_)).ok());
   ExpectOldDataIsAt(kDataDir);
-  EXPECT_TRUE(Undo(*journal, Tools(disk_)).ok());
+  EXPECT_TRUE(Undo(*journal, MakeEnv(disk_)).ok());
 }
 
 // A journal that somebody has edited, or that came with a volume from elsewhere.
 TEST_F(RunTest, TrustsNoJournalOfAnotherPlace) {
   AddOldData();
-  Result<Journal> journal = Prepare(Options(), Tools(disk_));
+  Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(journal.ok());
   Journal edited = *journal;
   edited.staging.data_dir = kDataDir;
-  EXPECT_EQ(Undo(edited, Tools(disk_)).code(), Code::kDataLoss);
+  EXPECT_EQ(Undo(edited, MakeEnv(disk_)).code(), Code::kDataLoss);
   ExpectOldDataIsAt(kDataDir);
   Put(disk_, "/disk/other.restore-" + journal->id + ".json", DumpJson(ToJson(*journal)));
   EXPECT_EQ(FindJournals(disk_, "/disk/other").status().code(), Code::kDataLoss);
@@ -195,37 +195,37 @@ TEST_F(RunTest, NeedsRoom) {
 
 TEST_F(RunTest, GoesNoFurtherBesideAnotherRestore) {
   AddOldData();
-  Result<Journal> begun = Prepare(Options(), Tools(disk_));
+  Result<Journal> begun = Prepare(Options(), MakeEnv(disk_));
   ASSERT_TRUE(begun.ok());
   RunOptions other = Options();
   other.plan = *MakePlan(facts_, WishesFor("a=http://a:2380,b=http://b:2380"), clock_.Now());
   const Result<Journal> refused = Run(disk_, other);
   EXPECT_EQ(refused.status().code(), Code::kFailedPrecondition);
   EXPECT_NE(refused.status().message().find("restore undo"), std::string::npos);
-  ASSERT_TRUE(Undo(*begun, Tools(disk_)).ok());
+  ASSERT_TRUE(Undo(*begun, MakeEnv(disk_)).ok());
   EXPECT_TRUE(Run(disk_, other).ok());
 }
 
 TEST_F(RunTest, IsUndoneFromEveryState) {
   for (const RunState state : {RunState::kReady, RunState::kSwapped, RunState::kDone}) {
     Reset();
-    const RunTools tools = Tools(disk_);
-    Result<Journal> journal = Prepare(Options(), tools);
+    const Env env = MakeEnv(disk_);
+    Result<Journal> journal = Prepare(Options(), env);
     ASSERT_TRUE(journal.ok());
     if (state >= RunState::kSwapped) {
-      ASSERT_TRUE(Swap(*journal, plan_, tools).ok());
+      ASSERT_TRUE(Swap(*journal, plan_, env).ok());
     }
     if (state == RunState::kDone) {
-      ASSERT_TRUE(Finish(*journal, tools).ok());
+      ASSERT_TRUE(Finish(*journal, env).ok());
     }
     ASSERT_EQ(journal->state, state);
-    ASSERT_TRUE(Undo(*journal, tools).ok());
+    ASSERT_TRUE(Undo(*journal, env).ok());
     EXPECT_EQ(journal->state, RunState::kUndone);
     ExpectOldDataIsAt(kDataDir);
     EXPECT_FALSE(disk_.Stat(KeptPath(*journal)).ok());
     EXPECT_EQ(disk_.Stat(journal->staging.data_dir).ok(), state >= RunState::kSwapped)
         << "what was in place may have been written to, and stays";
-    ASSERT_TRUE(Undo(*journal, tools).ok()) << "nothing is left to do";
+    ASSERT_TRUE(Undo(*journal, env).ok()) << "nothing is left to do";
     EXPECT_TRUE(Run(disk_, Options()).ok()) << "and it can be done again";
   }
 }
@@ -237,7 +237,7 @@ TEST_F(RunTest, LeavesTheOldDataAloneWhateverFailsBeforeTheSwap) {
   // Every call that writes the data is made to fail in data_directory_trouble_test.cc.
   for (int n = 1; n < kOperationsMax; n += testing::FaultStep(5)) {
     files.FailNth(n);
-    const Result<Journal> journal = Prepare(Options(), Tools(files));
+    const Result<Journal> journal = Prepare(Options(), MakeEnv(files));
     const bool failed = files.failed();
     files.FailNever();
     if (journal.ok() && !failed) return;
@@ -245,7 +245,7 @@ TEST_F(RunTest, LeavesTheOldDataAloneWhateverFailsBeforeTheSwap) {
     // One that succeeded all the same is ready.
     if (journal.ok()) {
       Journal newest = FindJournals(disk_, kDataDir)->front();
-      ASSERT_TRUE(Undo(newest, Tools(disk_)).ok());
+      ASSERT_TRUE(Undo(newest, MakeEnv(disk_)).ok());
     }
     // Each old journal costs the next run a read, so `n` would never reach the last operation.
     const std::vector<Journal> journals = *FindJournals(disk_, kDataDir);
@@ -288,11 +288,11 @@ TEST_P(SwapTest, IsGoneOnWithByTheNextRun) {
   FaultyFiles files(disk_, Code::kUnknown);
   for (int n = first_; n < kOperationsMax; n += step_) {
     Reset();
-    Result<Journal> journal = Prepare(Options(), Tools(disk_));
+    Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
     ASSERT_TRUE(journal.ok()) << journal.status().message();
     Interrupt(files, n);
-    Status status = Swap(*journal, plan_, Tools(files));
-    if (status.ok()) status = Finish(*journal, Tools(files));
+    Status status = Swap(*journal, plan_, MakeEnv(files));
+    if (status.ok()) status = Finish(*journal, MakeEnv(files));
     const bool failed = files.failed();
     Restart(files);
     ExpectOldDataIsSomewhere(*journal);
@@ -315,13 +315,13 @@ TEST_P(SwapTest, IsUndoneFromWhereverItWas) {
   FaultyFiles files(disk_, Code::kUnknown);
   for (int n = first_; n < kOperationsMax; n += step_) {
     Reset();
-    Result<Journal> journal = Prepare(Options(), Tools(disk_));
+    Result<Journal> journal = Prepare(Options(), MakeEnv(disk_));
     Interrupt(files, n);
-    (void)Swap(*journal, plan_, Tools(files));
+    (void)Swap(*journal, plan_, MakeEnv(files));
     const bool failed = files.failed();
     Restart(files);
     Journal found = Newest();
-    const Status undone = Undo(found, Tools(disk_));
+    const Status undone = Undo(found, MakeEnv(disk_));
     ASSERT_TRUE(undone.ok()) << n << ": " << undone.message();
     ExpectOldDataIsAt(kDataDir);
     EXPECT_EQ(Newest().state, RunState::kUndone);
@@ -337,13 +337,13 @@ TEST_P(SwapTest, UndoIsGoneOnWith) {
     Result<Journal> journal = Run(disk_, Options());
     ASSERT_TRUE(journal.ok());
     Interrupt(files, n);
-    const Status status = Undo(*journal, Tools(files));
+    const Status status = Undo(*journal, MakeEnv(files));
     const bool failed = files.failed();
     Restart(files);
     ExpectOldDataIsSomewhere(*journal);
     if (!status.ok()) {
       Journal found = Newest();
-      const Status undone = Undo(found, Tools(disk_));
+      const Status undone = Undo(found, MakeEnv(disk_));
       ASSERT_TRUE(undone.ok()) << n << ": " << undone.message();
     }
     ExpectOldDataIsAt(kDataDir);

@@ -91,18 +91,13 @@ class ToolTest : public PlannedTest {
     said_.clear();
     RunOptions options{.plan = plan_, .member = "b", .snapshot = snapshot_path_};
     options.tool = tool;
-    RunTools tools = Tools(files_);
-    return Prepare(options, {.files = files_,
-                             .clock = now_,
-                             .resolver = resolver_,
-                             .say = tools.say,
-                             .stop = {},
-                             .progress = {}});
+    return Prepare(options,
+                   {.files = files_, .clock = now_, .progress = progress_, .resolver = resolver_});
   }
   // For the next one.
   void UndoAll() {
     for (Journal& journal : *FindJournals(files_, disk_dir_ / "data" / "etcd")) {
-      ASSERT_TRUE(Undo(journal, Tools(files_)).ok());
+      ASSERT_TRUE(Undo(journal, MakeEnv(files_)).ok());
     }
   }
 
