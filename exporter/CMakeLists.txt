@@ -357,7 +357,7 @@ warden_module(cli
   USES app backup base config diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
        mvcc offsite recover recovery_point restore setup snapshot upkeep workload
   SOURCES alarm_list.cc backup_adopt.cc backup_assemble.cc backup_list.cc backup_offsite.cc backup_pin.cc
-          backup_prune.cc backup_ranges.cc backup_release.cc backup_show.cc backup_take.cc backup_target.cc
+          backup_prune.cc backup_ranges.cc backup_release.cc backup_screen.cc backup_show.cc backup_take.cc backup_target.cc
           backup_verify.cc check_config.cc complete.cc completion.cc config_flags.cc confirm.cc connection.cc
           defragment.cc doctor.cc drill.cc dry_run.cc endpoint.cc endpoint_flags.cc etcdctl_output.cc
           health.cc help.cc help_text.cc init.cc key_flags.cc keys_diff.cc keys_history.cc keys_report.cc
@@ -365,6 +365,7 @@ warden_module(cli
           man_page.cc member_change.cc member_replace.cc members.cc output.cc ping.cc
           place_flags.cc plan_flags.cc program.cc progress.cc recover.cc
           restore_check.cc restore_kubeadm.cc restore_plan.cc restore_run.cc restore_undo.cc
+          screen.cc screen_buffer.cc
           serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
           snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc
           status_screen.cc version.cc visible_output.cc workload_flags.cc

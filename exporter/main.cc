@@ -8,17 +8,27 @@
 #include "exporter/base/static_program.h"
 #include "exporter/base/terminal.h"
 #include "exporter/cli/console.h"
+#include "exporter/cli/screen_buffer.h"
 #include "exporter/cli/visible_output.h"
 
 int main(int argc, char** argv) {
-  warden::cli::VisibleBuffer visible_out(*std::cout.rdbuf());
-  warden::cli::VisibleBuffer visible_err(*std::cerr.rdbuf());
+  warden::cli::ScreenBuffer out_screen(*std::cout.rdbuf());
+  warden::cli::ScreenBuffer err_screen(*std::cerr.rdbuf());
+  warden::cli::VisibleBuffer visible_out(out_screen);
+  warden::cli::VisibleBuffer visible_err(err_screen);
+  warden::cli::VisibleBuffer visible_unwrapped(*std::cout.rdbuf());
   std::ostream out(&visible_out);
   std::ostream err(&visible_err);
+  std::ostream unwrapped(&visible_unwrapped);
   err << std::unitbuf;
   err.tie(&out);
-  warden::cli::Console console{out, err, warden::OutputGoesToTerminal() ? nullptr : &std::cout,
-                               &std::cerr};
+  warden::cli::Console console{.out = out,
+                               .err = err,
+                               .exact_out = warden::OutputGoesToTerminal() ? nullptr : &std::cout,
+                               .exact_err = &std::cerr,
+                               .out_screen = &out_screen,
+                               .err_screen = &err_screen,
+                               .unwrapped_out = &unwrapped};
   // Each scrape runs on another thread, and with an arena for each of those glibc would keep the
   // memory of the largest page many times over.
   mallopt(M_ARENA_MAX, 1);

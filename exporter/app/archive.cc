@@ -13,7 +13,8 @@ std::string ClassOfBackups(const config::BackupConfig& backup) {
 
 Status AskForBackup(backup::Worker& worker, const std::string& backup_class) {
   WARDEN_ASSIGN_OR_RETURN(const std::string job,
-                          worker.Reserve({.trigger = {}, .order = {.backup_class = backup_class}}));
+                          worker.Reserve({.trigger = {.needed_by = "the archive"},
+                                          .order = {.backup_class = backup_class}}));
   return worker.Confirm(job);
 }
 

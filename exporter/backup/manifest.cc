@@ -92,6 +92,7 @@ std::string Trigger::Describe() const {
   if (kind == TriggerKind::kWebhook)
     return "alert " + (alertname.empty() ? fingerprint : alertname);
   if (kind == TriggerKind::kSchedule) return "schedule " + schedule;
+  if (!needed_by.empty()) return "for " + needed_by;
   return by.empty() ? "by hand" : by;
 }
 
@@ -111,6 +112,7 @@ void Trigger::ListFields(RecordFields& fields) {
   fields("schedule", schedule, Presence::kOptional);
   fields("tick", tick, Presence::kOptional);
   fields("by", by, Presence::kOptional);
+  fields("needed_by", needed_by, Presence::kOptional);
 }
 
 void Hold::ListFields(RecordFields& fields) {

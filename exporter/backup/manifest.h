@@ -32,8 +32,8 @@ struct Trigger {
   std::string rule;       // the rule's matchers
   std::string schedule;   // its name
   std::string tick;       // RFC 3339: the time that the schedule meant
-  // The requester over HTTP: "user alice" on the status page, "api" with the token; empty: none.
-  std::string by;
+  std::string by;  // over HTTP: "user alice" on the status page, "api" with the token; or empty
+  std::string needed_by = {};  // the part of the daemon that has asked: "the archive"
 
   // Whether an alert or another HTTP request asked for the backup.
   bool came_over_http() const { return kind == TriggerKind::kWebhook || !by.empty(); }

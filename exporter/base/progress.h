@@ -19,6 +19,8 @@ class ProgressSink {
 
   // Reports what the procedure has done or is about to do.
   virtual void Step(const std::string& line) = 0;
+  // Reports a step that a terminal shows only with --verbose.
+  virtual void Detail(const std::string& line) { Step(line); }
   // Reports a warning or a remark that is not a part of the result.
   virtual void Note(const std::string& line) = 0;
   // Begins a long task. The task ends when the last copy of the returned function is destroyed.

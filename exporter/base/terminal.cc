@@ -1,5 +1,6 @@
 #include "exporter/base/terminal.h"
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "exporter/base/posix_file.h"
@@ -12,6 +13,14 @@ bool ErrorsGoToTerminal() {
 
 bool OutputGoesToTerminal() {
   return ::isatty(STDOUT_FILENO) == 1;
+}
+
+std::size_t TerminalColumns() {
+  for (const int descriptor : {STDOUT_FILENO, STDERR_FILENO}) {
+    winsize size{};
+    if (::ioctl(descriptor, TIOCGWINSZ, &size) == 0) return size.ws_col;
+  }
+  return 0;
 }
 
 Status WriteToStandardOutput(std::span<const std::byte> bytes) {

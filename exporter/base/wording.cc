@@ -33,6 +33,15 @@ std::string Relative(WallTime time, WallTime now) {
   return "in " + Span(-age);
 }
 
+std::string Elapsed(Nanoseconds took) {
+  const std::int64_t milliseconds = std::chrono::ceil<Milliseconds>(took).count();
+  if (milliseconds < 1000) return std::to_string(milliseconds) + " ms";
+  const std::int64_t tenths = (milliseconds + 50) / 100;
+  if (tenths < 600) return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+  const std::int64_t seconds = (milliseconds + 500) / 1000;
+  return std::to_string(seconds / 60) + " min " + std::to_string(seconds % 60) + " s";
+}
+
 std::string Absolute(WallTime time) {
   std::string text = FormatTime(time);  // 2026-11-23T10:15:00.042Z
   text.resize(text.find('.'));

@@ -13,6 +13,8 @@ namespace warden {
 std::string Relative(WallTime time, WallTime now);
 // The length of a span, roughly: "12 s", "5 min", "3 h", "12 days".
 std::string Span(Nanoseconds span);
+// How long some work took: "669 ms", "1.7 s", "2 min 5 s".
+std::string Elapsed(Nanoseconds took);
 // "2026-11-23 10:15:00", in UTC.
 std::string Absolute(WallTime time);
 

@@ -4,6 +4,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/offsite/store.h"
@@ -67,8 +68,30 @@ int ListCopies(Console& console, const BackupListFlags& flags, const config::Con
     PrintRow(copy, SystemClock().Now(), rows);
     json.push_back(backup::ToJson(copy));
   }
-  Print(console, flags.format.format(), kBackupListHeader, rows, json);
+  if (console.is_screen()) {
+    console.out << FormatBackupList(console, {"Destination " + (*destination)->name, *copies},
+                                    SystemClock().Now());
+  } else {
+    Print(console, flags.format.format(), kBackupListHeader, rows, json);
+  }
   return *unused == 0 ? kSuccess : kFailed;
+}
+
+BackupListing ListWithCopies(const config::ClusterConfig& cluster,
+                             std::vector<backup::Manifest> backups) {
+  BackupListing listing{.owner = "Cluster " + cluster.name, .backups = std::move(backups)};
+  auto& copies = listing.copies.emplace();
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    const offsite::DestinationStore store(MachineFiles(), cluster.backup->directory,
+                                          destination.name);
+    const auto known = store.ListAbridged();
+    if (!known.ok()) {
+      listing.unknown_destinations.push_back(destination.name);
+      continue;
+    }
+    for (const backup::Manifest& copy : *known) copies[copy.id].push_back(destination.name);
+  }
+  return listing;
 }
 
 int RunBackupList(Console& console, const BackupListFlags& flags) {
@@ -96,6 +119,11 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
         json.back()["duplicate_of"] = original->id;
       }
     }
+    if (console.is_screen()) {
+      console.out << (cluster == clusters->front() ? "" : "\n")
+                  << FormatBackupList(console, ListWithCopies(*cluster, listing->backups),
+                                      SystemClock().Now());
+    }
     for (const backup::Stranger& stranger : listing->strangers) {
       console.err << "etcd-warden: "
                   << Visible((cluster->backup->directory / stranger.name).string()) << ": "
@@ -103,7 +131,7 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
       if (stranger.damaged) exit_code = kFailed;
     }
   }
-  Print(console, flags.format.format(), kBackupListHeader, rows, json);
+  if (!console.is_screen()) Print(console, flags.format.format(), kBackupListHeader, rows, json);
   return exit_code;
 }
 

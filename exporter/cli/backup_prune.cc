@@ -7,6 +7,7 @@
 #include "exporter/backup/prune.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/offsite/copier.h"
@@ -28,9 +29,15 @@ void PrintDecisions(Console& console, const BackupPruneFlags& flags,
   std::vector<Row> rows;
   Json json = Json::array();
   for (const backup::RetentionDecision& decision : decisions) {
-    if (decision.keep && !flags.explain) continue;
-    rows.push_back({decision.id, decision.keep ? "keep" : "delete", decision.reason});
+    if (decision.keep && !flags.explain && !console.is_verbose) continue;
+    rows.push_back({console.is_screen() ? ShortId(decision.id) : decision.id,
+                    decision.keep ? "keep" : "delete", decision.reason});
     json.push_back({{"id", decision.id}, {"keep", decision.keep}, {"reason", decision.reason}});
+  }
+  if (console.is_screen()) {
+    console.out << "Retention " << (flags.dry_run ? "would delete " : "deletes ")
+                << std::ranges::count(decisions, false, &backup::RetentionDecision::keep) << " of "
+                << Count(decisions.size(), "backup") << (rows.empty() ? ".\n" : ".\n\n");
   }
   Print(console, flags.format.format(), {"ID", "DECISION", "REASON"}, rows, json);
 }

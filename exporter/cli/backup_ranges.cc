@@ -5,6 +5,8 @@
 
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
@@ -21,7 +23,9 @@ struct BackupRangesFlags {
   FormatFlag format;
 };
 
-void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, Json& json) {
+void AddPlace(const Console& console, const recovery_point::PlaceRanges& place,
+              std::vector<Row>& rows, Json& json) {
+  const auto format_time = console.is_screen() ? Absolute : FormatTime;
   const std::string name = place.destination.empty() ? "(here)" : place.destination;
   const auto add_gap = [&](const std::string& reason) {
     if (!reason.empty()) rows.push_back({name, "", "", "", "gap: " + reason});
@@ -32,9 +36,9 @@ void AddPlace(const recovery_point::PlaceRanges& place, std::vector<Row>& rows, 
     add_gap(range.gap);
     const std::string first = std::to_string(range.first_revision);
     const bool is_backup = range.chain.empty();
-    rows.push_back({name, FormatTime(range.from), range.has_times ? FormatTime(range.to) : "",
+    rows.push_back({name, format_time(range.from), range.has_times ? format_time(range.to) : "",
                     is_backup ? first : first + " to " + std::to_string(range.last_revision),
-                    is_backup         ? "backup " + range.base
+                    is_backup ? "backup " + (console.is_screen() ? ShortId(range.base) : range.base)
                     : range.has_times ? "every time and revision"
                                       : "every revision"});
     for (const std::string& key : keys)
@@ -71,14 +75,27 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   std::vector<Row> rows;
   Json json = Json::array();
   Status failure;
+  std::optional<WallTime> newest;
   for (const recovery_point::PlaceRanges& place : recovery_point::ListRanges(
            *target->cluster, *only, flags.identity.ForFetch(flags.accepts_unproven),
            command.env(interruption.token()))) {
-    AddPlace(place, rows, json);
+    AddPlace(console, place, rows, json);
+    for (const auto& range : place.coverage.ranges) {
+      newest = std::max(newest, std::optional(range.has_times ? range.to : range.from));
+    }
     if (failure.ok()) failure = place.failure;
   }
-  Print(console, flags.format.format(), {"PLACE", "FROM", "TO", "REVISIONS", "RESTORES"}, rows,
-        json);
+  if (console.is_screen()) {
+    console.out << (newest
+                        ? "The newest time that can be restored was " +
+                              Relative(*newest, command.clock().Now()) + ". The times are in UTC."
+                        : "No state was found that can be restored.")
+                << "\n\n";
+  }
+  const Table table{.header = {"PLACE", "FROM", "TO", "REVISIONS", "RESTORES"},
+                    .rows = rows,
+                    .optional = {"REVISIONS"}};
+  Print(console, flags.format.format(), table, json);
   return failure.ok() ? kSuccess : Fail(console, kFailed, failure);
 }
 

@@ -3,6 +3,8 @@
 #include <string>
 
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/offsite/store.h"
@@ -53,6 +55,25 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
   return rows;
 }
 
+void PrintBackupScreen(Console& console, const backup::Manifest& backup, const Json& copies) {
+  console.out << "Backup " << ShortId(backup.id) << " was taken "
+              << Relative(backup.created, MachineClock().Now()) << " (" << backup.trigger.Describe()
+              << "): "
+              << (backup.quarantined.empty()
+                      ? DescribeChecks(backup.verification_level, backup.attestation)
+                      : "QUARANTINED")
+              << ".\n\n";
+  std::vector<Row> facts = Facts(backup, copies);
+  const bool is_confirmed = backup.attestation.verdict == snapshot::Verdict::kAttested &&
+                            backup.attestation.differing.empty();
+  std::erase_if(facts, [&](const Row& fact) {
+    if (fact[0] == "level" || fact[0] == "trigger") return true;
+    if (console.is_verbose) return false;
+    return fact[0] == "sha256" || fact[0] == "job" || (fact[0] == "voters" && is_confirmed);
+  });
+  PrintTable(console, {{"FACT", ""}, facts});
+}
+
 int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
@@ -73,6 +94,10 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
                         {"size_bytes", copy.stored->size_bytes},
                         {"proof", copy.stored->proof}});
     }
+  }
+  if (console.is_screen()) {
+    PrintBackupScreen(console, *backup, copies);
+    return kSuccess;
   }
   Json json = backup::ToJson(*backup);
   json["copies"] = copies;

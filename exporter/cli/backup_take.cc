@@ -5,6 +5,7 @@
 #include "exporter/backup/client.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
@@ -38,18 +39,26 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
                             .order = std::move(order)};
 }
 
-Result<backup::Job> RunRequestedJob(Console& console, const BackupTakeFlags& flags,
-                                    CommandEnv& command, const BackupTarget& target) {
+Result<backup::Job> RunRequestedJob(const BackupTakeFlags& flags, CommandEnv& command,
+                                    const BackupTarget& target) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   WARDEN_ASSIGN_OR_RETURN(backup::JobRequest request, MakeRequest(flags));
-  const backup::ClientOptions options{
-      .cluster_name = target.cluster->name,
-      .settings = {.cluster = etcd::MakeCluster(target.connection, command.clock()),
-                   .config = target.backup()},
-      .timeout = timeout};
-  ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  return backup::RunJob(std::move(request), options,
-                        {command.env(), command.instruments(), Milliseconds(1000)}, progress);
+  return RunBackupJob(command, target, std::move(request), timeout, {});
+}
+
+void PrintTaken(Console& console, const BackupTarget& target, const backup::Job& job) {
+  for (const std::string& id : job.backup_ids) {
+    const auto backup = backup::ReadManifest(MachineFiles(), target.backup().directory, id);
+    console.out << "Backup " << ShortId(id) << " is stored";
+    if (backup.ok()) {
+      console.out << ": " << FormatBytes(backup->size_bytes) << " from " << backup->member_name
+                  << ", "
+                  << (backup->quarantined.empty()
+                          ? DescribeChecks(backup->verification_level, backup->attestation)
+                          : "QUARANTINED");
+    }
+    console.out << ".\n";
+  }
 }
 
 int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
@@ -62,11 +71,15 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
     return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target->connection,
                                          target->backup().directory.string(), flags.all_members);
   }
-  const Result<backup::Job> job = RunRequestedJob(console, flags, command, *target);
+  const Result<backup::Job> job = RunRequestedJob(flags, command, *target);
   if (!job.ok()) return FailOnFlags(console, job.error());
-  Print(console, flags.format.format(), {"JOB", "STATE", "BACKUPS"},
-        {{job->id, std::string(JobStateName(job->state)), Join(job->backup_ids, " ")}},
-        Json::array({ToJson(*job)}));
+  if (console.is_screen()) {
+    PrintTaken(console, *target, *job);
+  } else {
+    Print(console, flags.format.format(), {"JOB", "STATE", "BACKUPS"},
+          {{job->id, std::string(JobStateName(job->state)), Join(job->backup_ids, " ")}},
+          Json::array({ToJson(*job)}));
+  }
   for (const std::string& note : job->notes) {
     console.err << "etcd-warden: " << Visible(note) << "\n";
   }

@@ -73,6 +73,21 @@ Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console) {
   return target;
 }
 
+Result<backup::Job> RunBackupJob(CommandEnv& command, const BackupTarget& target,
+                                 backup::JobRequest request, Milliseconds timeout,
+                                 const std::stop_token& stop) {
+  const Env env = command.env();
+  const backup::ClientOptions options{
+      .cluster_name = target.cluster->name,
+      .settings = {.cluster = etcd::MakeCluster(target.connection, env.clock),
+                   .config = target.backup()},
+      .timeout = timeout,
+      .stop = stop};
+  return backup::RunJob(
+      std::move(request), options,
+      {.env = env, .instruments = command.instruments(), .retry_pause = Seconds(1)}, env.progress);
+}
+
 Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
                                       const std::string& flag) {
   if (flag.empty()) return flag;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/client.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/env.h"
@@ -63,6 +64,11 @@ struct BackupTarget {
   const config::BackupConfig& backup() const { return *cluster->backup; }
 };
 Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console);
+
+// Lets the daemon run the job, or runs it here if there is no daemon.
+Result<backup::Job> RunBackupJob(CommandEnv& command, const BackupTarget& target,
+                                 backup::JobRequest request, Milliseconds timeout,
+                                 const std::stop_token& stop);
 
 // The name of the destination that --destination means; empty if the flag is not given.
 Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,

@@ -69,6 +69,33 @@ bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& clus
   return findings.empty();
 }
 
+int ReportVerified(Console& console, const BackupVerifyFlags& flags, std::vector<Row> rows,
+                   const Json& json, bool is_ok) {
+  const int exit_code = is_ok ? kSuccess : kFailed;
+  if (!console.is_screen()) {
+    Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
+    return exit_code;
+  }
+  const auto is_intact = [](const Row& row) { return row.back() == "ok"; };
+  if (!is_ok) {
+    console.out << "The verification has FAILED.\n";
+  } else if (rows.empty()) {
+    console.out << "There is nothing to verify.\n";
+  } else {
+    console.out << (std::ranges::all_of(rows, is_intact)
+                        ? "No fault was found.\n"
+                        : "No fault was found, but a part is UNKNOWN.\n");
+  }
+  const auto is_intact_backup = [&](const Row& row) {
+    return backup::IsId(row[0]) && is_intact(row);
+  };
+  const std::size_t intact = console.is_verbose ? 0 : std::erase_if(rows, is_intact_backup);
+  if (intact > 0) rows.insert(rows.begin(), {"backups", Count(intact, "file"), "ok"});
+  if (!rows.empty()) console.out << "\n";
+  PrintTable(console, {{"CHECKED", "SIZE", "RESULT"}, rows});
+  return exit_code;
+}
+
 int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
                       CommandEnv& command) {
   Console& console = command.console();
@@ -92,8 +119,8 @@ int VerifyDestination(const BackupVerifyFlags& flags, const config::ClusterConfi
                             : recovery_point::VerifyArchive(cluster, destination.name,
                                                             flags.identity.file(), recovery),
                  rows, json);
-  Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
-  return are_copies_ok && is_archive_ok && *unused == 0 ? kSuccess : kFailed;
+  return ReportVerified(console, flags, std::move(rows), json,
+                        are_copies_ok && is_archive_ok && *unused == 0);
 }
 
 // Returns whether nothing was wrong.
@@ -128,8 +155,7 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
   }
   const bool is_archive_ok = !flags.ids.empty() || flags.dry_run.given() ||
                              AddOtherPlaces(flags, *target->cluster, command, rows, json);
-  Print(console, flags.format.format(), {"ID", "SIZE", "RESULT"}, rows, json);
-  return report->ok && is_archive_ok ? kSuccess : kFailed;
+  return ReportVerified(console, flags, std::move(rows), json, report->ok && is_archive_ok);
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ int PrintScript(Console& console, const std::string& shell) {
       {{"bash", kBash}, {"zsh", kZsh}, {"fish", kFish}}};
   for (const auto& [name, script] : kScripts) {
     if (name != shell) continue;
-    console.out << script;
+    console.verbatim() << script;
     return kSuccess;
   }
   return Fail(
@@ -144,17 +144,17 @@ Run DeclareCompleteWords(CLI::App& app) {
   return [words, &app](Console& console) {
     const Completion completion = Complete(RootOf(app), *words);
     for (const Offer& offer : completion.offers) {
-      console.out << offer.word << "\t" << offer.description << "\n";
+      console.verbatim() << offer.word << "\t" << offer.description << "\n";
     }
     switch (completion.paths) {
       case Paths::kFiles:
-        console.out << ":files\n";
+        console.verbatim() << ":files\n";
         break;
       case Paths::kDirectories:
-        console.out << ":directories\n";
+        console.verbatim() << ":directories\n";
         break;
       case Paths::kNone:
-        console.out << ":none\n";
+        console.verbatim() << ":none\n";
         break;
     }
     return kSuccess;

@@ -1,6 +1,7 @@
 // What every command shares: where it writes, and how it ends.
 #pragma once
 
+#include <cstddef>
 #include <iosfwd>
 
 namespace warden::cli {
@@ -11,6 +12,8 @@ inline constexpr int kFailed = 1;  // the operation failed, or what was asked ab
 inline constexpr int kUsage = 2;   // wrong flags, a bad configuration, or a start that cannot be
 inline constexpr int kWarned = 3;  // `doctor`: it works, and something will not do so for long
 
+class ScreenBuffer;
+
 // Where a command writes: results to `out`, everything else to `err`. In the program both show
 // control characters as text (visible_output.h).
 struct Console {
@@ -19,9 +22,19 @@ struct Console {
   // The same without that, where there is a difference.
   std::ostream* exact_out = nullptr;
   std::ostream* exact_err = nullptr;
+  // The buffers behind `out` and `err` that can lay out their lines, and the way past the first.
+  ScreenBuffer* out_screen = nullptr;
+  ScreenBuffer* err_screen = nullptr;
+  std::ostream* unwrapped_out = nullptr;
+  // The width of the screen. 0: the output is that for pipes, whose layout scripts may rely on.
+  std::size_t columns = 0;
+  bool is_verbose = false;
 
+  bool is_screen() const { return columns > 0; }
+  // For documents, whose lines must stay as they are.
+  std::ostream& verbatim() const { return unwrapped_out != nullptr ? *unwrapped_out : out; }
   // For the bytes that were asked for, and for what moves the cursor.
-  std::ostream& bytes() const { return exact_out != nullptr ? *exact_out : out; }
+  std::ostream& bytes() const { return exact_out != nullptr ? *exact_out : verbatim(); }
   std::ostream& cursor() const { return exact_err != nullptr ? *exact_err : err; }
 };
 

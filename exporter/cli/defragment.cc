@@ -78,8 +78,15 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
                     {"action", action},
                     {"reason", reason}});
   }
+  if (console.is_screen()) {
+    console.out << "The command would defragment "
+                << std::ranges::count(plan.actions, Kind::kDefragment, &upkeep::MemberAction::kind)
+                << " of " << Count(plan.actions.size(), "member") << ".\n\n";
+  }
   Print(console, flags.format.format(), kDefragmentHeader, rows, json);
-  for (const std::string& line : plan.checks) console.err << line << "\n";
+  ConsoleProgress progress(console, console.err);
+  for (const std::string& line : plan.passed_checks) progress.Detail(line);
+  for (const std::string& line : plan.checks) progress.Step(line);
   return plan.refusal.ok() ? kSuccess : kFailed;
 }
 

@@ -12,6 +12,7 @@
 #include "exporter/cli/config_flags.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/output.h"
+#include "exporter/cli/status_screen.h"
 #include "exporter/config/loader.h"
 #include "exporter/doctor/examine.h"
 #include "exporter/doctor/setup.h"
@@ -70,6 +71,10 @@ Json CheckToJson(const Finding& check) {
 
 // What is wrong stands out, and its remedy is below it.
 void PrintChecks(Console& console, const Findings& checks) {
+  if (console.is_screen()) {
+    console.out << FormatChecksScreen(checks, console.columns);
+    return;
+  }
   std::size_t width = 0;
   for (const Finding& check : checks) width = std::max(width, check.subject.size());
   for (const Finding& check : checks) {
@@ -84,11 +89,11 @@ void PrintChecks(Console& console, const Findings& checks) {
 }
 
 void PrintSnippets(Console& console, const Patient& patient, const doctor::Served& served) {
-  console.out << "\nFor prometheus.yml (rules: alerts/, or /usr/share/etcd-warden/rules):\n\n"
-              << doctor::PrometheusSnippet(served, (*patient.file)->clusters);
+  console.out << "\nFor prometheus.yml (rules: alerts/, or /usr/share/etcd-warden/rules):\n\n";
+  console.verbatim() << doctor::PrometheusSnippet(served, (*patient.file)->clusters);
   if (!patient.has_webhook()) return;
-  console.out << "\nFor alertmanager.yml:\n\n"
-              << doctor::AlertmanagerSnippet(served, (*patient.file)->clusters);
+  console.out << "\nFor alertmanager.yml:\n\n";
+  console.verbatim() << doctor::AlertmanagerSnippet(served, (*patient.file)->clusters);
 }
 
 std::string Summarize(const Findings& checks) {
@@ -143,6 +148,22 @@ Result<doctor::DaemonSetup> ChooseDaemon(const DoctorFlags& flags, const std::st
   return setup;
 }
 
+void PrintDoctorScreen(Console& console, const Findings& all,
+                       std::vector<std::pair<std::string, Findings>> parts, bool has_settings) {
+  const auto is_ok = [](const Finding& check) { return check.severity == Severity::kOk; };
+  console.out << Count(all.size(), "check") << " found " << Summarize(all) << ".\n";
+  for (auto& [title, checks] : parts) {
+    if (!console.is_verbose) std::erase_if(checks, is_ok);
+    if (checks.empty()) continue;
+    console.out << "\n" << title << "\n";
+    PrintChecks(console, checks);
+  }
+  if (console.is_verbose) return;
+  console.out << "\n--verbose lists every check"
+              << (has_settings ? ", and the settings for Prometheus and Alertmanager" : "")
+              << ".\n";
+}
+
 int RunDoctor(Console& console, const DoctorFlags& flags) {
   const Interruption interruption;
   const auto choice = flags.connection.Choose(SystemClock(), console);
@@ -156,16 +177,23 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   const auto daemon = ChooseDaemon(flags, choice->config_file, patient);
   if (!daemon.ok()) return Fail(console, kUsage, daemon.error());
   const bool for_people = flags.format.format() == Format::kTable;
+  std::vector<std::pair<std::string, Findings>> parts;
   const auto show = [&](const std::string& title, const Findings& checks) {
-    if (!for_people) return;
+    parts.emplace_back(title, checks);
+    if (!for_people || console.is_screen()) return;
     console.out << title << "\n";
     PrintChecks(console, checks);
     console.out.flush();  // the next cluster may take a while
   };
   const Findings all = ExaminePatient(patient, *daemon, *timeout, interruption.token(), show);
   if (interruption.token().stop_requested()) return kFailed;
-  PrintLine(console, flags.format.format(), Summarize(all), ChecksToJson(all));
-  if (for_people && patient.file) PrintSnippets(console, patient, daemon->served);
+  if (console.is_screen()) {
+    PrintDoctorScreen(console, all, std::move(parts), patient.file.has_value());
+  } else {
+    PrintLine(console, flags.format.format(), Summarize(all), ChecksToJson(all));
+  }
+  const bool shows_settings = for_people && (!console.is_screen() || console.is_verbose);
+  if (shows_settings && patient.file) PrintSnippets(console, patient, daemon->served);
   return ExitCodeOf(all);
 }
 

@@ -8,6 +8,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
@@ -100,8 +101,26 @@ int RunHistory(Console& console, const DrillFlags& flags, CommandEnv& command,
   const drill::DrillStore store(command.files(), target.backup().directory);
   const auto kept = store.Load(command.log());
   if (!kept.ok()) return Fail(console, kFailed, kept.error());
-  PrintReceipts(console, flags, kept->receipts);
+  if (console.is_screen()) {
+    console.out << FormatDrills(console, kept->receipts, command.clock().Now());
+  } else {
+    PrintReceipts(console, flags, kept->receipts);
+  }
   return kept->unread.ok() ? kSuccess : Fail(console, kFailed, kept->unread);
+}
+
+Result<drill::DrillReceipt> RunAndShowSteps(Console& console, const DrillFlags& flags,
+                                            const drill::DrillRequest& request, const Env& env) {
+  ProgressMeter meter(console, env.clock, "drill");
+  const auto show = [&](const Finding& step) {
+    if (console.is_screen()) {
+      meter.ShowText("the drill is running; its last step was: " + step.subject);
+    } else if (flags.format.format() == Format::kTable) {  // the JSON has the steps
+      console.out << (step.ok() ? "ok    " : "FAIL  ") << step.subject << " ("
+                  << drill::FormatTook(step.took) << "): " << ToSingleLine(step.found) << std::endl;
+    }
+  };
+  return drill::RunDrill(request, {.env = env, .on_step = show}, env.stop);
 }
 
 int RunDrillCommand(Console& console, const DrillFlags& flags) {
@@ -125,16 +144,13 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
                          {{"state", *state}});
     return kSuccess;
   }
-  // The steps are in the JSON as well.
-  const auto show = [&console](const Finding& step) {
-    console.out << (step.ok() ? "ok    " : "FAIL  ") << step.subject << " ("
-                << drill::FormatTook(step.took) << "): " << ToSingleLine(step.found) << std::endl;
-  };
-  drill::DrillContext drill{command.env(), {}};
-  if (flags.format.format() == Format::kTable) drill.on_step = show;
-  const auto receipt = drill::RunDrill(*request, drill, interruption.token());
+  const auto receipt = RunAndShowSteps(console, flags, *request, command.env(interruption.token()));
   if (!receipt.ok()) return Fail(console, kFailed, receipt.error());
-  PrintReceipts(console, flags, {*receipt});
+  if (console.is_screen()) {
+    console.out << FormatDrill(console, *receipt);
+  } else {
+    PrintReceipts(console, flags, {*receipt});
+  }
   for (const std::string& note : receipt->notes) {
     console.err << "etcd-warden: " << Visible(note) << "\n";
   }
@@ -176,7 +192,7 @@ Run DeclareDrill(CLI::App& app) {
       "not\n"
       "change it. Flags that are not given have the values of the configuration. If no suitable "
       "etcd\n"
-      "is installed, the drill verifies the files only and then fails.");
+      "is installed, the drill verifies only the files, and reports this.");
   return [flags](Console& console) { return RunDrillCommand(console, *flags); };
 }
 

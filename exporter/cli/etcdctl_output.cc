@@ -6,6 +6,19 @@
 #include "exporter/base/visible.h"
 
 namespace warden::cli {
+namespace {
+
+const Row kRareColumns = {"DOWNGRADE ENABLED",
+                          "DOWNGRADE TARGET VERSION",
+                          "STORAGE VERSION",
+                          "PERCENTAGE NOT IN USE",
+                          "RAFT APPLIED INDEX",
+                          "RAFT TERM",
+                          "QUOTA",
+                          "IN USE",
+                          "RAFT INDEX"};
+
+}  // namespace
 
 void EtcdctlOutput::AddField(std::string_view name, const Json& value) {
   fields += "\"" + std::string(name) + "\" : " + DumpJson(value) + "\n";
@@ -23,8 +36,8 @@ void EtcdctlOutput::Print(Console& console, Format format) const {
     console.out << DumpJson(json) << "\n";
   } else if (format == Format::kFields) {
     console.out << fields;
-  } else if (format == Format::kTable) {
-    console.out << FormatTable(header, rows);
+  } else if (format == Format::kTable || console.is_screen()) {
+    PrintTable(console, {.header = header, .rows = rows, .optional = kRareColumns});
   } else {
     for (const Row& row : rows) console.out << Visible(Join(row, ", ")) << "\n";
   }

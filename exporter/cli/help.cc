@@ -37,7 +37,9 @@ const CLI::App* FindCommand(const CLI::App* app, const std::vector<std::string>&
 int PrintPage(Console& console, const manual::Page& page) {
   manual::Block document = manual::ParseMarkdown(page.text);
   manual::ResolveLinks(document, page, "");
-  console.out << manual::RenderText(document, kColumns);
+  const std::size_t columns = console.is_screen() ? std::min(console.columns, kColumns) : kColumns;
+  // The examples have files and output, whose lines must stay as they are.
+  console.verbatim() << manual::RenderText(document, columns);
   return kSuccess;
 }
 
@@ -46,7 +48,7 @@ int Help(Console& console, const Arguments& arguments) {
   const std::string topic = Join(arguments.topic, " ");
   const manual::Page* page = manual::FindPage(Join(arguments.topic, "-"));
   if (const CLI::App* command = FindCommand(arguments.program, arguments.topic)) {
-    console.out << command->help();
+    PrintHelp(console, command->help());
     if (page == nullptr) return kSuccess;
   }
   if (page != nullptr) return PrintPage(console, *page);

@@ -217,10 +217,16 @@ std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Inst
 }
 
 Json ReportFiles(Console& console, const InitFlags& flags, const setup::Installation& plan) {
+  const bool is_brief = console.is_screen() && !console.is_verbose && !flags.dry_run.given();
+  if (is_brief) {
+    const auto written = std::ranges::count(plan.files, false, &setup::NewFile::exists);
+    console.out << "The command has written " << plan.config_file.string() << " and "
+                << Count(static_cast<std::uint64_t>(written) - 1, "other file") << ".\n";
+  }
   Json json = Json::array();
   for (const setup::NewFile& file : plan.files) {
     json.push_back({{"path", file.path.string()}, {"existed", file.exists}});
-    if (flags.format.format() == Format::kJson) continue;
+    if (flags.format.format() == Format::kJson || is_brief) continue;
     const char* const written = flags.dry_run.given() ? "would write " : "wrote ";
     console.out << (file.exists ? "kept  " : written) << file.path.string() << "\n";
   }
@@ -275,7 +281,8 @@ int RunInit(Console& console, const InitFlags& flags) {
   if (flags.dry_run.given()) {
     const std::string& text = plan->files.back().content;
     const Json listed = ReportFiles(console, flags, *plan);
-    PrintLine(console, flags.format.format(), "\n" + text,
+    Console document{.out = console.verbatim(), .err = console.err};
+    PrintLine(document, flags.format.format(), "\n" + text,
               {{"dry_run", true}, {"files", listed}, {"configuration", text}});
     return kSuccess;
   }

@@ -53,14 +53,15 @@ Status PrintKeyChanges(Console& console, Format format, const KeyChanges& change
       json.push_back({{"change", mvcc::ChangeName(change)}, {"key", name}});
       if (has_patch) json.back()["diff"] = *patch->second;
     } else if (has_patch) {
-      console.out << "--- " << (change == mvcc::Change::kAdded ? "/dev/null" : name) << "\n+++ "
-                  << (change == mvcc::Change::kRemoved ? "/dev/null" : name) << "\n"
-                  << *patch->second;
+      console.verbatim() << "--- " << (change == mvcc::Change::kAdded ? "/dev/null" : name)
+                         << "\n+++ " << (change == mvcc::Change::kRemoved ? "/dev/null" : name)
+                         << "\n"
+                         << *patch->second;
     } else {
-      console.out << mvcc::ChangeName(change) << "\t" << name << "\n";
+      console.verbatim() << mvcc::ChangeName(change) << "\t" << name << "\n";
     }
   }
-  if (format == Format::kJson) console.out << DumpJson(json, 2) << "\n";
+  if (format == Format::kJson) console.verbatim() << DumpJson(json, 2) << "\n";
   return failure;
 }
 

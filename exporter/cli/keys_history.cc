@@ -120,6 +120,8 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
     json.push_back(IncidentToJson(each, incidents.has_times, repeated));
   }
   Print(console, format, {"INCIDENT", "BEGAN (UTC)", "DELETED", "STATE"}, rows, json);
+  if (console.is_screen() && rows.empty()) console.out << "No deletion is known in this period.\n";
+  if (console.is_screen() && !advice.empty()) console.out << "\n";
   if (format != Format::kJson) console.out << advice;
 }
 

@@ -110,6 +110,11 @@ void PrintWrites(Console& console, const keys::RestoreReport& report) {
   }
 }
 
+std::string SummarizePlan(const keys::RestoreReport& report) {
+  return std::string("The restore ") + (report.is_applied ? "writes " : "would write ") +
+         Count(report.plan.differences.size(), "key") + ".";
+}
+
 std::vector<std::string> PrintableKeys(const std::vector<std::string>& keys) {
   std::vector<std::string> printable;
   std::ranges::transform(keys, std::back_inserter(printable), mvcc::PrintableKey);
@@ -124,7 +129,9 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
     rows.push_back(RowOf(prefix.empty() ? "(none)" : mvcc::PrintableKey(prefix), counts));
   }
   rows.push_back(RowOf("total", report.comparison.total));
-  console.out << FormatTable(kKeysHeader, rows);
+  if (console.is_screen()) console.out << SummarizePlan(report) << "\n\n";
+  PrintTable(console, {kKeysHeader, rows});
+  if (console.is_screen()) console.out << "\n";
   const std::vector<keys::Difference>& differences = report.plan.differences;
   PrintWrites(console, report);
   for (const std::string& remark : report.remarks) console.out << "NOTE  " << remark << "\n";

@@ -56,7 +56,8 @@ Status PrintShown(Console& console, Format format, const history::Values& values
       values.size() == 1
           ? documents[0]
           : ParsedJson{{"apiVersion", "v1"}, {"kind", "List"}, {"items", std::move(documents)}};
-  console.out << (format == Format::kJson ? DumpJson(all, 2) + "\n" : kubernetes::FormatYaml(all));
+  console.verbatim() << (format == Format::kJson ? DumpJson(all, 2) + "\n"
+                                                 : kubernetes::FormatYaml(all));
   if (failures == 0) return {};
   return {Code::kDataLoss, Count(failures, "key") + " could not be shown"};
 }

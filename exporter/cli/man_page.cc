@@ -126,7 +126,7 @@ Run DeclareManCommands(CLI::App& app) {
   return [&app](Console& console) {
     const CLI::App* root = &app;
     while (root->get_parent() != nullptr) root = root->get_parent();
-    console.out << FormatManCommands(*root);
+    console.verbatim() << FormatManCommands(*root);
     return kSuccess;
   };
 }

@@ -46,7 +46,7 @@ void PrintChange(Console& console, const ChangeFlags& flags, const upkeep::Chang
     return;
   }
   if (plan.is_needed) console.out << (flags.is_preview ? "nothing was changed\n" : "done\n");
-  for (const std::string& line : plan.settings) console.out << line << "\n";
+  for (const std::string& line : plan.settings) console.verbatim() << line << "\n";
   for (const std::string& line : plan.next_steps) console.out << line << "\n";
 }
 

@@ -5,18 +5,15 @@
 
 #include "exporter/base/environment.h"
 #include "exporter/base/host.h"
+#include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/cli/screen_buffer.h"
 
 namespace warden::cli {
 namespace {
 
-// Code points, which is what most cells have for columns.
-std::size_t Width(std::string_view text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
-  }));
-}
+constexpr std::size_t kColumnsMin = 40;
 
 std::string Line(const std::vector<std::size_t>& widths) {
   std::string line = "+";
@@ -41,6 +38,15 @@ bool HasFormat(const std::string& formats, std::string_view name) {
   return std::ranges::count(Split(formats, '|'), name) > 0;
 }
 
+// The format that the flag or the variable of etcdctl names; empty: none.
+std::string FindNamedFormat(const CLI::Option* flag) {
+  if (flag == nullptr) return "";
+  if (flag->count() > 0) return flag->results().back();
+  const std::string formats = flag->get_type_name();
+  const std::string variable = GetVariable("ETCDCTL_WRITE_OUT");
+  return formats != kTextFormats && HasFormat(formats, variable) ? variable : "";
+}
+
 // The words with which the remedies of this program begin.
 bool BeginsRemedy(std::string_view text) {
   constexpr std::string_view kWords =
@@ -58,35 +64,52 @@ void FormatFlag::Declare(CLI::App& app, const std::string& formats) {
   formats_ = formats;
   text_ = Split(formats, '|').front();
   CLI::Option* option = app.add_option_function<std::string>(
-      "-w,--write-out",
-      [this](const std::string& text) {
-        text_ = text;
-        is_default_ = false;
-      },
-      "Output format");
+      "-w,--write-out", [this](const std::string& text) { text_ = text; },
+      "Output format; the default on a terminal is summary");
   option->type_name(formats)
       ->default_str(text_)
       ->check([formats](const std::string& text) {
         // Every command accepts the names that etcdctl has for text.
-        const bool known = HasFormat(formats, text) || text == "table" || text == "simple";
+        const bool known =
+            HasFormat(formats, text) || text == "table" || text == "simple" || text == "summary";
         std::vector<std::string> names;
         for (const std::string_view name : Split(formats, '|')) names.emplace_back(name);
         return known ? std::string()
                      : "\"" + text + "\" is not an output format; use " + Join(names, " or ");
       })
       ->transform(WithoutEqualsSign);
+  app.add_flag("--verbose")->description("Show all details on a terminal");
   const std::string variable = GetVariable("ETCDCTL_WRITE_OUT");
   if (formats == kTextFormats || !HasFormat(formats, variable)) return;
   text_ = variable;
-  is_default_ = false;
 }
 
 Format FormatFlag::format() const {
   if (!HasFormat(formats_, text_)) return Format::kTable;
   if (text_ == "json") return Format::kJson;
   if (text_ == "simple") return Format::kSimple;
-  if (text_ == "fields") return Format::kFields;
-  return text_ == "summary" ? Format::kSummary : Format::kTable;
+  return text_ == "fields" ? Format::kFields : Format::kTable;
+}
+
+void ChooseLayout(Console& console, const CLI::App* command) {
+  const auto flag = [&](const char* name) {
+    return command == nullptr ? nullptr : command->get_option_no_throw(name);
+  };
+  console.is_verbose = flag("--verbose") != nullptr && flag("--verbose")->count() > 0;
+  const std::string format = FindNamedFormat(flag("--write-out"));
+  if (!format.empty() && format != "summary") return;
+  const std::size_t terminal = TerminalColumns();
+  const std::size_t columns = terminal == 0 ? kScreenColumns : std::max(terminal, kColumnsMin);
+  const bool has_color = GetVariable("NO_COLOR").empty() && GetVariable("TERM") != "dumb";
+  const bool is_terminal = console.out_screen != nullptr && OutputGoesToTerminal();
+  if (is_terminal || format == "summary") console.columns = is_terminal ? columns : kScreenColumns;
+  if (console.is_screen() && console.out_screen != nullptr) {
+    console.out_screen->Enable(console.columns, has_color && is_terminal);
+  }
+  if (console.err_screen != nullptr && ErrorsGoToTerminal()) {
+    console.err_screen->Enable(columns, has_color);
+    console.err << std::nounitbuf;  // a line is laid out when it is complete
+  }
 }
 
 std::string FormatTable(const Row& header, const std::vector<Row>& rows) {
@@ -105,13 +128,32 @@ std::string FormatTable(const Row& header, const std::vector<Row>& rows) {
   return table + Line(widths);
 }
 
+void PrintTable(Console& console, Table table) {
+  if (console.is_verbose) table.optional.clear();
+  console.out << (console.is_screen() ? FormatColumns(table, console.columns)
+                                      : FormatTable(table.header, table.rows));
+}
+
 void Print(Console& console, Format format, const Row& header, const std::vector<Row>& rows,
            const Json& json) {
-  console.out << (format == Format::kJson ? DumpJson(json, 2) + "\n" : FormatTable(header, rows));
+  Print(console, format, {header, rows}, json);
+}
+
+void Print(Console& console, Format format, const Table& table, const Json& json) {
+  if (format == Format::kJson) {
+    console.out << DumpJson(json, 2) << "\n";
+  } else {
+    PrintTable(console, table);
+  }
 }
 
 void PrintLine(Console& console, Format format, const std::string& line, const Json& json) {
   console.out << (format == Format::kJson ? DumpJson(json, 2) : line) << "\n";
+}
+
+void PrintHelp(Console& console, const std::string& help) {
+  const bool is_narrow = console.is_screen() && console.columns < kScreenColumns;
+  console.out << (is_narrow ? JoinParagraphs(help) : help);
 }
 
 void Note(Console& console, const std::string& text) {

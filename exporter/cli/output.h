@@ -8,40 +8,48 @@
 #include "exporter/base/json.h"
 #include "exporter/base/result.h"
 #include "exporter/cli/command.h"
+#include "exporter/cli/screen.h"
 
 namespace warden::cli {
 
-enum class Format { kTable, kJson, kSimple, kFields, kSummary };
+enum class Format { kTable, kJson, kSimple, kFields };
 
 // For commands whose text scripts may read. These commands ignore ETCDCTL_WRITE_OUT.
 inline constexpr const char* kTextFormats = "text|json";
 
-// The flag -w, --write-out.
+// The flags -w, --write-out and --verbose.
 class FormatFlag {
  public:
   // The first of `formats` is the default.
   void Declare(CLI::App& app, const std::string& formats = "table|json");
   Format format() const;
-  bool is_default() const { return is_default_; }
 
  private:
   std::string text_;
   std::string formats_;
-  bool is_default_ = true;
 };
 
-using Row = std::vector<std::string>;
+// Chooses between the layouts for a screen and for pipes, by the terminal and by the flags that
+// `command` has parsed. nullptr: no command was chosen.
+void ChooseLayout(Console& console, const CLI::App* command);
 
 // The table as etcdctl draws its own, with a line under the header; control characters in cells are
 // shown as text.
 std::string FormatTable(const Row& header, const std::vector<Row>& rows);
 
+// Prints the table in the layout of the console.
+void PrintTable(Console& console, Table table);
+
 // Prints `json`, an array of plain objects, or the table.
 void Print(Console& console, Format format, const Row& header, const std::vector<Row>& rows,
            const Json& json);
+void Print(Console& console, Format format, const Table& table, const Json& json);
 
 // Prints `json`, or the line.
 void PrintLine(Console& console, Format format, const std::string& line, const Json& json);
+
+// Prints the text of --help, whose paragraphs are broken anew for a narrow screen.
+void PrintHelp(Console& console, const std::string& help);
 
 // "etcd-warden: text" on the error stream.
 void Note(Console& console, const std::string& text);

@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -124,6 +125,36 @@ constexpr std::array<Command, 60> kCommands = {{
     {"", "man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
 }};
 
+// The commands of etcdctl and etcdutl that this program does not have.
+struct OtherCommand {
+  std::string_view name;
+  const char* advice;
+};
+constexpr const char* kUseEtcdctl = "use etcdctl, because etcd-warden does not serve applications";
+constexpr const char* kUseEtcdctlForUsers = "use etcdctl, because etcd-warden manages no users";
+constexpr std::array<OtherCommand, 18> kOtherCommands = {{
+    {"get", "use etcdctl for the living keys, and `etcd-warden keys show KEY` for their past"},
+    {"put", "use etcdctl; `etcd-warden keys restore` writes only values that a backup has"},
+    {"del", kUseEtcdctl},
+    {"txn", kUseEtcdctl},
+    {"lease", kUseEtcdctl},
+    {"lock", kUseEtcdctl},
+    {"elect", kUseEtcdctl},
+    {"watch", "use etcdctl for changes to come, and `etcd-warden keys history` for past changes"},
+    {"auth", kUseEtcdctlForUsers},
+    {"user", kUseEtcdctlForUsers},
+    {"role", kUseEtcdctlForUsers},
+    {"compaction", "use `etcd-warden defragment --compact-after 5m`, which also frees the space"},
+    {"alarm disarm",
+     "use `etcd-warden defragment` for NOSPACE, and `etcd-warden member replace` for CORRUPT; "
+     "both end the alarm after they have removed its cause"},
+    {"check", "use `etcd-warden doctor` to find faults, and etcdctl for a test under load"},
+    {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
+    {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
+    {"downgrade", "use etcdctl, and run `etcd-warden backup take` before"},
+    {"migrate", "use etcdutl, and run `etcd-warden backup take` before"},
+}};
+
 constexpr const char* kDescription =
     "etcd-warden watches etcd for Prometheus, and backs it up, repairs and restores it.\n"
     "\n"
@@ -207,6 +238,11 @@ std::string Program::Complaint(const std::string& words) const {
   while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
   const bool is_group = !chosen->get_subcommands([](const CLI::App*) { return true; }).empty();
   const std::vector<std::string> unknown = root_.remaining(true);
+  if (is_group && !unknown.empty()) {
+    const std::string typed = (chosen == &root_ ? "" : chosen->get_name() + " ") + unknown.front();
+    const auto* const other = std::ranges::find(kOtherCommands, typed, &OtherCommand::name);
+    if (other != kOtherCommands.end()) return "unknown command: " + typed + "; " + other->advice;
+  }
   std::string complaint = words;
   if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
     complaint = DescribeUnknown(unknown, is_group);
@@ -216,9 +252,11 @@ std::string Program::Complaint(const std::string& words) const {
 }
 
 int Program::RunChosen(Console& console) {
-  for (const std::string& note : notes_) Note(console, note);
   for (const auto& [app, run] : runs_) {
-    if (app->parsed()) return run(console);
+    if (!app->parsed()) continue;
+    ChooseLayout(console, app);
+    for (const std::string& note : notes_) Note(console, note);
+    return run(console);
   }
   return kUsage;
 }
@@ -228,13 +266,22 @@ int RunProgram(Console& console, int argc, char** argv) {
   try {
     program.Parse({argv + 1, argv + argc});
   } catch (const CLI::ParseError& error) {
+    ChooseLayout(console, nullptr);
     // Help and the like are "errors" of code 0.
-    if (error.get_exit_code() == 0) return program.app().exit(error, console.out, console.err);
+    if (error.get_exit_code() == 0) {
+      std::ostringstream help;
+      program.app().exit(error, help, console.err);
+      PrintHelp(console, help.str());
+      return kSuccess;
+    }
     return Fail(console, kUsage, {Code::kInvalidArgument, program.Complaint(error.what())});
   }
   const int code = program.RunChosen(console);
   console.out.flush();
-  if (!console.out.fail() && !console.bytes().flush().fail()) return code;
+  if (!console.out.fail() && !console.verbatim().flush().fail() &&
+      !console.bytes().flush().fail()) {
+    return code;
+  }
   console.err << "etcd-warden: cannot write to standard output\n";
   return kFailed;
 }

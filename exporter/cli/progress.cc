@@ -7,6 +7,7 @@
 
 #include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/screen.h"
 
 namespace warden::cli {
 namespace {
@@ -52,12 +53,23 @@ void ProgressMeter::Show(std::uint64_t done, std::uint64_t total) {
   MutexLock lock(mutex_);
   if (now < next_) return;
   next_ = now + kPause;
+  ShowText(DescribeProgress(what_, done, total, now - started_));
+}
+
+void ProgressMeter::ShowText(const std::string& text) {
+  if (!shown_) return;
   console_.cursor() << "\r\x1b[K" << std::flush;
-  console_.err << DescribeProgress(what_, done, total, now - started_) << std::flush;
+  // The carriage return cannot erase a line that the terminal has broken.
+  const std::size_t columns = console_.is_screen() ? console_.columns : kScreenColumns;
+  console_.err << ToSingleLine(text, columns - 4) << std::flush;
 }
 
 void ConsoleProgress::Step(const std::string& line) {
   steps_ << line << "\n" << std::flush;
+}
+
+void ConsoleProgress::Detail(const std::string& line) {
+  if (!console_.is_screen() || console_.is_verbose) Step(line);
 }
 
 void ConsoleProgress::Note(const std::string& line) {

@@ -23,6 +23,8 @@ class ProgressMeter {
 
   // For the work to call; empty if there is no terminal. The meter outlives it.
   mvcc::Progress callback();
+  // Replaces the line by this text.
+  void ShowText(const std::string& text);
 
  private:
   void Show(std::uint64_t done, std::uint64_t total) WARDEN_EXCLUDES(mutex_);
@@ -43,6 +45,7 @@ class ConsoleProgress final : public ProgressSink {
       : console_(console), steps_(steps), note_prefix_(std::move(note_prefix)) {}
 
   void Step(const std::string& line) override;
+  void Detail(const std::string& line) override;
   void Note(const std::string& line) override;
   ByteProgress Measure(const std::string& task) override;
 

@@ -48,24 +48,27 @@ Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags&
                                             Milliseconds timeout, const std::stop_token& stop) {
   CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(config, console));
-  ConsoleProgress progress(console, console.err, "etcd-warden: ");
   WARDEN_ASSIGN_OR_RETURN(
       const backup::Job job,
-      backup::RunJob({.trigger = {.kind = backup::TriggerKind::kManual},
-                      .order = {.backup_class = std::string(config::kManualClass)}},
-                     {.cluster_name = target.cluster->name,
-                      .settings = {.cluster = etcd::MakeCluster(target.connection, command.clock()),
-                                   .config = target.backup()},
-                      .timeout = timeout,
-                      .stop = stop},
-                     {command.env(), command.instruments(), Milliseconds(1000)}, progress));
+      RunBackupJob(command, target,
+                   {.trigger = {.needed_by = "a recovery"},
+                    .order = {.backup_class = std::string(config::kManualClass)}},
+                   timeout, stop));
   if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
   return Status(Code::kUnknown, job.error);
 }
 
-std::string FormatProposal(const recover::Proposal& proposal) {
-  std::string text =
-      FormatTable(proposal.table.front(), {proposal.table.begin() + 1, proposal.table.end()});
+// On a screen, the findings come first, and the losses stand next to the question.
+std::string FormatProposal(recover::Proposal proposal, std::size_t columns) {
+  const Table members{
+      proposal.table.front(), {proposal.table.begin() + 1, proposal.table.end()}, {"CERT", "FREE"}};
+  std::string text;
+  if (columns == 0) {
+    text = FormatTable(members.header, members.rows);
+  } else {
+    for (const std::string& line : std::exchange(proposal.findings, {})) text += line + "\n";
+    text += (text.empty() ? "" : "\n") + FormatColumns(members, columns) + "\n";
+  }
   for (const std::string& line : recover::Describe(proposal)) text += line + "\n";
   for (const std::string& obstacle : proposal.obstacles) {
     if (proposal.changes() || proposal.obstacles.size() > 1) text += "FAULT  " + obstacle + "\n";
@@ -219,7 +222,6 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
   const bool is_json = dialogue.format == Format::kJson;
   std::ostream& text = is_json ? console.err : console.out;
   ConsoleProgress progress(console, text, "etcd-warden: ");
-  CommandEnv machine(console);
   const Env env{.progress = progress, .stop = interruption.token()};
   recover::Options options = std::move(wishes);  // its daemon must end before `env`
   options.place_flags = target.place_flags;
@@ -236,8 +238,11 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
   recover::Recovery& recovery = **opened;
   dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
   const workload::Workload* workload = options.workload.get();
-  const std::string plan = NameWorkloadInCommands(FormatProposal(recovery.proposal()), workload);
-  text << plan << std::flush;
+  const auto format = [&](std::size_t columns) {
+    return NameWorkloadInCommands(FormatProposal(recovery.proposal(), columns), workload);
+  };
+  const std::string plan = format(0);
+  text << format(console.columns) << std::flush;
   Json json = recovery.ProposalJson();
   Status done = recovery.Remaining();
   if (recovery.proposal().changes() && !options.is_preview) {

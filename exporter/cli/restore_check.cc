@@ -41,11 +41,17 @@ std::string Summary(const Findings& report) {
 void PrintReport(Console& console, Format format, const Findings& report) {
   std::vector<Row> rows;
   for (const Finding& check : report) {
+    if (console.is_screen() && !console.is_verbose && check.severity == Severity::kOk) continue;
     rows.push_back({std::string(check.subject), std::string(restore::VerdictName(check.severity)),
                     check.found});
   }
+  if (console.is_screen()) {
+    console.out << (AllOk(report) ? "No check of the restored cluster has failed: "
+                                  : "The check of the restored cluster has FAILED: ")
+                << Summary(report) << (rows.empty() ? ".\n" : ".\n\n");
+  }
   Print(console, format, kRestoreCheckHeader, rows, restore::ToJson(report));
-  if (format == Format::kTable) console.out << Summary(report) << "\n";
+  if (format == Format::kTable && !console.is_screen()) console.out << Summary(report) << "\n";
 }
 
 int RunRestoreCheck(Console& console, const RestoreCheckFlags& flags, const Clock& clock,

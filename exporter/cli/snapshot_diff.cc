@@ -101,7 +101,7 @@ class KeyPrinter {
   }
   void Print(Change change, std::string_view key, std::uint64_t bytes) {
     if (!json_) {
-      console_.out << ChangeName(change) << "\t" << mvcc::PrintableKey(key) << "\n";
+      console_.verbatim() << ChangeName(change) << "\t" << mvcc::PrintableKey(key) << "\n";
       return;
     }
     const Json json{

@@ -35,7 +35,7 @@ Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const mvcc::K
                           mvcc::FindVisible(keys, revision, {}));
   const bool json = flags.format.format() == Format::kJson;
   std::string_view separator = "\n";
-  if (json) console.out << "[";
+  if (json) console.verbatim() << "[";
   const Status read = keys.ForEach(
       [&](const mvcc::Entry& entry) {
         if (entry.record.revision.main > revision) return false;
@@ -43,15 +43,15 @@ Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const mvcc::K
           return true;
         }
         if (json) {
-          console.out << separator << "  " << DumpJson(ToJson(entry.record));
+          console.verbatim() << separator << "  " << DumpJson(ToJson(entry.record));
           separator = ",\n";
         } else {
-          console.out << mvcc::PrintableKey(entry.record.key) << "\n";
+          console.verbatim() << mvcc::PrintableKey(entry.record.key) << "\n";
         }
-        return console.out.good();
+        return console.verbatim().good();
       },
       {});
-  if (json) console.out << "\n]\n";
+  if (json) console.verbatim() << "\n]\n";
   return read;
 }
 

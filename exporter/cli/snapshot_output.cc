@@ -32,7 +32,7 @@ void ReportOutput(Console& console, Format format, const snapshot::Taken& taken)
                   {"sha256", taken.stream.sha256},
                   {"duration_seconds", ToSeconds(taken.duration)},
                   {"level", static_cast<int>(taken.level())}};
-  Console errors{.out = console.err, .err = console.err};
+  Console errors{.out = console.err, .err = console.err, .columns = console.columns};
   Print(errors, format, kSnapshotOutputHeader, {row}, Json::array({json}));
   console.err << "etcd-warden: the snapshot is complete by its SHA-256; run `snapshot verify FILE` "
                  "where it is stored to verify its contents\n";

@@ -6,7 +6,9 @@
 #include "exporter/base/files.h"
 #include "exporter/base/log.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/base/writable.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/connection.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
@@ -71,17 +73,26 @@ std::vector<std::string> NotesOn(const snapshot::Taken& taken) {
   return notes;
 }
 
+std::string DescribeSaved(const backup::SavedFile& saved) {
+  const snapshot::Taken& taken = saved.taken;
+  return saved.path.string() + " has " + FormatBytes(taken.stream.size_bytes) + " from " +
+         taken.source.member_name + " at revision " +
+         std::to_string(taken.verification.inspection->revision()) + ": " +
+         DescribeChecks(static_cast<int>(taken.level()), taken.attestation) + ".\n";
+}
+
 void Report(Console& console, Format format, const std::vector<backup::SavedFile>& all) {
   std::vector<Row> rows;
   Json json = Json::array();
   for (const backup::SavedFile& saved : all) {
     rows.push_back(ToRow(saved));
     json.push_back(ToJson(saved));
+    if (console.is_screen()) console.out << DescribeSaved(saved);
     for (const std::string& note : NotesOn(saved.taken)) {
       console.err << "etcd-warden: " << saved.path.string() << ": note: " << note << "\n";
     }
   }
-  Print(console, format, kSnapshotSaveHeader, rows, json);
+  if (!console.is_screen()) Print(console, format, kSnapshotSaveHeader, rows, json);
 }
 
 int SaveOneFile(Console& console, Format format, const Files::Path& path, snapshot::Context context,

@@ -78,14 +78,16 @@ void PrintTables(Console& console, const mvcc::Inspection& inspection, const Rec
     const std::string times = past.DescribeTimes();
     facts.push_back({"restorable", past.DescribeRevisions() + (times.empty() ? "" : ", " + times)});
   }
-  console.out << FormatTable({"CONTENTS", ""}, facts);
+  if (console.is_screen()) console.out << "\n";
+  PrintTable(console, {{"CONTENTS", ""}, facts});
   std::vector<Row> prefixes;
   for (const mvcc::NamedPrefix& each : inspection.census.Prefixes(20)) {
     const std::string name = each.prefix.empty() ? "(none)" : mvcc::PrintableKey(each.prefix);
     prefixes.push_back({each.is_rest ? "(others)" : name, std::to_string(each.count.live_keys),
                         std::to_string(each.count.records), FormatBytes(each.count.bytes)});
   }
-  console.out << FormatTable({"PREFIX", "LIVE KEYS", "RECORDS", "BYTES"}, prefixes);
+  if (console.is_screen()) console.out << "\n";
+  PrintTable(console, {{"PREFIX", "LIVE KEYS", "RECORDS", "BYTES"}, prefixes});
 }
 
 Json ToJson(const StockStatus& status, const mvcc::Inspection& inspection,

@@ -29,6 +29,17 @@ std::string DescribeLevel(const snapshot::Verification& verification) {
   return verification.sha256.empty() && level > 0 ? text + " (digest not checked)" : text;
 }
 
+// The parts of the file that were found to be right.
+std::string DescribeChecked(const snapshot::Verification& verification) {
+  std::vector<std::string> parts;
+  const int level = static_cast<int>(verification.level());
+  if (level >= 0 && verification.has_trailer && !verification.sha256.empty())
+    parts.emplace_back("digest");
+  if (level >= 1) parts.emplace_back("pages");
+  if (level >= 2) parts.emplace_back("records");
+  return parts.empty() ? "nothing" : Join(parts, ", ");
+}
+
 std::string DescribeResult(const snapshot::Verification& verification) {
   if (!verification.ok()) return verification.FirstFinding();
   return verification.warnings.empty() ? "ok" : "ok, but " + verification.warnings.front();
@@ -42,9 +53,9 @@ void PrintFindings(Console& console, const Files::Path& path,
       console.err << "etcd-warden: " << path.string() << ": " << label << ": " << line << "\n";
     }
   };
-  print("level 0", verification.transport);
-  print("level 1", verification.structure);
-  print("level 2", verification.meaning);
+  print(console.is_screen() ? "digest" : "level 0", verification.transport);
+  print(console.is_screen() ? "pages" : "level 1", verification.structure);
+  print(console.is_screen() ? "records" : "level 2", verification.meaning);
   print("warning", verification.warnings);
   if (verification.more_findings > 0) {
     console.err << "etcd-warden: " << path.string() << ": and " << verification.more_findings
@@ -78,6 +89,7 @@ int RunSnapshotVerify(Console& console, const SnapshotVerifyFlags& flags) {
     if (!file.failure.ok()) Fail(console, kFailed, file.failure);
     if (!file.verification) return;
     AddResult(file, rows, json);
+    if (console.is_screen()) rows.back()[1] = DescribeChecked(*file.verification);
     if (format == Format::kTable) PrintFindings(console, file.path, *file.verification);
   };
   const auto left_out = recovery_point::VerifyFiles({.path = flags.path,
@@ -86,7 +98,15 @@ int RunSnapshotVerify(Console& console, const SnapshotVerifyFlags& flags) {
                                                     command.env(), show);
   if (!left_out.ok()) return Fail(console, kFailed, left_out.error());
   if (!json.empty() || format == Format::kJson) {
-    Print(console, format, kSnapshotVerifyHeader, rows, json);
+    Row header = kSnapshotVerifyHeader;
+    if (console.is_screen()) {
+      header[1] = "CHECKED";
+      console.out << (exit_code == kSuccess
+                          ? "No fault was found in " + Count(rows.size(), "snapshot")
+                          : "The verification has FAILED")
+                  << ".\n\n";
+    }
+    Print(console, format, header, rows, json);
   }
   for (const std::string& line : recovery_point::Describe(*left_out)) {
     console.err << "etcd-warden: " << line << "\n";

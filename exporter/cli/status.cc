@@ -148,7 +148,7 @@ struct StatusFlags {
   bool watches = false;
 };
 
-void PrintTable(Console& console, Format format, const diagnosis::Verdict& verdict) {
+void PrintMembers(Console& console, Format format, const diagnosis::Verdict& verdict) {
   std::vector<Row> rows;
   Json json = Json::array();
   for (const diagnosis::MemberVerdict& member : verdict.members) {
@@ -171,26 +171,21 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   health::EtcdFacts facts = health::GatherEtcd(sources, view, {});
   facts.subject.verdict = verdict;
   // The disk of the backups can hang, so the members are shown first.
-  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict, facts.now) << std::flush;
+  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict, facts.now, console.columns)
+              << std::flush;
   const std::string unknown = config.name.empty()
                                   ? "no configuration is in use; `sudo etcd-warden init` writes one"
                                   : "the configuration has no backups for this cluster";
   Findings lines = config.backup ? doctor::SummarizeBackups(sources)
                                  : Findings{{.subject = "backups", .found = unknown}};
   lines.insert(lines.end(), result.unseen.begin(), result.unseen.end());
-  console.out << FormatBackupScreen(lines);
-}
-
-Format ChooseStatusFormat(const StatusFlags& flags) {
-  return flags.format.is_default() && OutputGoesToTerminal() ? Format::kSummary
-                                                             : flags.format.format();
+  console.out << FormatBackupScreen(lines, console.columns);
 }
 
 // Only the etcd-warden next to the members can resolve their names, and knows their backups.
 int RunStatusInDaemon(Console& console, const StatusFlags& flags,
                       const workload::Workload& workload) {
   const Interruption interruption;
-  CommandEnv machine(console);
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   const auto daemon =
       recover::DaemonStore::Find(workload, ProgramIdentity(), Seconds(60),
@@ -203,8 +198,8 @@ int RunStatusInDaemon(Console& console, const StatusFlags& flags,
                 {failure.code(), failure.message() + "; `etcd-warden recover " +
                                      workload.Arguments() + " --dry-run` looks at the members"});
   }
-  const Format format = ChooseStatusFormat(flags);
-  const char* const name = format == Format::kSummary ? "summary" : "table";
+  const Format format = flags.format.format();
+  const char* const name = console.is_screen() ? "summary" : "table";
   warden::Command command;
   command.argv = daemon->CommandFor({"status", "-w", format == Format::kJson ? "json" : name});
   if (flags.watches) command.argv.emplace_back("--watch");
@@ -214,7 +209,7 @@ int RunStatusInDaemon(Console& console, const StatusFlags& flags,
   };
   const Seconds limit(flags.watches ? 365 * 24 * 3600 : 120);
   const Result<Ended> ended =
-      RunProgram(command, {.at = machine.clock().Steady() + limit, .stop = interruption.token()});
+      RunProgram(command, {.at = MachineClock().Steady() + limit, .stop = interruption.token()});
   if (!ended.ok()) return Fail(console, kFailed, ended.error());
   // kubectl adds a line about the exit code.
   console.err << ended->errors.substr(0, ended->errors.find("command terminated with"));
@@ -231,8 +226,8 @@ int RunStatus(Console& console, const StatusFlags& flags) {
   const SystemClock clock;
   constexpr Seconds kWatchPause{2};
   constexpr std::string_view kClearScreen = "\x1b[H\x1b[2J";
-  const bool is_terminal = OutputGoesToTerminal();
-  const Format format = ChooseStatusFormat(flags);
+  const bool is_terminal = OutputGoesToTerminal() && ErrorsGoToTerminal();
+  const Format format = flags.format.format();
   std::optional<Interruption> interruption;
   if (flags.watches) interruption.emplace();
   const std::stop_token stop = interruption ? interruption->token() : std::stop_token();
@@ -245,11 +240,11 @@ int RunStatus(Console& console, const StatusFlags& flags) {
     const doctor::CheckupResult result = checkup.Finish(view);
     const diagnosis::Verdict& verdict = result.verdict;
     if (stop.stop_requested()) break;  // the answers were cut off
-    if (flags.watches && is_terminal) console.bytes() << kClearScreen << std::flush;
-    if (format == Format::kSummary) {
+    if (flags.watches && is_terminal) console.cursor() << kClearScreen << std::flush;
+    if (console.is_screen()) {
       PrintScreen(console, target.cluster, view, result, clock);
     } else {
-      PrintTable(console, format, verdict);
+      PrintMembers(console, format, verdict);
     }
     const bool are_healthy =
         std::ranges::all_of(verdict.members, &diagnosis::MemberVerdict::is_healthy);
@@ -269,8 +264,6 @@ Run DeclareStatus(CLI::App& app) {
   flags->workload.Declare(app, false);
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app, "table|summary|json");
-  app.get_option("--write-out")
-      ->description("Output format; on a terminal, the default is summary");
   app.add_flag("--watch", flags->watches, "Check again every two seconds, until Ctrl-C");
   app.footer(
       "The summary has the verdict, the members, and the backups. The table has more columns of "

@@ -1,7 +1,6 @@
 #include "exporter/cli/status_screen.h"
 
 #include <algorithm>
-#include <numeric>
 #include <vector>
 
 #include "exporter/base/text.h"
@@ -13,51 +12,17 @@ namespace warden::cli {
 namespace {
 
 constexpr std::size_t kLabelColumns = 10;
-constexpr std::size_t kGap = 2;
 
-// The label, and next to it the text in as many lines as it needs.
-std::string Paragraph(std::string label, const std::string& text) {
-  if (!label.empty()) label.resize(std::max(kLabelColumns, label.size() + 1), ' ');
-  const std::string indent(std::min(label.size(), kLabelColumns), ' ');
-  const std::string visible = Visible(text);
-  std::string lines;
-  for (std::string_view rest = visible; !rest.empty(); label = indent) {
-    const std::size_t room = kScreenColumns - label.size();
-    const std::size_t end =
-        rest.size() <= room ? rest.size() : std::min(rest.rfind(' ', room), room);
-    lines += label + ToValidUtf8(rest.substr(0, std::max<std::size_t>(end, 1))) + "\n";
-    rest = Trim(rest.substr(std::max<std::size_t>(end, 1)));
-  }
-  return lines;
+std::string Paragraph(std::string label, const std::string& text, std::size_t columns) {
+  if (!label.empty()) label.resize(std::max(kLabelColumns, label.size() + 2), ' ');
+  return Wrap(label + Visible(text), columns) + "\n";
 }
 
-std::string WithAdvice(const std::string& label, const std::string& text, const Finding& finding) {
+std::string WithAdvice(const std::string& label, const std::string& text, const Finding& finding,
+                       std::size_t columns) {
   const bool has_advice = !finding.advice.empty() && finding.severity >= Severity::kWarning;
-  return Paragraph(label, text) + (has_advice ? Paragraph(" ", "-> " + finding.advice) : "");
-}
-
-// Columns without lines. The widest column gives way until the rows fit.
-std::string FormatColumns(std::vector<Row> rows) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (Row& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      row[i] = Visible(row[i]);
-      widths[i] = std::max(widths[i], row[i].size());
-    }
-  }
-  while (std::reduce(widths.begin(), widths.end()) + kGap * (widths.size() - 1) > kScreenColumns) {
-    --*std::ranges::max_element(widths);
-  }
-  std::string text;
-  for (Row& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      const std::size_t excess = row[i].size() - std::min(row[i].size(), widths[i]);
-      if (excess > 0) row[i] = ToValidUtf8(row[i].replace(widths[i] / 2 - 1, excess + 2, ".."));
-      if (i + 1 < row.size()) row[i].resize(std::max(row[i].size(), widths[i]) + kGap, ' ');
-    }
-    text += Join(row, "") + "\n";
-  }
-  return text;
+  return Paragraph(label, text, columns) +
+         (has_advice ? Paragraph(" ", "-> " + finding.advice, columns) : "");
 }
 
 Row ToScreenRow(const diagnosis::MemberVerdict& member) {
@@ -103,36 +68,51 @@ std::string StateOf(const diagnosis::MemberVerdict& member) {
 }
 
 std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
-                                WallTime now) {
+                                WallTime now, std::size_t columns) {
   // The fault can also be in the network or the certificate of etcd-warden.
   const std::string state = verdict.Has(Cause::kClusterUnreachable)
                                 ? "unreachable from here"
                                 : std::string(health::StateName(cluster.state));
-  std::string text =
-      Paragraph("", (cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name) + " is " +
-                        state + ": " + DescribeVoters(verdict) + ".");
+  std::string text = Paragraph("",
+                               (cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name) +
+                                   " is " + state + ": " + DescribeVoters(verdict) + ".",
+                               columns);
   for (const Finding& finding : cluster.findings) {
     const std::string began = finding.since ? " (began " + Relative(*finding.since, now) + ")" : "";
     text += WithAdvice(std::string(diagnosis::LevelName(finding.severity)), finding.found + began,
-                       finding);
+                       finding, columns);
   }
-  std::vector<Row> rows = {
-      {"MEMBER", "ENDPOINT", "ROLE", "VERSION", "DB SIZE", "OF QUOTA", "APPLIED", "STATE"}};
-  for (const diagnosis::MemberVerdict& member : verdict.members)
-    rows.push_back(ToScreenRow(member));
-  std::sort(rows.begin() + 1, rows.end(),
-            [](const Row& a, const Row& b) { return ComesBefore(a[0], b[0]); });
-  return text + "\n" + FormatColumns(std::move(rows));
+  Table table{.header = {"MEMBER", "ENDPOINT", "ROLE", "VERSION", "DB SIZE", "OF QUOTA", "APPLIED",
+                         "STATE"},
+              .rows = {},
+              .optional = {"APPLIED", "VERSION"}};
+  for (const diagnosis::MemberVerdict& member : verdict.members) {
+    table.rows.push_back(ToScreenRow(member));
+  }
+  std::ranges::sort(table.rows, [](const Row& a, const Row& b) { return ComesBefore(a[0], b[0]); });
+  return text + "\n" + FormatColumns(table, columns);
 }
 
-std::string FormatBackupScreen(const Findings& lines) {
+std::string FormatChecksScreen(Findings checks, std::size_t columns) {
+  std::ranges::stable_sort(checks, std::greater(), &Finding::severity);
+  std::string text;
+  for (const Finding& check : checks) {
+    text += Paragraph(std::string(SeverityName(check.severity)),
+                      check.subject + ": " + ToSingleLine(check.found, 2000), columns);
+    if (check.advice.empty() || check.severity == Severity::kOk) continue;
+    text += Paragraph(" ", "-> " + check.advice, columns);
+  }
+  return text;
+}
+
+std::string FormatBackupScreen(const Findings& lines, std::size_t columns) {
   std::string text = "\n";
   for (const Finding& line : lines) {
     const bool is_fault = line.severity >= Severity::kWarning;
     text += WithAdvice(
         line.subject,
         (is_fault ? std::string(diagnosis::LevelName(line.severity)) + ": " : "") + line.found,
-        line);
+        line, columns);
   }
   return text;
 }

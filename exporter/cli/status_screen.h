@@ -1,4 +1,4 @@
-// What `status` shows on a terminal: the verdict, the members, and the backups. Pure.
+// What `status` and `doctor` show on a terminal: the verdict, the members, and the backups. Pure.
 #pragma once
 
 #include <cstddef>
@@ -10,16 +10,17 @@
 
 namespace warden::cli {
 
-inline constexpr std::size_t kScreenColumns = 100;
-
 // "ok", "WARNING", "FAULTY" or "UNKNOWN".
 std::string StateOf(const diagnosis::MemberVerdict& member);
 
 // `cluster` is assessed with `verdict`.
 std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
-                                WallTime now);
+                                WallTime now, std::size_t columns);
+
+// The checks of `doctor`, the worst first.
+std::string FormatChecksScreen(Findings checks, std::size_t columns);
 
 // `lines` are those of doctor::SummarizeBackups.
-std::string FormatBackupScreen(const Findings& lines);
+std::string FormatBackupScreen(const Findings& lines, std::size_t columns);
 
 }  // namespace warden::cli

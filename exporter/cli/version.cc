@@ -76,7 +76,8 @@ Run DeclareVersion(CLI::App& app) {
   format->Declare(app, kTextFormats);
   return [sbom, format](Console& console) {
     const metrics::BuildInfo build = app::CurrentBuild();
-    PrintLine(console, *sbom ? Format::kTable : format->format(),
+    Console document{.out = console.verbatim(), .err = console.err};
+    PrintLine(*sbom ? document : console, *sbom ? Format::kTable : format->format(),
               *sbom ? BillOfMaterials() : VersionText(),
               {{"version", build.version},
                {"branch", build.branch},

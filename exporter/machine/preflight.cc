@@ -140,8 +140,13 @@ Status ReportPreflight(const Findings& findings, const std::vector<std::string>&
     const bool is_ignored = std::ranges::count(ignored, each.subject) > 0;
     const std::string text = each.found + (each.advice.empty() ? "" : "; " + each.advice);
     const std::string_view failure = is_ignored ? "FAILED, and ignored" : "FAILED";
-    progress.Step("preflight " + each.subject + ": " +
-                  std::string(has_failed ? failure : SeverityName(each.severity)) + ": " + text);
+    const std::string_view result = has_failed ? failure : SeverityName(each.severity);
+    const std::string line = "preflight " + each.subject + ": " + std::string(result) + ": " + text;
+    if (each.severity == Severity::kOk) {
+      progress.Detail(line);
+    } else {
+      progress.Step(line);
+    }
     if (!has_failed || is_ignored) continue;
     const bool can_be_ignored = IsStartCheck(each.subject) || each.subject == kSpaceCheck;
     errors.push_back(can_be_ignored ? text + " (--ignore " + each.subject + " skips this check)"

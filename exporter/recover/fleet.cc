@@ -201,11 +201,16 @@ Status Fleet::RunOnAll(const std::string& title, const Indexes& members,
 
 void Fleet::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
   const std::optional<std::string> note = FindString(head, "note");
-  const std::string text = note.value_or(FindString(head, "step").value_or(""));
-  const std::string line = "  " + member(index).Label() + ": " + text;
+  const std::optional<std::string> detail = FindString(head, "detail");
+  const std::string step = detail.value_or(FindString(head, "step").value_or(""));
+  const std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
-  if (shows_steps || note) env_.progress.Step(line);
+  if (note || (shows_steps && !detail)) {
+    env_.progress.Step(line);
+  } else if (shows_steps) {
+    env_.progress.Detail(line);
+  }
 }
 
 Result<ParsedJson> Fleet::Exchange(std::size_t index, const Request& request, const Call& call) {

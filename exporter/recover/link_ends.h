@@ -17,6 +17,7 @@ class LinkProgress final : public ProgressSink {
  public:
   explicit LinkProgress(remote::Link& link) : link_(link) {}
   void Step(const std::string& line) override { Send("step", line); }
+  void Detail(const std::string& line) override { Send("detail", line); }
   void Note(const std::string& line) override { Send("note", line); }
   ByteProgress Measure(const std::string& /*task*/) override { return {}; }
 

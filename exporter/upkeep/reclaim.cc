@@ -11,13 +11,14 @@ namespace {
 // Keeps the lines of a check for the plan.
 class PlannedChecks final : public ProgressSink {
  public:
-  explicit PlannedChecks(std::vector<std::string>& lines) : lines_(lines) {}
-  void Step(const std::string& line) override { lines_.push_back(line); }
+  explicit PlannedChecks(ReclaimPlan& plan) : plan_(plan) {}
+  void Step(const std::string& line) override { plan_.checks.push_back(line); }
+  void Detail(const std::string& line) override { plan_.passed_checks.push_back(line); }
   void Note(const std::string& line) override { Step(line); }
   ByteProgress Measure(const std::string& /*task*/) override { return {}; }
 
  private:
-  std::vector<std::string>& lines_;
+  ReclaimPlan& plan_;
 };
 
 DefragmentWishes EffectiveSelection(const ReclaimOptions& options) {
@@ -92,7 +93,7 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentC
     Status allowed = CheckMayBeAway(look, space.member, selection);
     // A compaction makes the new file smaller, so the check before the work decides.
     if (allowed.ok() && !options.compact_after) {
-      PlannedChecks checks(plan.checks);
+      PlannedChecks checks(plan);
       allowed = CheckDisk(space, selection, context, checks);
     }
     if (!allowed.ok()) {

@@ -30,9 +30,10 @@ struct MemberAction {
 };
 
 struct ReclaimPlan {
-  std::vector<MemberAction> actions;  // for each member that answers
-  std::vector<std::string> checks;    // the lines of the preflight
-  Status refusal;                     // of the first selected member that must not be away
+  std::vector<MemberAction> actions;       // for each member that answers
+  std::vector<std::string> passed_checks;  // lines of the preflight
+  std::vector<std::string> checks;         // its other lines
+  Status refusal;                          // of the first selected member that must not be away
   Status readiness;  // fails for a refusal, or if all members are wanted and one does not answer
 };
 

@@ -137,6 +137,36 @@ std::string DescribeSteps(const Plan& plan, const TextOptions& options) {
 
 }  // namespace
 
+std::string Summarize(const Plan& plan, const TextOptions& options) {
+  const SnapshotFacts snapshot = plan.RestoredFacts();
+  const std::string file = ShellWord(options.plan_file.empty() ? "PLAN.json" : options.plan_file);
+  std::string text = "The plan restores " + Count(snapshot.keys, "key") + " at revision " +
+                     std::to_string(snapshot.revision) + " on " +
+                     Count(plan.places.size(), "member") + ". Its digest is " +
+                     ShortDigestOf(plan) + ".\n\nsnapshot  " + Visible(snapshot.file) + "\n";
+  for (const MemberPlace& place : plan.places) {
+    text += "member    " +
+            Visible(place.name + " at " + Join(PeerUrlsOf(plan, place.name), ",") +
+                    (plan.assumes_data_dirs ? "" : ", data in " + place.data_dir.string())) +
+            "\n";
+  }
+  for (const Finding& remark : plan.remarks) {
+    if (remark.severity < Severity::kWarning) continue;
+    text += "RISK      " + Visible(remark.subject + ": " + remark.found) + "\n";
+  }
+  text +=
+      StandsApart(plan)
+          ? "\n1. Stop any etcd at these addresses. The source cluster can continue to run.\n"
+          : "\n1. Stop every program that writes to the cluster. Then stop etcd on every member.\n";
+  return text + "2. Copy the plan and the snapshot to every member, and restore it there:\n" +
+         "   etcd-warden restore run --plan " + file + " --member NAME --snapshot FILE\n" +
+         "3. Start etcd on every member, and compare the cluster with the plan:\n" +
+         "   etcd-warden restore check --plan " + file + "\n" +
+         "4. Start the clients, and take a backup. Until then, `etcd-warden restore undo` goes "
+         "back.\n" +
+         "\n--verbose adds all facts and notes, and the commands of etcd's own tools.\n";
+}
+
 std::string Describe(const Plan& plan, const TextOptions& options) {
   return DescribeFacts(plan) + DescribeRemarks(plan) + DescribeSteps(plan, options);
 }

@@ -14,5 +14,7 @@ struct TextOptions {
 };
 
 std::string Describe(const Plan& plan, const TextOptions& options);
+// For one screen: what is restored, the risks, and our commands. Lines are as long as they need.
+std::string Summarize(const Plan& plan, const TextOptions& options);
 
 }  // namespace warden::restore

@@ -1,0 +1,40 @@
+// The layout of text for a terminal: paragraphs, tables and colour. Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace warden::cli {
+
+// The width of `-w summary` in a pipe, and of a terminal that does not tell its own.
+inline constexpr std::size_t kScreenColumns = 100;
+
+using Row = std::vector<std::string>;
+
+struct Table {
+  Row header;  // is not printed if it has an empty cell
+  std::vector<Row> rows;
+  Row optional = {};  // these columns are left out, in this order, while the table is too wide
+};
+
+// Code points, which is what most texts have for columns.
+std::size_t Width(std::string_view text);
+
+// Breaks a line at blanks, and indents the rest below its text. The result has no line break at its
+// end. Commands, paths and keys must stay fit for pasting: a command gets a line of its own and
+// continues after a backslash, and a word is never broken, even if it is wider than `columns`.
+std::string Wrap(std::string_view line, std::size_t columns);
+
+// Columns without lines. No cell is cut: sentences are wrapped, and a column that still has no room
+// moves below its row. Empty columns are left out, and a table without rows is empty.
+std::string FormatColumns(Table table, std::size_t columns);
+
+// Joins the lines of paragraphs that were broken for a wider terminal.
+std::string JoinParagraphs(std::string_view text);
+
+// Adds the escape sequences that colour the words of faults and warnings.
+std::string Highlight(const std::string& line);
+
+}  // namespace warden::cli
