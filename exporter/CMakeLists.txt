@@ -170,9 +170,9 @@ warden_module(snapshot
 warden_module(backup
   LAYER stores
   USES base config diagnosis etcd kubernetes metrics snapshot
-  SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc jobs.cc lineage.cc loss_record.cc
-          manifest.cc manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc resources.cc retention.cc
-          revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
+  SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc id_part.cc jobs.cc lineage.cc
+          loss_record.cc manifest.cc manifest_proof.cc origins.cc prune.cc quarantine.cc queue.cc render.cc resources.cc
+          retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           timeline.cc worker.cc)
 
 warden_module(offsite

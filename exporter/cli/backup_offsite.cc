@@ -4,6 +4,7 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/backup/id_part.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
@@ -126,6 +127,10 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
                                                        (*destination)->name, command.clock().Now());
     if (!latest.ok()) return Fail(console, kFailed, latest.error());
     id = *latest;
+  } else if (backup::IsIdPart(id)) {
+    const auto copy = offsite::AskForCopy(**destination, id, offsite->deadline);
+    if (!copy.ok()) return FailOnFlags(console, copy.error());
+    id = copy->manifest.id;
   }
   if (!backup::IsId(id)) {
     return Fail(

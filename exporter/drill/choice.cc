@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/id_part.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/abilities.h"
@@ -79,6 +80,13 @@ std::optional<ChosenBackup> LeastRecentCopy(const std::vector<DestinationCopies>
   return best;
 }
 
+Result<std::string> CompleteIdAmong(const std::vector<backup::Manifest>& backups,
+                                    const std::string& name) {
+  std::vector<std::string> ids;
+  std::ranges::transform(backups, std::back_inserter(ids), &backup::Manifest::id);
+  return backup::CompleteId(name, ids);
+}
+
 Status NotFound(const std::string& id, const std::string& where) {
   return {Code::kNotFound, id == kLatest
                                ? "there is no verified backup " + where
@@ -139,7 +147,8 @@ Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Manifest>& back
 
 Result<ChosenBackup> ChooseNamed(const std::vector<backup::Manifest>& backups,
                                  const std::string& id, WallTime now) {
-  const backup::Manifest* found = Select(backups, id, now);
+  WARDEN_ASSIGN_OR_RETURN(const std::string whole_id, CompleteIdAmong(backups, id));
+  const backup::Manifest* found = Select(backups, whole_id, now);
   if (found == nullptr) return NotFound(id, "in the catalogue");
   return ChosenBackup{.backup = *found,
                       .destination = {},
@@ -148,7 +157,8 @@ Result<ChosenBackup> ChooseNamed(const std::vector<backup::Manifest>& backups,
 
 Result<ChosenBackup> ChooseNamedCopy(const DestinationCopies& destination, const std::string& id,
                                      WallTime now) {
-  const backup::Manifest* found = Select(destination.copies, id, now);
+  WARDEN_ASSIGN_OR_RETURN(const std::string whole_id, CompleteIdAmong(destination.copies, id));
+  const backup::Manifest* found = Select(destination.copies, whole_id, now);
   if (found == nullptr) {
     return NotFound(id, "at " + destination.destination +
                             "; `backup rebuild` asks the destination for its copies");

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/id_part.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/destination.h"
@@ -248,12 +249,13 @@ Result<FoundCopy> AskForNewest(const CopySource& source,
   return first;
 }
 
-Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination, const std::string& id,
-                             const Deadline& deadline) {
-  const std::string name = NameOf(id, destination);
+Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination,
+                             const std::string& id_or_part, const Deadline& deadline) {
+  const std::string name = NameOf(id_or_part, destination);
   const Rclone rclone = MakeRclone(destination);
   const Result<SizesByName> sizes = ListDestination(destination, deadline);
   if (!sizes.ok()) return sizes.error().WithContext(name);
+  WARDEN_ASSIGN_OR_RETURN(const std::string id, backup::CompleteId(id_or_part, IdsIn(*sizes)));
   if (!sizes->contains(backup::ManifestName(id))) {
     return Status(Code::kNotFound,
                   "destination " + destination.name + " has no copy of backup " + id);

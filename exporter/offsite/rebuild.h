@@ -45,8 +45,8 @@ Result<FoundCopy> AskForNewest(const CopySource& source,
                                Files& files, const Deadline& deadline,
                                std::vector<std::string>& refused);
 // kNotFound if the destination has no such copy. Errors name the copy and the destination.
-Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination, const std::string& id,
-                             const Deadline& deadline);
+Result<FoundCopy> AskForCopy(const config::DestinationConfig& destination,
+                             const std::string& id_or_part, const Deadline& deadline);
 
 // Records a copy that the functions above found, if this machine has no record of it. Fails like
 // RebuildStore complains if the copy differs from the record or nothing proves its origin. Errors

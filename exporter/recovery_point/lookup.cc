@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/id_part.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/store.h"
@@ -26,14 +27,28 @@ Status CheckCanList(Files& files, const Files::Path& directory, const ActAsOwner
               "also accepts the file of a snapshot"};
 }
 
+// A damaged manifest counts, too, so that a part never names another backup in its place.
+Result<std::string> CompleteIdIn(Files& files, const Files::Path& directory,
+                                 const std::string& name) {
+  if (!backup::IsIdPart(name)) return name;
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.ListNames(directory));
+  std::vector<std::string> ids;
+  for (const DirectoryEntry& entry : entries) {
+    const std::string id = entry.name.substr(0, entry.name.find('.'));
+    if (backup::IsId(id) && entry.name == backup::ManifestName(id)) ids.push_back(id);
+  }
+  return backup::CompleteId(name, ids);
+}
+
 }  // namespace
 
 bool NamesBackup(std::string_view name) {
-  return name == kLatest || backup::IsId(name);
+  if (name == kLatest || backup::IsId(name)) return true;
+  return backup::IsIdPart(name) && !MachineFiles().Stat(name).ok();
 }
 
 Status CheckNamesBackup(const std::string& name) {
-  if (NamesBackup(name)) return {};
+  if (NamesBackup(name) || backup::IsIdPart(name)) return {};
   return {Code::kInvalidArgument,
           "\"" + ToSingleLine(name, 64) +
               "\" is not the id of a backup; `backup list` shows the ids, and \"latest\" "
@@ -65,7 +80,9 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
         Code::kNotFound,
         directory.string() + ": the catalogue has no verified backup; take one with `backup take`");
   }
-  Result<backup::Manifest> manifest = backup::ReadManifest(files, directory, name);
+  WARDEN_ASSIGN_OR_RETURN(const std::string id, CompleteIdIn(files, directory, name));
+  Result<backup::Manifest> manifest =
+      backup::IsId(id) ? backup::ReadManifest(files, directory, id) : Status(Code::kNotFound, id);
   if (!manifest.ok() && manifest.error().code() == Code::kNotFound) {
     return Status(Code::kNotFound, directory.string() + " has no backup " + name +
                                        "; `backup list` shows the backups");

@@ -18,9 +18,9 @@ namespace warden::recovery_point {
 
 inline constexpr std::string_view kLatest = "latest";
 
-// Whether the text is the id of a backup or "latest".
+// Whether the text is "latest", the id of a backup, or a part of an id that is no name of a file.
 bool NamesBackup(std::string_view name);
-// Fails with kInvalidArgument unless NamesBackup.
+// For arguments that cannot be files. Fails with kInvalidArgument.
 Status CheckNamesBackup(const std::string& name);
 
 // Gives the process the rights of the catalogue's owner while the result lives. kPermissionDenied
