@@ -24,7 +24,7 @@ constexpr std::array<OldFlag, 6> kOldFlags = {{{"--plan", "--dry-run"},
                                                {"--command-timeout", "--timeout"},
                                                {"--wait", "--timeout"}}};
 
-constexpr std::size_t kTimeWordsMax = 3;  // "2026-12-24 10:15 UTC" without quotes
+constexpr std::size_t kTimeWordsMax = 7;  // "Thu Dec 24 10:15:00 AM UTC 2026" without quotes
 
 // The name does not tell: the --until of `restore run` takes a step.
 bool IsTimeFlag(const CLI::App& app, const std::string& name) {

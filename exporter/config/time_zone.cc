@@ -126,6 +126,10 @@ Seconds TimeZone::OffsetAt(WallTime time) const {
   return Seconds(data_->zone.At(ToAbsl(time)).offset);
 }
 
+std::string TimeZone::AbbreviationAt(WallTime time) const {
+  return data_->zone.At(ToAbsl(time)).zone_abbr;
+}
+
 std::optional<WallTime> TimeZone::NextChange(WallTime time) const {
   absl::TimeZone::CivilTransition change;
   if (!data_->zone.NextTransition(ToAbsl(time), &change)) return std::nullopt;

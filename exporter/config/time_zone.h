@@ -56,6 +56,8 @@ class TimeZone {
 
   // What to add to UTC at `time`.
   Seconds OffsetAt(WallTime time) const;
+  // Such as "CET".
+  std::string AbbreviationAt(WallTime time) const;
   // The first moment after `time` at which the offset changes; nullopt: it never does again.
   std::optional<WallTime> NextChange(WallTime time) const;
 

@@ -7,6 +7,7 @@
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/config/pasted_time.h"
 
 namespace warden::config {
 namespace {
@@ -48,11 +49,16 @@ std::optional<Result<WallTime>> ParseUnixTime(std::string_view text) {
   if (text.starts_with('@')) text.remove_prefix(1);
   const std::string_view whole = text.substr(0, text.find('.'));
   if (!IsDigits(whole)) return std::nullopt;
+  // Grafana counts milliseconds.
+  if (text.size() == 13 && IsDigits(text)) {
+    return ParseUnixTime(std::string(text).insert(10, "."));
+  }
   // 20261224 or 1015 are not meant as seconds of the year 1970.
   const Seconds seconds(ParseNumber<std::int64_t>(whole).value_or(0));
   if (whole.size() != 10 || seconds > kUnixSecondsMax) {
     return Status(Code::kFailedPrecondition,
-                  "a number must be Unix seconds, which have ten digits; write other times as in "
+                  "a number must be Unix seconds or milliseconds, which have 10 or 13 digits; "
+                  "write other times as in "
                   "\"2026-12-24 10:15\"");
   }
   const auto fraction = ParseTime("1970-01-01T00:00:00" + std::string(text.substr(10)) + "Z");
@@ -118,6 +124,11 @@ Result<WallTime> ParseCalendarTime(std::string_view text, WallTime now, const Ti
   if (!shown.ok()) return NotATime();
   if (!rest.empty() && !offset) {
     if (rest.size() > 5 || !HasOnly(rest, "")) return NotATime();
+    // Several zones share an abbreviation, so only that of the user's own zone is understood.
+    const Occurrence found = zone.FromCivil(TimeZone().ToCivil(*shown));
+    for (const WallTime each : {found.first, found.second}) {
+      if (is_iso && ToLower(zone.AbbreviationAt(each)) == rest) return *shown - zone.OffsetAt(each);
+    }
     return Status(
         Code::kFailedPrecondition,
         "\"" + std::string(rest) +
@@ -140,8 +151,9 @@ Result<WallTime> ParseTypedTime(std::string_view text, WallTime now, const TimeZ
     if (!age.ok()) return NotATime();
     return now - *age;
   }
+  if (lower.starts_with("now-")) return ParseTypedTime(lower.substr(4) + " ago", now, zone);
   if (auto unix_time = ParseUnixTime(lower)) return *std::move(unix_time);
-  return ParseCalendarTime(lower, now, zone);
+  return ParseCalendarTime(RewritePastedTime(lower, now).value_or(lower), now, zone);
 }
 
 std::string FormatInZone(WallTime time, const TimeZone& zone) {

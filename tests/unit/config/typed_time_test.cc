@@ -32,15 +32,40 @@ TEST(TypedTime, HasTheFormsThatPeopleType) {
   }
 }
 
+TEST(TypedTime, HasTheFormsThatProgramsPrint) {
+  for (const auto& [text, expected] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"Thu Dec 24 10:15:00 UTC 2026", "2026-12-24T10:15:00.000Z"},  // date
+           {"Thu Dec  3 10:15:00 PM CET 2026", "2026-12-03T21:15:00.000Z"},
+           {"Thu 24 Dec 2026 12:15:00 AM CET", "2026-12-23T23:15:00.000Z"},
+           {"Sun Oct 25 02:30:00 CEST 2026", "2026-10-25T00:30:00.000Z"},
+           {"Sun Oct 25 02:30:00 CET 2026", "2026-10-25T01:30:00.000Z"},
+           {"Dec 25 00:15:00", "2026-12-24T23:15:00.000Z"},  // journalctl
+           {"Dec 31 10:15:00.250000", "2025-12-31T09:15:00.250Z"},
+           {"Thu 2026-12-24 10:15:00 CET", "2026-12-24T09:15:00.000Z"},      // systemctl
+           {"Thu, 24 Dec 2026 10:15:00 +0530", "2026-12-24T04:45:00.000Z"},  // kubectl describe
+           {"1798107300250", "2026-12-24T10:15:00.250Z"},                    // Grafana
+           {"now-15m", "2026-12-24T23:15:00.000Z"},
+           {"2026-12-24T10:15:00.123+0100", "2026-12-24T09:15:00.123Z"},  // etcd
+           {"2026/12/24 10:15:00", "2026-12-24T09:15:00.000Z"},
+           {"2026-12-24 10:15:00.123456 +0000 UTC", "2026-12-24T10:15:00.123Z"},
+           {"2026-12-24 10:15:00,123", "2026-12-24T09:15:00.123Z"},  // Patroni
+           {"20261224T101500042Z-3fa9c1d2", "2026-12-24T10:15:00.042Z"}}) {
+    EXPECT_EQ(Understood(text), expected) << text;
+  }
+}
+
 TEST(TypedTime, RefusesWhatIsInDoubt) {
   for (const auto& [text, words] : std::initializer_list<std::pair<const char*, const char*>>{
            {"2026-10-25 02:30", R"("2026-10-25 02:30:00 +02:00" or "2026-10-25 02:30:00 +01:00")"},
            {"2026-03-29 02:30", "has skipped"},
            {"10:15", "has not come yet"},
            {"2026-12-24 10:15 CST", "ambiguous"},
-           {"2026-12-24 10:15 pm", "ambiguous"},
+           {"10:15 pm", "ambiguous"},
+           {"Thu Dec 24 10:15:00 CEST 2026", "ambiguous"},
+           {"Dec 24 13:15:00 PM", "not a time"},
+           {"Dec 24 25 10:15:00", "not a time"},
            {"20261224", "Unix seconds"},
-           {"1798107300000", "Unix seconds"},
+           {"17981073000000", "Unix seconds"},
            {"2026-02-30 10:15", "not a time"},
            {"24/12/2026", "not a time"},
            {"10 ago", "not a time"},
