@@ -18,12 +18,16 @@ Files::Path QuarantinePath(const Files::Path& path) {
   return path.string() + ".quarantined";
 }
 
-Status CheckNewFile(Files& files, const Files::Path& path) {
-  if (files.Stat(path).ok()) {
-    return {Code::kAlreadyExists,
-            path.string() + ": the file exists already; move it away, or name another file"};
-  }
-  return files.Stat(path.parent_path()).status();
+Status CheckPath(Files& files, const SaveOptions& options) {
+  const Result<DirectoryEntry> there = files.Stat(options.path);
+  if (!there.ok()) return files.Stat(options.path.parent_path()).status();
+  if (options.overwrites && there->is_regular) return {};
+  return {
+      Code::kAlreadyExists,
+      options.path.string() +
+          (options.overwrites
+               ? ": only a regular file is replaced, and no link or directory; name another file"
+               : ": the file exists already; add --overwrite, or name another file")};
 }
 
 Result<Files::Path> PrepareTemporaryPath(const SaveOptions& options,
@@ -78,15 +82,18 @@ std::vector<std::string> DescribeUnreachable(const etcd::ClusterView& view,
 
 }  // namespace
 
-Status CheckSaveTarget(Files& files, const Files::Path& path) {
-  WARDEN_RETURN_IF_ERROR(CheckNewFile(files, path));
-  return CheckNewFile(files, QuarantinePath(path));
+Status CheckSaveTarget(Files& files, const SaveOptions& options) {
+  WARDEN_RETURN_IF_ERROR(CheckPath(files, options));
+  const Files::Path quarantined = QuarantinePath(options.path);
+  // A job with a fixed name must go on after one of its snapshots went into quarantine.
+  if (options.overwrites || !files.Stat(quarantined).ok()) return {};
+  return {Code::kAlreadyExists,
+          quarantined.string() + ": the file exists already; move it away, or name another file"};
 }
 
 SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& context,
                         const Deadline& deadline) {
-  if (const Status is_new = CheckNewFile(context.env.files, options.path); !is_new.ok())
-    return {is_new};
+  if (const Status is_new = CheckPath(context.env.files, options); !is_new.ok()) return {is_new};
   const Result<Files::Path> partial = PrepareTemporaryPath(options, context);
   if (!partial.ok()) return {partial.error()};
   if (context.voters != nullptr) DiscoverMembers(*context.voters, context.env.clock, deadline);
@@ -98,9 +105,12 @@ SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& con
   SavedFile file{.path = differs ? QuarantinePath(options.path) : options.path,
                  .taken = *std::move(outcome.taken)};
   StoreMemberList(context.env.files, file);
-  Status status = context.env.files.RenameNew(*partial, file.path)
-                      .WithContext("the snapshot is complete, and is kept as " + partial->string());
-  if (status.ok()) status = context.env.files.SyncDirectory(file.path.parent_path());
+  Files& files = context.env.files;
+  const Status renamed = options.overwrites && !differs ? files.Rename(*partial, file.path)
+                                                        : files.RenameNew(*partial, file.path);
+  Status status =
+      renamed.WithContext("the snapshot is complete, and is kept as " + partial->string());
+  if (status.ok()) status = files.SyncDirectory(file.path.parent_path());
   // An older file in quarantine must not look like a good snapshot at `options.path`.
   if (!status.ok()) return {differs ? Status(Code::kDataLoss, status.message()) : status};
   if (differs) {
@@ -111,7 +121,7 @@ SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& con
   return {status, std::move(file)};
 }
 
-Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Context& context,
+Result<SaveAllResult> SaveAllMembers(const SaveOptions& options, const snapshot::Context& context,
                                      const Deadline& deadline, ProgressSink& progress) {
   // Without a quorum each observation can use all of its time, so a third stays for the snapshots.
   const auto third = (deadline.at - context.env.clock.Steady()) / 3;
@@ -124,12 +134,13 @@ Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Co
   all.is_complete = all.unreachable.empty();
   std::set<Files::Path> used;
   for (const snapshot::Source& source : sources) {
-    Files::Path own = MemberFilePath(path, source.member_name, source.status.member_id);
+    Files::Path own = MemberFilePath(options.path, source.member_name, source.status.member_id);
     // etcd allows two members with the same name.
-    if (!used.insert(own).second) own = MemberFilePath(path, "", source.status.member_id);
+    if (!used.insert(own).second) own = MemberFilePath(options.path, "", source.status.member_id);
     snapshot::Context measured = context;
     measured.meter = progress.Measure(own.filename().string());
-    SaveResult saved = SaveSnapshot({.path = own, .source = source}, measured, deadline);
+    SaveResult saved = SaveSnapshot(
+        {.path = own, .source = source, .overwrites = options.overwrites}, measured, deadline);
     measured.meter = nullptr;  // ends the task before the note
     if (saved.file) all.files.push_back(*std::move(saved.file));
     if (saved.status.ok()) continue;

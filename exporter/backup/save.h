@@ -19,6 +19,7 @@ struct SaveOptions {
   // Set this if a lock keeps other processes from saving to `path`. The temporary file then has a
   // fixed name, and what a killed run has left under that name is removed.
   bool is_exclusive = false;
+  bool overwrites = false;  // a verified snapshot atomically replaces a file at `path`
 };
 
 struct SavedFile {
@@ -32,11 +33,12 @@ struct SaveResult {
   std::optional<SavedFile> file = std::nullopt;  // also set for a file in quarantine
 };
 
-// Fails if `path` or its name for the quarantine exists, or if the directory does not exist.
-Status CheckSaveTarget(Files& files, const Files::Path& path);
+// Fails if the directory does not exist, or if the path or its name for the quarantine is taken.
+// With `overwrites`, the path may be a regular file.
+Status CheckSaveTarget(Files& files, const SaveOptions& options);
 
-// Never replaces a file: kAlreadyExists means that `options.path` exists. If the voters have other
-// data, the snapshot is saved as PATH.quarantined and the status is kDataLoss. `context.voters`, if
+// kAlreadyExists means that `options.path` is taken. If the voters have other data, the snapshot is
+// saved as PATH.quarantined, replaces no file, and the status is kDataLoss. `context.voters`, if
 // set, is extended to all members, so that they attest a snapshot from a single endpoint.
 SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& context,
                         const Deadline& deadline);
@@ -49,7 +51,7 @@ struct SaveAllResult {
 
 // Saves one file from each member that answers, and needs no quorum: "backup.db" becomes
 // "backup.etcd-1.db". Each failed snapshot is a note. Fails if no member can send a snapshot.
-Result<SaveAllResult> SaveAllMembers(const Files::Path& path, const snapshot::Context& context,
+Result<SaveAllResult> SaveAllMembers(const SaveOptions& options, const snapshot::Context& context,
                                      const Deadline& deadline, ProgressSink& progress);
 
 // Passes the snapshot of the best member to `write`. If a member fails before its first byte, the

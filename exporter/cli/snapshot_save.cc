@@ -30,6 +30,7 @@ struct SnapshotSaveFlags {
   std::string attest = "followers";
   const CLI::Option* attest_option = nullptr;
   bool all_members = false;
+  bool overwrites = false;
 };
 
 Json ToJson(const backup::SavedFile& saved) {
@@ -95,23 +96,23 @@ void Report(Console& console, Format format, const std::vector<backup::SavedFile
   if (!console.is_screen()) Print(console, format, kSnapshotSaveHeader, rows, json);
 }
 
-int SaveOneFile(Console& console, Format format, const Files::Path& path, snapshot::Context context,
-                const Deadline& deadline) {
-  if (const Status free = backup::CheckSaveTarget(context.env.files, path); !free.ok()) {
+int SaveOneFile(Console& console, Format format, const backup::SaveOptions& options,
+                snapshot::Context context, const Deadline& deadline) {
+  if (const Status free = backup::CheckSaveTarget(context.env.files, options); !free.ok()) {
     return Fail(console, kUsage, free);
   }
   ConsoleProgress progress(console, console.err);
-  context.meter = progress.Measure(path.filename().string());
-  const backup::SaveResult saved = backup::SaveSnapshot({.path = path}, context, deadline);
+  context.meter = progress.Measure(options.path.filename().string());
+  const backup::SaveResult saved = backup::SaveSnapshot(options, context, deadline);
   context.meter = nullptr;  // removes the meter from the terminal
   if (saved.file) Report(console, format, {*saved.file});
   return saved.status.ok() ? kSuccess : Fail(console, kFailed, saved.status);
 }
 
-int SaveAllFiles(Console& console, Format format, const Files::Path& path,
+int SaveAllFiles(Console& console, Format format, const backup::SaveOptions& options,
                  const snapshot::Context& context, const Deadline& deadline) {
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
-  const auto saved = backup::SaveAllMembers(path, context, deadline, progress);
+  const auto saved = backup::SaveAllMembers(options, context, deadline, progress);
   if (!saved.ok()) return Fail(console, kFailed, saved.error());
   if (!saved->files.empty()) Report(console, format, saved->files);
   for (const std::string& line : saved->unreachable) progress.Note(line);
@@ -136,10 +137,11 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
                                            "is read again to compare it with the voters"));
   }
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  const backup::SaveOptions options{.path = std::filesystem::absolute(flags.file),
+                                    .overwrites = flags.overwrites};
   if (flags.dry_run.given()) {
-    const Status free = to_output || flags.all_members
-                            ? Status()
-                            : backup::CheckSaveTarget(files, std::filesystem::absolute(flags.file));
+    const Status free =
+        to_output || flags.all_members ? Status() : backup::CheckSaveTarget(files, options);
     if (!free.ok()) return Fail(console, kUsage, free);
     const Status writable =
         to_output ? Status() : CheckWritable(Files::Path(flags.file).parent_path());
@@ -153,11 +155,10 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
                             .attest = *config::ParseAttestPolicy(flags.attest)};
   const Format format = flags.format.format();
   if (to_output) return SaveToOutput(console, format, context, target.deadline);
-  const Files::Path path = std::filesystem::absolute(flags.file);
-  if (flags.all_members) return SaveAllFiles(console, format, path, context, target.deadline);
+  if (flags.all_members) return SaveAllFiles(console, format, options, context, target.deadline);
   const auto voters = etcd::MakeCluster(target.options, clock);
   context.voters = voters.get();
-  const int exit_code = SaveOneFile(console, format, path, context, target.deadline);
+  const int exit_code = SaveOneFile(console, format, options, context, target.deadline);
   // Scripts look for this line of etcdctl.
   if (exit_code == kSuccess && format != Format::kJson)
     console.out << "Snapshot saved at " << flags.file << "\n";
@@ -168,8 +169,7 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
 
 Run DeclareSnapshotSave(CLI::App& app) {
   auto flags = std::make_shared<SnapshotSaveFlags>();
-  app.add_option("file", flags->file,
-                 "File for the snapshot; an existing file is never replaced; - for standard output")
+  app.add_option("file", flags->file, "File for the snapshot; - for standard output")
       ->required()
       ->type_name("FILE");
   flags->attest_option =
@@ -181,6 +181,8 @@ Run DeclareSnapshotSave(CLI::App& app) {
                        : "\"" + text + "\" is not possible; use off, followers or all";
           })
           ->capture_default_str();
+  app.add_flag("--overwrite", flags->overwrites,
+               "Replace an existing file atomically, and only by a verified snapshot");
   app.add_flag("--all-members", flags->all_members,
                "Save one file from each member that answers, named after the member; the last "
                "resort for a cluster without quorum");

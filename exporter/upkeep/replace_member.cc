@@ -55,9 +55,9 @@ Status SaveEveryMember(const ReplaceOptions& options, const ReplaceContext& cont
                            ("disputed-" + backup::MakeId(context.env.clock.Now(), 0) + ".db");
   snapshot::Context context = SnapshotContext(context);
   context.attest = config::AttestPolicy::kOff;
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::SaveAllResult saved,
-      backup::SaveAllMembers(path, context, SnapshotDeadline(context), context.env.progress));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SaveAllResult saved,
+                          backup::SaveAllMembers({.path = path}, saving, SnapshotDeadline(context),
+                                                 context.env.progress));
   for (const backup::SavedFile& file : saved.files)
     context.env.progress.Step("saved " + file.path.string());
   return {};

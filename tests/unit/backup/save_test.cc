@@ -47,10 +47,31 @@ TEST_F(SaveTest, PutsASnapshotThatTheVotersContradictInQuarantine) {
   SayHash(1);
   EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kDataLoss);
   EXPECT_TRUE(Exists("a.db.quarantined"));
-  EXPECT_EQ(CheckSaveTarget(real_files_, path_).code(), Code::kAlreadyExists);
+  EXPECT_EQ(CheckSaveTarget(real_files_, {.path = path_}).code(), Code::kAlreadyExists);
   // A replacement would take kAlreadyExists for a good snapshot of an earlier run.
   EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kDataLoss);
   EXPECT_FALSE(Exists("a.db"));
+}
+
+TEST_F(SaveTest, OverwritesAFileOnlyByASnapshotThatIsNotContradicted) {
+  const SaveOptions options{.path = path_, .overwrites = true};
+  directory_.Write("a.db", "yesterday");
+  const SaveResult saved = SaveSnapshot(options, context_, deadline_);
+  ASSERT_TRUE(saved.status.ok()) << saved.status.message();
+  EXPECT_EQ(std::filesystem::file_size(path_), saved.file->taken.stream.size_bytes);
+
+  directory_.Write("a.db", "today");
+  SayHash(1);
+  EXPECT_EQ(SaveSnapshot(options, context_, deadline_).status.code(), Code::kDataLoss);
+  EXPECT_EQ(*real_files_.ReadAll(path_, 100), "today");
+  EXPECT_TRUE(CheckSaveTarget(real_files_, options).ok());
+}
+
+TEST_F(SaveTest, OverwritesNoLink) {
+  std::filesystem::create_symlink(directory_.Write("other.db", "other"), path_);
+  const SaveResult saved = SaveSnapshot({.path = path_, .overwrites = true}, context_, deadline_);
+  EXPECT_EQ(saved.status.code(), Code::kAlreadyExists);
+  EXPECT_TRUE(std::filesystem::is_symlink(path_));
 }
 
 TEST_F(SaveTest, RemovesALeftoverOnlyUnderALock) {
@@ -68,7 +89,7 @@ TEST_F(SaveTest, SavesTheOtherMembersIfSomeFail) {
   testing::FailStatus(view.endpoints[2]);
   cluster_.SetView(view);
   directory_.Write("a.m2.db", "older");
-  const Result<SaveAllResult> all = SaveAllMembers(path_, context_, deadline_, progress_);
+  const Result<SaveAllResult> all = SaveAllMembers({.path = path_}, context_, deadline_, progress_);
   ASSERT_TRUE(all.ok()) << all.status().message();
   EXPECT_FALSE(all->is_complete);
   EXPECT_TRUE(Exists("a.m1.db"));
@@ -84,7 +105,7 @@ TEST_F(SaveTest, LeavesTimeForTheSnapshotsIfEachObservationWaitsToItsEnd) {
     ends.push_back(deadline.at);
     return std::make_shared<testing::FinishedObservation>(testing::MakeView(), deadline.at);
   });
-  ASSERT_TRUE(SaveAllMembers(path_, context_, soon, progress_).ok());
+  ASSERT_TRUE(SaveAllMembers({.path = path_}, context_, soon, progress_).ok());
   // The first observation discovers the members, and the second ranks them.
   EXPECT_LT(ends.at(0), ends.at(1));
   EXPECT_LE(ends.at(1), soon.at - Seconds(1));
