@@ -219,18 +219,18 @@ warden_module(drill
   SOURCES archive_step.cc choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc
           scratch.cc steps.cc worker.cc)
 
-warden_module(keys
-  LAYER procedures
-  USES backup base etcd kubernetes mvcc
-  SOURCES comparison.cc effects.cc finished.cc forecast.cc living.cc losses.cc order.cc past.cc planner.cc
-          readability.cc receipt.cc related.cc restore.cc restorer.cc room.cc selection.cc transactions.cc undo.cc
-          undo_plan.cc volumes.cc)
-
 warden_module(history
   LAYER procedures
   USES archive base etcd kubernetes mvcc recovery_point snapshot
   SOURCES archive_log.cc before.cc change_log.cc deletions.cc events.cc live.cc replay.cc snapshot_log.cc
           usage.cc values.cc)
+
+warden_module(keys
+  LAYER procedures
+  USES backup base etcd history kubernetes mvcc recovery_point
+  SOURCES comparison.cc effects.cc finished.cc forecast.cc living.cc losses.cc order.cc past.cc planner.cc
+          readability.cc receipt.cc related.cc restore.cc restorer.cc room.cc selection.cc source.cc transactions.cc
+          undo.cc undo_plan.cc volumes.cc)
 
 warden_module(upkeep
   LAYER procedures
@@ -322,8 +322,8 @@ warden_module(doctor
 warden_module(setup
   LAYER faces
   USES backup base config datadir doctor drill etcd machine manual offsite workload
-  SOURCES config_text.cc copies_plan.cc default_target.cc installation.cc installation_plan.cc key_file.cc
-          place.cc rclone_settings.cc service_plan.cc)
+  SOURCES config_text.cc copies_plan.cc default_target.cc first_look.cc installation.cc installation_plan.cc
+          key_file.cc place.cc rclone_settings.cc service_plan.cc)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              ${service_files}/etcd-warden.service ${service_files}/sysusers.conf)

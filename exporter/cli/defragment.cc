@@ -151,28 +151,14 @@ int RunDefrag(Console& console, const DefragmentFlags& flags, const Clock& clock
   const auto cluster = ConnectToChosen(flags.connection, target, clock);
   if (!cluster.ok()) return Fail(console, kFailed, cluster.error());
   const etcd::ClusterView view = (*cluster)->Observe(AfterTimeout(target, clock))->Wait();
-  const Result<etcd::MemberList> members = etcd::ListMembers(view);
-  if (!members.ok()) return Fail(console, kFailed, members.error());
-  std::map<std::string, std::string> urls;  // by the name of the member
-  for (const etcd::EndpointView& each : view.endpoints) {
-    if (each.status.error) {
-      return Fail(console, kFailed,
-                  etcd::ToStatus(*each.status.error).WithContext(each.endpoint.url));
-    }
-    const std::uint64_t id = each.status.value->member_id;
-    const bool is_new = urls.emplace(etcd::MemberName(*members, id), each.endpoint.url).second;
-    if (is_new && !flags.connection.wants_all_members())
-      options->selection->members.push_back(FormatId(id));
-  }
-  // A cluster of one or two voters cannot be defragmented without an interruption.
-  if (std::ranges::count(*members, false, &etcd::Member::is_learner) <= 2) {
-    options->selection->ignored.emplace(upkeep::kQuorumCheck);
-  }
+  auto urls =
+      upkeep::SelectEndpoints(view, flags.connection.wants_all_members(), *options->selection);
+  if (!urls.ok()) return Fail(console, kFailed, urls.error());
   std::vector<upkeep::Defragmented> done;
   const int exit_code = Reclaim(console, flags, *options, target, interruption.token(), done);
   if (flags.format.format() == Format::kJson) return exit_code;
   for (const upkeep::Defragmented& each : done) {
-    console.out << "Finished defragmenting etcd member[" << urls[each.member] << "]. took "
+    console.out << "Finished defragmenting etcd member[" << (*urls)[each.member] << "]. took "
                 << FormatDuration(std::chrono::ceil<Milliseconds>(each.duration)) << "\n";
   }
   return exit_code;

@@ -15,18 +15,17 @@
 #include "exporter/cli/doctor.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/endpoint_flags.h"
-#include "exporter/etcd/membership.h"
-#include "exporter/etcd/survey.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
+#include "exporter/setup/first_look.h"
 #include "exporter/setup/installation.h"
 #include "exporter/setup/place.h"
 
 namespace warden::cli {
 namespace {
 
-constexpr Seconds kInitTimeout{10};
+constexpr Seconds kInitTimeout{60};
 
 struct InitFlags {
   EndpointFlags endpoints;
@@ -47,7 +46,7 @@ struct InitFlags {
 };
 
 Deadline InTime(const std::stop_token& stop) {
-  return {.at = SystemClock().Steady() + 6 * kInitTimeout, .stop = stop};
+  return {.at = SystemClock().Steady() + kInitTimeout, .stop = stop};
 }
 
 Result<std::string> AskForDestination(Console& console, const std::stop_token& stop) {
@@ -80,49 +79,11 @@ Result<bool> AskForEncryption(Console& console, const std::stop_token& stop) {
   }
 }
 
-// Replaces the endpoints by those of all members, so that the daemon also works while this member
-// is down. The endpoints stay if the advertised URLs do not work.
-Status UseAllMembers(config::ClusterConfig& cluster, const Clock& clock,
-                     const std::stop_token& stop) {
-  const auto list = [&](const config::ClusterConfig& asked) {
-    return etcd::ListMembers(*etcd::MakeCluster(etcd::OptionsOf(asked), clock),
-                             {.at = clock.Steady() + kInitTimeout, .stop = stop});
-  };
-  WARDEN_ASSIGN_OR_RETURN(const etcd::MemberList members, list(cluster));
-  config::ClusterConfig all = cluster;
-  all.endpoints.clear();
-  for (const etcd::Member& member : members) {
-    const auto endpoint =
-        config::ParseEndpoint(member.client_urls.empty() ? "" : member.client_urls.front());
-    const bool is_usable = endpoint.ok() && endpoint->tls == cluster.endpoints.front().tls &&
-                           std::ranges::count(all.endpoints, *endpoint) == 0;
-    if (is_usable) all.endpoints.push_back(*endpoint);
-  }
-  if (all.endpoints.empty()) return {};
-  std::ranges::sort(all.endpoints, {}, &config::Endpoint::url);
-  if (const auto same = list(all); same.ok() && *same == members) cluster = all;
-  return {};
-}
-
 Status FindCluster(Console& console, const InitFlags& flags, setup::InitOptions& options,
                    const std::stop_token& stop) {
-  const SystemClock clock;
   WARDEN_ASSIGN_OR_RETURN(config::ClusterConfig cluster, flags.endpoints.Find(console));
-  // On a new machine, only the destination knows where the cluster is.
-  if (options.saved && !flags.endpoints.names_cluster()) {
-    config::ClusterConfig saved = setup::ClusterOf(*options.saved);
-    saved.auth = cluster.auth;
-    if (!saved.endpoints.empty() && UseAllMembers(saved, clock, stop).ok()) cluster = saved;
-  }
-  WARDEN_RETURN_IF_ERROR(UseAllMembers(cluster, clock, stop).WithContext("no cluster was found"));
-  cluster.name =
-      options.is_named || !options.saved ? options.cluster.name : options.saved->cluster_name;
-  options.cluster_id =
-      etcd::MainClusterId(etcd::MakeCluster(etcd::OptionsOf(cluster), clock)
-                              ->Observe({.at = clock.Steady() + kInitTimeout, .stop = stop})
-                              ->Wait());
-  options.cluster = std::move(cluster);
-  return {};
+  return setup::LookAtCluster(std::move(cluster), flags.endpoints.names_cluster(), options,
+                              {.stop = stop});
 }
 
 Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flags,

@@ -14,10 +14,8 @@
 #include "exporter/cli/key_flags.h"
 #include "exporter/cli/keys_report.h"
 #include "exporter/cli/progress.h"
-#include "exporter/history/before.h"
-#include "exporter/history/events.h"
 #include "exporter/keys/readability.h"
-#include "exporter/recovery_point/lookup.h"
+#include "exporter/keys/source.h"
 
 namespace warden::cli {
 namespace {
@@ -87,26 +85,21 @@ Result<keys::RestoreOptions> ReadKeysOptions(const KeysRestoreFlags& flags,
       .settle_time = settle_time};
 }
 
-// A user without the right to read this key gets 0, and so no comparison with the archive.
-std::int64_t AskForRevision(etcd::Edits& edits, const kubernetes::Selector& selector,
-                            const Deadline& deadline) {
-  const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
-  const auto page = edits.Read({.from = key, .end = {}}, deadline);
-  return page.ok() ? page->revision : 0;
-}
-
-// Only the archive knows what has happened after a state.
-keys::FindFinished AskArchiveForWork(const recovery_point::Request& request, std::int64_t revision,
-                                     const kubernetes::EncryptionKeys& encryption, const Env& env) {
-  if (request.cluster == nullptr || !request.cluster->backup ||
-      !recovery_point::NamesBackup(request.source)) {
-    return {};
-  }
-  return [=](const std::set<std::string>& keys) -> Result<std::set<std::string>> {
-    const auto log = history::OpenArchiveLog(request, {}, env);
-    if (!log.ok() || *log == nullptr) return std::set<std::string>();
-    return history::FindFinished(**log, revision, keys, encryption);
-  };
+keys::SourceOptions ReadSource(const KeysRestoreFlags& flags,
+                               const ConnectionFlags::Target& target) {
+  const bool has_backups = !target.config_file.empty() || !target.place_flags.empty();
+  keys::SourceOptions wanted{.request = {.source = flags.from.empty() ? "latest" : flags.from,
+                                         .target = flags.moment.target(),
+                                         .cluster = has_backups ? &target.cluster : nullptr,
+                                         .destination = flags.destination,
+                                         .fetch = flags.identity.ForFetch(flags.unproven),
+                                         .prefers_backup = true,
+                                         .opens_keys = true},
+                             .backup_flags = target.place_flags.empty()
+                                                 ? " --config.file " + target.config_file
+                                                 : target.place_flags};
+  if (flags.before.given()) wanted.before = {flags.before.incident, flags.before.change};
+  return wanted;
 }
 
 Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource& source,
@@ -129,62 +122,24 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
     return {Code::kInvalidArgument,
             "--from is required; give --from latest, --incident ID or --before-deletion"};
   }
-  WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, ReadSelection(flags));
+  WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
   WARDEN_ASSIGN_OR_RETURN(keys::RestoreOptions options,
                           ReadKeysOptions(flags, selector, target.cluster));
   const Interruption interruption;  // before all threads
   const auto edits = etcd::MakeEdits(target.options, clock);
-  CommandEnv command(console);
-  recovery_point::Request request{
-      .source = flags.from.empty() ? "latest" : flags.from,
-      .target = flags.moment.target(),
-      .cluster =
-          target.config_file.empty() && target.place_flags.empty() ? nullptr : &target.cluster,
-      .destination = flags.destination,
-      .fetch = flags.identity.ForFetch(flags.unproven),
-      .prefers_backup = true,
-      .opens_keys = true};
-  const Env reading = command.env(interruption.token());
-  history::StateBefore before{request};
-  if (flags.before.given()) {
-    const history::EventSearch search{flags.before.incident, flags.before.change,
-                                      AskForRevision(*edits, selector, target.deadline)};
-    WARDEN_ASSIGN_OR_RETURN(
-        before, history::FindStateBefore(request, search, selector, options.encryption, reading));
-  }
-  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint point,
-                          recovery_point::Open(before.request, reading));
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(command.env()));
-  const recovery_point::Location& found = point.location;
-  const std::string backup_flags =
-      target.place_flags.empty() ? " --config.file " + target.config_file : target.place_flags;
-  keys::RestoreSource source{.keys = point.snapshot->keys(),
-                             .revision = revision,
-                             .name = found.name,
-                             .file = found.is_backup ? request.source + backup_flags : flags.from,
-                             .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
-                             .lineage = found.lineage,
-                             .newer_values = &found.newer_values,
-                             .verify = [&] { return point.snapshot->CheckDigest(); }};
-  if (before.deleted) {
-    source.incident = before.deleted->incident.id;
-    source.incident_keys = &before.deleted->keys;
-    source.later_values = &before.deleted->later_values;
-    options.selection.tenant = before.deleted->incident.tenant;
-  } else {
-    const std::int64_t last =
-        found.assembled || !found.manifest ? revision : found.manifest->revision.value_or(0);
-    source.find_finished =
-        AskArchiveForWork(request, std::min(revision, last), options.encryption, reading);
-  }
   const auto cluster = etcd::MakeCluster(target.options, clock);
   PosixFiles own_files(PosixFiles::NewFiles::kOfCaller);
   ConsoleProgress progress(console, console.err);
-  return PlanAndExecute(console, flags.format.format(), source, options,
-                        {{.files = own_files, .progress = progress, .stop = interruption.token()},
-                         *cluster,
-                         *edits,
-                         target.timeout});
+  const keys::Context living{
+      .env = {.files = own_files, .progress = progress, .stop = interruption.token()},
+      .cluster = *cluster,
+      .edits = *edits,
+      .call_timeout = target.timeout};
+  CommandEnv command(console);
+  const Env reading = command.env(interruption.token());
+  WARDEN_ASSIGN_OR_RETURN(const auto opened, keys::OpenSource(ReadSource(flags, target), selector,
+                                                              options, living, reading));
+  return PlanAndExecute(console, flags.format.format(), opened->source.value(), options, living);
 }
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,

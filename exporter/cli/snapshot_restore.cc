@@ -66,25 +66,6 @@ restore::PlanOptions PlanOptionsOf(const SnapshotRestoreFlags& flags,
   return options;
 }
 
-Status CheckAgainstPlan(const SnapshotRestoreFlags& flags, const restore::Plan& plan) {
-  std::vector<std::string> listed = restore::PeerUrlsOf(plan, flags.name);
-  if (listed.empty()) {
-    return BadFlags("--initial-cluster has no member " + flags.name +
-                    "; give the name of this member with --name");
-  }
-  std::vector<std::string> advertised;
-  for (const std::string_view url : Split(flags.peer_urls, ',')) advertised.emplace_back(Trim(url));
-  if (!std::ranges::is_permutation(listed, advertised)) {
-    return BadFlags("--initial-cluster has " + flags.name + " at " + Join(listed, ",") +
-                    ", but its advertised peer URL is " + flags.peer_urls +
-                    "; give the same URLs with --initial-advertise-peer-urls");
-  }
-  if (plan.snapshot.size_bytes != plan.snapshot.database_bytes || flags.skip_hash_check) return {};
-  return {Code::kDataLoss, flags.file +
-                               " has no SHA-256 at its end; add --skip-hash-check if the file is a "
-                               "copy of member/snap/db"};
-}
-
 Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
   if (flags.mark_compacted && flags.bump == 0) {
     return BadFlags("--mark-compacted can be used only together with --bump-revision");
@@ -99,7 +80,8 @@ Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Plan plan,
       restore::CreatePlan(PlanOptionsOf(flags, place), command.env(interruption.token())));
-  WARDEN_RETURN_IF_ERROR(CheckAgainstPlan(flags, plan));
+  WARDEN_RETURN_IF_ERROR(restore::CheckAsEtcdutl(
+      plan, {flags.file, flags.name, flags.peer_urls, flags.skip_hash_check}));
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   recovery_point::NoteRisks(plan.remarks, progress);
   if (!flags.dry_run.given()) {

@@ -1,8 +1,10 @@
 #include "exporter/restore/directory.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
+#include "exporter/base/text.h"
 #include "exporter/datadir/verify_directory.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/snapshot_source.h"
@@ -58,6 +60,26 @@ Status CheckIsEmpty(Files& files, const MemberPlace& place) {
                                       "`etcd-warden restore run`, which keeps the old data"};
   }
   return {};
+}
+
+Status CheckAsEtcdutl(const Plan& plan, const EtcdutlFlags& flags) {
+  const std::vector<std::string> listed = PeerUrlsOf(plan, flags.name);
+  if (listed.empty()) {
+    return {Code::kInvalidArgument, "--initial-cluster has no member " + flags.name +
+                                        "; give the name of this member with --name"};
+  }
+  std::vector<std::string> advertised;
+  for (const std::string_view url : Split(flags.peer_urls, ',')) advertised.emplace_back(Trim(url));
+  if (!std::ranges::is_permutation(listed, advertised)) {
+    return {Code::kInvalidArgument, "--initial-cluster has " + flags.name + " at " +
+                                        Join(listed, ",") + ", but its advertised peer URL is " +
+                                        flags.peer_urls +
+                                        "; give the same URLs with --initial-advertise-peer-urls"};
+  }
+  if (plan.snapshot.size_bytes != plan.snapshot.database_bytes || flags.skips_hash_check) return {};
+  return {Code::kDataLoss, flags.file +
+                               " has no SHA-256 at its end; add --skip-hash-check if the file is a "
+                               "copy of member/snap/db"};
 }
 
 Status RestoreIntoEmpty(const Plan& plan, const MemberPlace& place,

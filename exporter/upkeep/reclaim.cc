@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/text.h"
+#include "exporter/etcd/survey.h"
 #include "exporter/upkeep/claim.h"
 
 namespace warden::upkeep {
@@ -77,6 +79,24 @@ Status ReclaimUnderLock(const ReclaimOptions& options, const DefragmentContext& 
 }
 
 }  // namespace
+
+Result<std::map<std::string, std::string>> SelectEndpoints(const etcd::ClusterView& view,
+                                                           bool wants_all_members,
+                                                           DefragmentWishes& selection) {
+  WARDEN_ASSIGN_OR_RETURN(const etcd::MemberList members, etcd::ListMembers(view));
+  std::map<std::string, std::string> urls;
+  for (const etcd::EndpointView& each : view.endpoints) {
+    if (each.status.error) return etcd::ToStatus(*each.status.error).WithContext(each.endpoint.url);
+    const std::uint64_t id = each.status.value->member_id;
+    const bool is_new = urls.emplace(etcd::MemberName(members, id), each.endpoint.url).second;
+    if (is_new && !wants_all_members) selection.members.push_back(FormatId(id));
+  }
+  // A cluster of one or two voters cannot be defragmented without an interruption.
+  if (std::ranges::count(members, false, &etcd::Member::is_learner) <= 2) {
+    selection.ignored.emplace(kQuorumCheck);
+  }
+  return urls;
+}
 
 Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentContext& context) {
   ReclaimPlan plan;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <map>
 #include "exporter/etcd/lock.h"
 #include "exporter/upkeep/defragment.h"
 
@@ -21,6 +22,12 @@ struct ReclaimOptions {
   Seconds patience{0};       // how long to wait until the selected members may be away
   Milliseconds poll{5'000};  // between two looks meanwhile
 };
+
+// Selects the members at the endpoints of the view, as `etcdctl defrag` does, or leaves all members
+// selected. Returns the URL of each by its name. Fails if an endpoint has not answered.
+Result<std::map<std::string, std::string>> SelectEndpoints(const etcd::ClusterView& view,
+                                                           bool wants_all_members,
+                                                           DefragmentWishes& selection);
 
 struct MemberAction {
   enum class Kind { kNone, kDefragment, kRefuse };

@@ -53,8 +53,8 @@ Status SaveSafetySnapshot(const Files::Path& path, const ReplaceContext& context
 Status SaveEveryMember(const ReplaceOptions& options, const ReplaceContext& context) {
   const Files::Path path = SnapshotDirectory(options) /
                            ("disputed-" + backup::MakeId(context.env.clock.Now(), 0) + ".db");
-  snapshot::Context context = SnapshotContext(context);
-  context.attest = config::AttestPolicy::kOff;
+  snapshot::Context saving = SnapshotContext(context);
+  saving.attest = config::AttestPolicy::kOff;
   WARDEN_ASSIGN_OR_RETURN(const backup::SaveAllResult saved,
                           backup::SaveAllMembers({.path = path}, saving, SnapshotDeadline(context),
                                                  context.env.progress));

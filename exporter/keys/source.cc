@@ -1,0 +1,80 @@
+#include "exporter/keys/source.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "exporter/history/events.h"
+#include "exporter/recovery_point/lookup.h"
+
+namespace warden::keys {
+namespace {
+
+// A user without the right to read this key gets 0, and so no comparison with the archive.
+std::int64_t AskForRevision(const Context& living, const kubernetes::Selector& selector) {
+  const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
+  const auto page =
+      living.edits.Read({.from = key, .end = {}}, living.env.After(living.call_timeout));
+  return page.ok() ? page->revision : 0;
+}
+
+// Only the archive knows what has happened after a state.
+FindFinished AskArchiveForWork(const recovery_point::Request& request, std::int64_t revision,
+                               const kubernetes::EncryptionKeys& encryption, const Env& env) {
+  if (request.cluster == nullptr || !request.cluster->backup ||
+      !recovery_point::NamesBackup(request.source)) {
+    return {};
+  }
+  return [=](const std::set<std::string>& keys) -> Result<std::set<std::string>> {
+    const auto log = history::OpenArchiveLog(request, {}, env);
+    if (!log.ok() || *log == nullptr) return std::set<std::string>();
+    return history::FindFinished(**log, revision, keys, encryption);
+  };
+}
+
+}  // namespace
+
+Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
+                                                 kubernetes::Selector selector,
+                                                 RestoreOptions& options, const Context& living,
+                                                 const Env& env) {
+  const recovery_point::Request& request = wanted.request;
+  history::StateBefore state{request};
+  if (wanted.before) {
+    history::EventSearch search = *wanted.before;
+    search.living_revision = AskForRevision(living, selector);
+    WARDEN_ASSIGN_OR_RETURN(
+        state, history::FindStateBefore(request, search, selector, options.encryption, env));
+  }
+  WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint opened_point,
+                          recovery_point::Open(state.request, env));
+  auto opened = std::make_unique<OpenedSource>(
+      OpenedSource{.state = std::move(state), .point = std::move(opened_point)});
+
+  recovery_point::RecoveryPoint& point = opened->point;
+  const recovery_point::Location& found = point.location;
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(env));
+  RestoreSource& source = opened->source.emplace(
+      RestoreSource{.keys = point.snapshot->keys(),
+                    .revision = revision,
+                    .name = found.name,
+                    .file = request.source + (found.is_backup ? wanted.backup_flags : ""),
+                    .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
+                    .lineage = found.lineage,
+                    .newer_values = &found.newer_values,
+                    .verify = [&point] { return point.snapshot->CheckDigest(); }});
+  if (const std::optional<history::DeletedKeys>& deleted = opened->state.deleted) {
+    source.incident = deleted->incident.id;
+    source.incident_keys = &deleted->keys;
+    source.later_values = &deleted->later_values;
+    options.selection.tenant = deleted->incident.tenant;
+    return opened;
+  }
+  const std::int64_t last =
+      found.assembled || !found.manifest ? revision : found.manifest->revision.value_or(0);
+  source.find_finished =
+      AskArchiveForWork(request, std::min(revision, last), options.encryption, env);
+  return opened;
+}
+
+}  // namespace warden::keys
