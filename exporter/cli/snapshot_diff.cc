@@ -126,30 +126,28 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
                  "two snapshots are required, or one snapshot with --at-revision or --at-time"});
   }
   CommandEnv command(console);
-  auto before = flags.read.Open(flags.before, command, {});
-  if (!before.ok()) return Fail(console, kFailed, before.error());
-  auto after = flags.read.Open(flags.after.empty() ? flags.before : flags.after, command,
-                               {.with_target = false});
-  if (!after.ok()) return Fail(console, kFailed, after.error());
-  const auto revision = before->FindRevision(command.env(), flags.read.BackupDirectory(console));
-  if (!revision.ok()) return FailOnFlags(console, revision.error());
+  auto before = flags.read.OpenState(flags.before, command, {});
+  if (!before.ok()) return FailOnFlags(console, before.error());
+  auto after = flags.read.OpenState(flags.after.empty() ? flags.before : flags.after, command,
+                                    {.with_target = false});
+  if (!after.ok()) return FailOnFlags(console, after.error());
   const Format format = flags.format.format();
   DiffSummary summary;
   std::optional<KeyPrinter> printer;
   if (flags.keys) printer.emplace(console, format);
-  Status compared = mvcc::Diff(
-      before->snapshot->keys(), after->snapshot->keys(),
-      [&](Change change, std::string_view key, std::uint64_t bytes) {
-        if (printer) {
-          printer->Print(change, key, bytes);
-        } else {
-          summary.Add(change, key, bytes);
-        }
-      },
-      {}, kDiffKeysAtOnce, *revision);
+  Status compared =
+      history::ForEachChange(*before, *after,
+                             [&](Change change, std::string_view key, std::uint64_t bytes) {
+                               if (printer) {
+                                 printer->Print(change, key, bytes);
+                               } else {
+                                 summary.Add(change, key, bytes);
+                               }
+                             },
+                             kDiffKeysAtOnce, {});
   if (printer) printer->End();
-  if (compared.ok()) compared = before->snapshot->CheckDigest();
-  if (compared.ok()) compared = after->snapshot->CheckDigest();
+  if (compared.ok()) compared = before->point.snapshot->CheckDigest();
+  if (compared.ok()) compared = after->point.snapshot->CheckDigest();
   if (!compared.ok()) return Fail(console, kFailed, compared);
   if (!printer) summary.Print(console, format);
   return kSuccess;

@@ -12,7 +12,6 @@
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
-#include "exporter/mvcc/visible.h"
 
 namespace warden::cli {
 namespace {
@@ -40,23 +39,6 @@ Status CheckKeys(const SnapshotGetFlags& flags) {
           "-w json"};
 }
 
-Status LacksKeys(const std::string& file, const std::vector<std::string>& keys) {
-  return {Code::kNotFound, file + ": the snapshot has no key " + Join(keys, ", ")};
-}
-
-int PrintValue(Console& console, const SnapshotGetFlags& flags, recovery_point::SnapshotFile& file,
-               std::int64_t revision) {
-  const std::string& key = flags.keys.front();
-  const auto value = file.ValueAt(key, revision);
-  if (!value.ok()) return Fail(console, kFailed, value.error().WithContext(flags.file));
-  if (const Status digest = file.CheckDigest(); !digest.ok()) {
-    return Fail(console, kFailed, digest);
-  }
-  if (!*value) return Fail(console, kFailed, LacksKeys(flags.file, {mvcc::PrintableKey(key)}));
-  console.bytes() << **value;
-  return kSuccess;
-}
-
 // As etcdctl prints them.
 Json KeyValueToJson(const mvcc::Record& record) {
   Json json{{"key", FormatBase64(record.key)},
@@ -68,58 +50,51 @@ Json KeyValueToJson(const mvcc::Record& record) {
   return json;
 }
 
-// Prints each value as it is met: there may be more than memory. `missing` loses the keys found.
-Status PrintKeyValues(Console& console, const SnapshotGetFlags& flags, const mvcc::KeySpace& keys,
-                      std::int64_t revision, std::set<std::string, std::less<>>& missing) {
-  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
-                          mvcc::FindVisible(keys, revision, {}));
-  std::string_view separator = "\n";
-  console.out << "{\"kvs\": [";
-  const Status read = keys.ForEach(
-      [&](const mvcc::Entry& entry) {
-        const mvcc::Record& record = entry.record;
-        if (record.revision.main > revision) return false;
-        if (!visible.Contains(entry.number)) return true;
-        if (flags.prefix) {
-          if (!record.key.starts_with(*flags.prefix)) return true;
-        } else {
-          const auto wanted = missing.find(record.key);
-          if (wanted == missing.end()) return true;
-          missing.erase(wanted);
-        }
-        console.out << separator << "  " << DumpJson(KeyValueToJson(record));
-        separator = ",\n";
-        return console.out.good();
-      },
-      {});
-  console.out << "\n]}\n";
-  return read;
+Status LacksKeys(const std::string& file, const std::vector<std::string>& keys) {
+  return {Code::kNotFound, file + ": the snapshot has no key " + Join(keys, ", ")};
 }
 
-int PrintValues(Console& console, const SnapshotGetFlags& flags, recovery_point::SnapshotFile& file,
-                std::int64_t revision) {
+Status PrintValue(Console& console, const SnapshotGetFlags& flags, history::State& state) {
+  const std::string& key = flags.keys.front();
+  recovery_point::SnapshotFile& file = *state.point.snapshot;
+  WARDEN_ASSIGN_OR_RETURN(const auto value,
+                          file.ValueAt(key, state.revision).WithContext(flags.file));
+  WARDEN_RETURN_IF_ERROR(file.CheckDigest());
+  if (!value) return LacksKeys(flags.file, {mvcc::PrintableKey(key)});
+  console.bytes() << *value;
+  return {};
+}
+
+Status PrintValues(Console& console, const SnapshotGetFlags& flags, history::State& state) {
   std::set<std::string, std::less<>> missing(flags.keys.begin(), flags.keys.end());
-  const Status printed = PrintKeyValues(console, flags, file.keys(), revision, missing);
-  if (!printed.ok()) return Fail(console, kFailed, printed.WithContext(flags.file));
-  if (const Status digest = file.CheckDigest(); !digest.ok()) {
-    return Fail(console, kFailed, digest);
-  }
-  if (missing.empty()) return kSuccess;
+  std::string_view separator = "\n";
+  const auto print = [&](const mvcc::Record& record) {
+    const auto wanted = missing.find(record.key);
+    if (flags.prefix ? !record.key.starts_with(*flags.prefix) : wanted == missing.end())
+      return true;
+    if (!flags.prefix) missing.erase(wanted);
+    console.out << std::exchange(separator, ",\n") << "  " << DumpJson(KeyValueToJson(record));
+    return console.out.good();
+  };
+  console.out << "{\"kvs\": [";
+  const Status read = history::ForEachKey(state, print, {});
+  console.out << "\n]}\n";
+  WARDEN_RETURN_IF_ERROR(read.WithContext(flags.file));
+  WARDEN_RETURN_IF_ERROR(state.point.snapshot->CheckDigest());
+  if (missing.empty()) return {};
   std::vector<std::string> names;
   std::ranges::transform(missing, std::back_inserter(names), mvcc::PrintableKey);
-  return Fail(console, kFailed, LacksKeys(flags.file, names));
+  return LacksKeys(flags.file, names);
 }
 
 int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
   if (const Status keys = CheckKeys(flags); !keys.ok()) return Fail(console, kUsage, keys);
   CommandEnv command(console);
-  auto point = flags.read.Open(flags.file, command, {});
-  if (!point.ok()) return Fail(console, kFailed, point.error());
-  recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision = point->FindRevision(command.env(), flags.read.BackupDirectory(console));
-  if (!revision.ok()) return FailOnFlags(console, revision.error());
-  return flags.as_json() ? PrintValues(console, flags, file, *revision)
-                         : PrintValue(console, flags, file, *revision);
+  auto state = flags.read.OpenState(flags.file, command, {});
+  if (!state.ok()) return FailOnFlags(console, state.error());
+  const Status printed =
+      flags.as_json() ? PrintValues(console, flags, *state) : PrintValue(console, flags, *state);
+  return printed.ok() ? kSuccess : Fail(console, kFailed, printed);
 }
 
 }  // namespace

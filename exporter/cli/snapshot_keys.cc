@@ -6,7 +6,6 @@
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/output.h"
 #include "exporter/cli/source_flags.h"
-#include "exporter/mvcc/visible.h"
 
 namespace warden::cli {
 namespace {
@@ -28,45 +27,32 @@ Json ToJson(const mvcc::Record& record) {
   return json;
 }
 
-// Prints what is visible as it is met: there may be more keys than memory.
-Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const mvcc::KeySpace& keys,
-                 std::int64_t revision) {
-  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
-                          mvcc::FindVisible(keys, revision, {}));
-  const bool json = flags.format.format() == Format::kJson;
+Status PrintKeys(Console& console, const SnapshotKeysFlags& flags, const history::State& state) {
+  std::ostream& out = console.verbatim();
+  const bool is_json = flags.format.format() == Format::kJson;
   std::string_view separator = "\n";
-  if (json) console.verbatim() << "[";
-  const Status read = keys.ForEach(
-      [&](const mvcc::Entry& entry) {
-        if (entry.record.revision.main > revision) return false;
-        if (!visible.Contains(entry.number) || !entry.record.key.starts_with(flags.prefix)) {
-          return true;
-        }
-        if (json) {
-          console.verbatim() << separator << "  " << DumpJson(ToJson(entry.record));
-          separator = ",\n";
-        } else {
-          console.verbatim() << mvcc::PrintableKey(entry.record.key) << "\n";
-        }
-        return console.verbatim().good();
-      },
-      {});
-  if (json) console.verbatim() << "\n]\n";
+  const auto print = [&](const mvcc::Record& record) {
+    if (!record.key.starts_with(flags.prefix)) return true;
+    if (is_json) {
+      out << std::exchange(separator, ",\n") << "  " << DumpJson(ToJson(record));
+    } else {
+      out << mvcc::PrintableKey(record.key) << "\n";
+    }
+    return out.good();
+  };
+  if (is_json) out << "[";
+  Status read = history::ForEachKey(state, print, {});
+  if (is_json) out << "\n]\n";
   return read;
 }
 
 int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
   CommandEnv command(console);
-  auto point = flags.read.Open(flags.file, command, {});
-  if (!point.ok()) return Fail(console, kFailed, point.error());
-  recovery_point::SnapshotFile& file = *point->snapshot;
-  const auto revision = point->FindRevision(command.env(), flags.read.BackupDirectory(console));
-  if (!revision.ok()) return FailOnFlags(console, revision.error());
-  if (const Status printed = PrintKeys(console, flags, file.keys(), *revision); !printed.ok()) {
-    return Fail(console, kFailed, printed.WithContext(flags.file));
-  }
-  const Status digest = file.CheckDigest();
-  return digest.ok() ? kSuccess : Fail(console, kFailed, digest);
+  auto state = flags.read.OpenState(flags.file, command, {});
+  if (!state.ok()) return FailOnFlags(console, state.error());
+  Status printed = PrintKeys(console, flags, *state).WithContext(flags.file);
+  if (printed.ok()) printed = state->point.snapshot->CheckDigest();
+  return printed.ok() ? kSuccess : Fail(console, kFailed, printed);
 }
 
 }  // namespace

@@ -100,6 +100,16 @@ Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, C
   return recovery_point::Open(request, command.env(interruption.token()));
 }
 
+Result<history::State> ReadFlags::OpenState(const std::string& name, CommandEnv& command,
+                                            const Use& use) const {
+  Result<recovery_point::RecoveryPoint> point = Open(name, command, use);
+  // A file that is no snapshot is no wrong usage.
+  if (!point.ok()) return Status(Code::kFailedPrecondition, point.error().message());
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision,
+                          point->FindRevision(command.env(), BackupDirectory(command.console())));
+  return history::State{.point = *std::move(point), .revision = revision};
+}
+
 Result<Files::Path> ReadFlags::BackupDirectory(Console& console) const {
   if (!config_.is_used() || !has_target()) return Files::Path();
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(console));

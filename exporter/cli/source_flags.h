@@ -7,6 +7,7 @@
 
 #include "exporter/base/result.h"
 #include "exporter/cli/backup_target.h"
+#include "exporter/history/values.h"
 #include "exporter/recovery_point/recovery_point.h"
 
 namespace warden::cli {
@@ -52,10 +53,14 @@ class ReadFlags {
   // kInvalidArgument is about the flags.
   Result<recovery_point::RecoveryPoint> Open(const std::string& name, CommandEnv& command,
                                              const Use& use) const;
+  // As Open, and finds the revision. The digest is computed while the caller reads the keys.
+  Result<history::State> OpenState(const std::string& name, CommandEnv& command,
+                                   const Use& use) const;
+
+ private:
   // Returns the backup directory of --config.file, or an empty path without this flag.
   Result<Files::Path> BackupDirectory(Console& console) const;
 
- private:
   MomentFlags moment_;
   ConfigFlags config_;
   std::string from_;

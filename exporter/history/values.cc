@@ -8,6 +8,7 @@
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/present.h"
 #include "exporter/kubernetes/yaml.h"
+#include "exporter/mvcc/visible.h"
 
 namespace warden::history {
 namespace {
@@ -116,6 +117,18 @@ Status CheckNames(const State& state, kubernetes::NameCheck check, const std::st
                                "; correct the name, or give its namespace with -n or -A"};
 }
 
+Status ForEachKey(const State& state, const std::function<bool(const mvcc::Record&)>& visit,
+                  const std::stop_token& stop) {
+  const mvcc::KeySpace& keys = state.point.snapshot->keys();
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
+                          mvcc::FindVisible(keys, state.revision, stop));
+  const auto see = [&](const mvcc::Entry& entry) {
+    if (entry.record.revision.main > state.revision) return false;
+    return !visible.Contains(entry.number) || visit(entry.record);
+  };
+  return keys.ForEach(see, stop);
+}
+
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop) {
   return ReadChosen(
@@ -171,6 +184,12 @@ Result<std::string> DiffValues(const std::string& key, const Value* before, cons
          FormatBytes(new_text.size()) + " after.\n";
 }
 
+Status ForEachChange(const State& before, const State& after, const mvcc::ChangeVisitor& visit,
+                     std::size_t keys_at_once, const std::stop_token& stop) {
+  return mvcc::Diff(before.point.snapshot->keys(), after.point.snapshot->keys(), visit, stop,
+                    keys_at_once, before.revision, after.revision);
+}
+
 Result<std::map<std::string, mvcc::Change>> DiffStates(const State& before, const State& after,
                                                        const kubernetes::Selector& selector,
                                                        const std::stop_token& stop) {
@@ -178,8 +197,7 @@ Result<std::map<std::string, mvcc::Change>> DiffStates(const State& before, cons
   const auto add = [&](mvcc::Change change, std::string_view key, std::uint64_t /*bytes*/) {
     if (selector.Matches(key)) changes.emplace(key, change);
   };
-  WARDEN_RETURN_IF_ERROR(mvcc::Diff(before.point.snapshot->keys(), after.point.snapshot->keys(),
-                                    add, stop, mvcc::kKeysAtOnce, before.revision, after.revision));
+  WARDEN_RETURN_IF_ERROR(ForEachChange(before, after, add, mvcc::kKeysAtOnce, stop));
   return changes;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,7 +18,7 @@
 
 namespace warden::history {
 
-// An opened and verified state.
+// An opened state. Open has verified its digest; whoever makes one in another way must do so.
 struct State {
   recovery_point::RecoveryPoint point;
   std::int64_t revision = 0;  // at which the snapshot is read
@@ -38,6 +39,11 @@ Status DefineTypes(const State& state, const kubernetes::EncryptionKeys& encrypt
                    const std::stop_token& stop, kubernetes::Selector& selector);
 // Shows the keys of the state to the check. kNotFound: a name has still matched nothing.
 Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop);
+
+// Shows each key of the state with its value to `visit`, in the order of the last changes, until it
+// returns false. It holds no values, so the state can be larger than the memory.
+Status ForEachKey(const State& state, const std::function<bool(const mvcc::Record&)>& visit,
+                  const std::stop_token& stop);
 
 // kResourceExhausted: the values have more than 256 MB.
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
@@ -65,6 +71,10 @@ Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions
 // The hunks of a unified diff. A null pointer means a missing key. Fails as Show.
 Result<std::string> DiffValues(const std::string& key, const Value* before, const Value* after,
                                const ShowOptions& options);
+
+// Tells `visit` of each key that differs, and of the size of the difference. Fails as mvcc::Diff.
+Status ForEachChange(const State& before, const State& after, const mvcc::ChangeVisitor& visit,
+                     std::size_t keys_at_once, const std::stop_token& stop);
 
 // The selected keys that differ. Fails as mvcc::Diff.
 Result<std::map<std::string, mvcc::Change>> DiffStates(const State& before, const State& after,
