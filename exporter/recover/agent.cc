@@ -196,8 +196,9 @@ class Agent {
     credentials_ = request.credentials.value_or(Credentials());
     machine::InstalledEtcd asked = etcd_;
     // At a plain address, a certificate does not name a user.
-    if (!credentials_.certificate.empty() && !asked.client_urls.empty())
+    if (!credentials_.certificate.empty() && !asked.client_urls.empty()) {
       asked.listen_client_urls.clear();
+    }
     for (const auto& each : machine::FindClientAccess(files_, {asked}, HostName())) {
       if (each.source == etcd_.source) own_ = {.endpoints = {each.endpoint}, .tls = each.tls};
     }
@@ -210,8 +211,9 @@ class Agent {
     if (!journal.ok() && journal.error().code() != Code::kNotFound) return journal.error();
     if (journal.ok()) facts.journal = journal_ = *journal;
     const auto awaited = LoadRecord<AwaitedMembers>(files_, AwaitedFile());
-    if (awaited.ok() && env_.clock.Now() - awaited->since < kAwaitedAgeMax)
+    if (awaited.ok() && env_.clock.Now() - awaited->since < kAwaitedAgeMax) {
       facts.awaited = awaited->members;
+    }
     return WriteRecord(facts);
   }
 
@@ -244,8 +246,9 @@ class Agent {
       if (endpoint.ok()) endpoints.push_back(*endpoint);
     }
     // The only member can advertise an address that leads a helper to itself.
-    if (etcd_.supervisor && members.size() == 1 && IsSameMember(members.front(), MemberOf(etcd_)))
+    if (etcd_.supervisor && members.size() == 1 && IsSameMember(members.front(), MemberOf(etcd_))) {
       return access;
+    }
     if (!endpoints.empty()) access.endpoints = std::move(endpoints);
     return access;
   }
@@ -291,8 +294,9 @@ class Agent {
   Readiness CheckAllWays(const Members& members) {
     Readiness readiness = inspector_->CheckRepair(members, credentials_);
     Status salvage = Clear(places_.scratch);
-    if (salvage.ok())
+    if (salvage.ok()) {
       salvage = restore::FindOldData(files_, {"", etcd_.data_dir, etcd_.wal_dir}).status();
+    }
     if (salvage.ok()) salvage = CheckSalvage(etcd_, places_.scratch, timeout_, env_);
     if (!salvage.ok()) readiness.rebuild = {salvage.message()};
     return readiness;

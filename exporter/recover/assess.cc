@@ -75,8 +75,9 @@ Group TakeGroup(const Situation& situation, std::vector<const Copy*>& candidates
 std::vector<Assessment> AssessMembers(const Situation& situation, const std::vector<Copy>& copies) {
   std::vector<Assessment> members;
   members.reserve(situation.members.size());
-  for (const MemberFacts& member : situation.members)
+  for (const MemberFacts& member : situation.members) {
     members.push_back(AssessAlone(situation, member));
+  }
   for (const Copy& copy : copies) {
     if (!copy.is_outvoted || MemberOfCopy(situation, copy).is_gone) continue;
     members[copy.member.value()] = {Condition::kLost,

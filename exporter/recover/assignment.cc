@@ -126,8 +126,9 @@ class Assigner {
   }
 
   bool RefuseReplacement(std::size_t i) {
-    if (const MachineFacts& machine = all_[i].machine.value(); !machine.distribution.empty())
+    if (const MachineFacts& machine = all_[i].machine.value(); !machine.distribution.empty()) {
       return RefuseAll(i, {DescribeOwnReplacement(machine)});
+    }
     for (const std::size_t other :
          decision_.With({Condition::kWorks, Condition::kRuns, Condition::kStopped})) {
       const std::optional<Readiness>& readiness = all_[other].readiness;
@@ -186,15 +187,17 @@ class Assigner {
   void RefuseFault(std::size_t i) {
     const std::string& fault = situation_.LiveOf(all_[i])->fault;
     const auto has_it = [&](const std::string& each) { return each.ends_with(" " + fault); };
-    if (!fault.empty() && std::ranges::none_of(decision_.obstacles, has_it))
+    if (!fault.empty() && std::ranges::none_of(decision_.obstacles, has_it)) {
       Refuse(all_[i].Label() + " " + fault);
+    }
   }
 
   // An etcd keeps working on files that were deleted.
   void RefuseIfFilesAreLost(const MemberFacts& member) {
     if (!member.machine || member.machine->data.state == DataState::kWhole ||
-        member.machine->data.state == DataState::kUnknown)
+        member.machine->data.state == DataState::kUnknown) {
       return;
+    }
     Refuse(member.Label() + " works, but would lose its data at a restart, because " +
            member.machine->data.fault +
            "; save the data now with `etcd-warden backup take`, then stop this etcd and run the "

@@ -54,8 +54,9 @@ class DaemonAgent {
     ConfiguredClusters list;
     for (const config::ClusterConfig& cluster : config_->clusters) {
       list.clusters.push_back({.name = cluster.name, .endpoints = {}});
-      for (const config::Endpoint& each : cluster.endpoints)
+      for (const config::Endpoint& each : cluster.endpoints) {
         list.clusters.back().endpoints.push_back(each.url);
+      }
     }
     return list;
   }
@@ -84,8 +85,9 @@ class DaemonAgent {
   // is kept.
   Result<Json> CreatePlan(restore::PlanOptions wanted) {
     if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
-    if (const auto quota = options_.cluster.quota_backend_bytes)
+    if (const auto quota = options_.cluster.quota_backend_bytes) {
       wanted.cluster.quota_bytes = *quota;
+    }
     wanted.current = etcd::OptionsOf(options_.cluster);
     wanted.on_verified = [&](const Files::Path& path) {
       WARDEN_ASSIGN_OR_RETURN(const auto file, env_.files.Open(path));

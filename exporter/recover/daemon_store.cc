@@ -69,8 +69,9 @@ Result<ParsedJson> DaemonStore::Ask(const DaemonRequest& request, const Readable
     status = message.status();
     if (!status.ok()) break;
     const ParsedJson& head = message->head;
-    if (const ParsedJson* result = FindField(head, "result"))
+    if (const ParsedJson* result = FindField(head, "result")) {
       return stored.ok() ? Result<ParsedJson>(*result) : stored;
+    }
     if (head.contains("file_follows")) stored = link.ReceiveFile(env_.files, SnapshotFile());
     if (const auto note = FindString(head, "note")) env_.progress.Note(*note);
   }
@@ -122,8 +123,9 @@ std::optional<std::int64_t> DaemonStore::FindDifference(
 
 Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted) {
   // A file is on this machine.
-  if (!recovery_point::NamesBackup(wanted.source.source))
+  if (!recovery_point::NamesBackup(wanted.source.source)) {
     return restore::CreatePlan(std::move(wanted), env_);
+  }
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer,
                           Ask({.step = DaemonStep::kPlan, .wanted = wanted}));
   WARDEN_ASSIGN_OR_RETURN(restore::Plan plan,

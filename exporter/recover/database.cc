@@ -102,8 +102,9 @@ Status Database::CheckLogin(const Credentials& credentials, WallTime now,
   const std::string name = ToSingleLine(wanted, 64);
   WARDEN_ASSIGN_OR_RETURN(const auto user, FindUser(keys_.database(), wanted, stop));
   if (!user) return refuse("it has no user " + name);
-  if (has_password && !IsPasswordOf(*user, credentials.password))
+  if (has_password && !IsPasswordOf(*user, credentials.password)) {
     return refuse("it has another password for " + name);
+  }
   return user->is_root ? Status() : refuse(name + " lacks the role root");
 }
 

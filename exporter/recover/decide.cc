@@ -100,11 +100,13 @@ class Decider {
   std::string DescribeDoubt(const Group& group, const Copy& missing) const {
     Indexes lacking;
     for (const Copy* voter : group.voters) {
-      if (voter != &missing && !MayContain(voter->history, missing.history))
+      if (voter != &missing && !MayContain(voter->history, missing.history)) {
         lacking.push_back(voter->member.value());
+      }
     }
-    if (lacking.empty())
+    if (lacking.empty()) {
       return "a restore has replaced the cluster of " + group.voters.front()->name;
+    }
     return missing.name + " has writes that are missing on " + situation_.LabelsOf(lacking) +
            ", whose data was lost, set back or restored by hand";
   }
@@ -193,8 +195,9 @@ class Decider {
       if (!copy.member || !decision_.members[*copy.member].has_whole_data()) continue;
       if (std::ranges::count(group.voters, &copy) > 0) continue;
       std::string wrong = FindWrongData(situation_, copy, group);
-      if (wrong.empty() && !Keeps(group, copy))
+      if (wrong.empty() && !Keeps(group, copy)) {
         wrong = "its data has another history than the cluster";
+      }
       if (!wrong.empty()) decision_.members[*copy.member] = {Condition::kLost, wrong};
     }
     Say(group.works ? "A quorum works, so no restore is needed."
@@ -214,8 +217,9 @@ class Decider {
     }
     if (!group.works && decision_.way == Way::kNone) return;
     decision_.kept.kind = group.works ? KeptData::Kind::kWorking : KeptData::Kind::kElection;
-    for (const Copy* holder : group.works ? group.voters : group.PossibleLeaders())
+    for (const Copy* holder : group.works ? group.voters : group.PossibleLeaders()) {
       decision_.kept.holders.push_back(*holder);
+    }
   }
 
   // The new cluster has the members of the newest lists of these copies. A configured endpoint
@@ -229,8 +233,9 @@ class Decider {
         const auto own = std::ranges::find(copies_, std::optional(i), &Copy::member);
         const bool has_data = own != copies_.end() && own->history.has_writes();
         const bool can_be_new = !newest.works && !has_data && (newest.state || !all_[i].machine);
-        if (newest.members.empty() || (all_[i].is_configured && can_be_new))
+        if (newest.members.empty() || (all_[i].is_configured && can_be_new)) {
           list.push_back(all_[i].member);
+        }
       }
     }
     if (!sources.empty()) UseList(list);
@@ -260,8 +265,9 @@ class Decider {
     Say("The command names the data to keep.");
     const bool is_disputed = situation_.hashes && situation_.hashes->is_disputed;
     for (const Group& group : groups_) {
-      if (group.works && !is_disputed && std::ranges::count(group.voters, &*named) > 0)
+      if (group.works && !is_disputed && std::ranges::count(group.voters, &*named) > 0) {
         return Repair(group);
+      }
     }
     if (named->works) return Refuse(flag + ": the member still accepts writes; stop it");
     const std::optional<Copy> usable = UsablePart(*named);
@@ -271,8 +277,9 @@ class Decider {
 
   void UseNewestCopy() {
     const std::vector<Copy> newest = FindNewestCopies();
-    if (newest.size() > 1)
+    if (newest.size() > 1) {
       return AskForChoice(newest[0].name + " and " + newest[1].name + " have different histories");
+    }
     Say("A start or a replacement cannot help, because too few members have the data for a "
         "quorum.");
     if (!newest.empty()) {
@@ -292,16 +299,18 @@ class Decider {
   }
 
   void Use(const Copy& source) {
-    if (source.works)
+    if (source.works) {
       return Refuse(source.name + " still accepts writes; stop it, and run the command again");
+    }
     if (!ChooseMembers({source})) return;
     decision_.kept = {.holders = {source}};
     decision_.way = source.member ? Way::kRebuild : Way::kRestore;
     decision_.state = source.state;
     decision_.source = source.member.value_or(0);
     decision_.uses_log = source.history.log.has_value();
-    if (source.member && !decision_.uses_log)
+    if (source.member && !decision_.uses_log) {
       Say("The database of " + source.name + " is used without its log.");
+    }
   }
 
   const Situation& situation_;

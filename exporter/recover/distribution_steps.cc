@@ -30,9 +30,10 @@ class RestoreSteps {
 
   std::vector<std::string> List() && {
     const bool is_here = first_.machine && first_.host.empty();
-    if (!is_here && name_ != machine::kTalos)
+    if (!is_here && name_ != machine::kTalos) {
       steps_.push_back("Copy the directory " + directory_ + " to the same path on " +
                        first_.Label() + ".");
+    }
     if (name_ == machine::kK3s || name_ == machine::kRke2) AddRancher();
     if (name_ == machine::kK0s) AddK0s();
     if (name_ == machine::kOpenShift) AddOpenShift();
@@ -67,8 +68,9 @@ class RestoreSteps {
   // in its own bucket if it has one.
   void AddRancher() {
     const bool is_rke2 = name_ == machine::kRke2;
-    for (const MemberFacts& each : all_)
+    for (const MemberFacts& each : all_) {
       On(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
+    }
     const Files::Path top = DataDirOf(first_).parent_path().parent_path().parent_path();
     Do(first_, "add the flags and variables of " + UnitOf(first_) +
                    " to the next command, if it has any. A new machine also needs --token with "

@@ -23,8 +23,9 @@ Result<std::unique_ptr<Fleet>> Fleet::Create(const Options& options, std::string
   if (!options.is_cluster_named) access.tls = {};
   WARDEN_ASSIGN_OR_RETURN(fleet->credentials_, Credentials::Read(env.files, access));
   Credentials& credentials = fleet->credentials_;
-  if (options.daemon && credentials.user.empty() && credentials.certificate.empty())
+  if (options.daemon && credentials.user.empty() && credentials.certificate.empty()) {
     credentials = options.daemon->credentials();
+  }
   credentials.has_certificate = has_certificate || !credentials.certificate.empty();
   return fleet;
 }
@@ -36,8 +37,9 @@ Fleet::~Fleet() {
     threads.emplace_back([this, &place] {
       const Status removed = options_.workload->RemoveHelper(place);
       const MutexLock lock(mutex_);
-      if (!removed.ok())
+      if (!removed.ok()) {
         env_.progress.Note("the helper of " + place + " is left: " + removed.message());
+      }
     });
   }
 }
@@ -77,8 +79,9 @@ Result<std::optional<machine::WorkloadEtcd>> Fleet::StartAgent(std::size_t index
 Result<std::string> Fleet::Supervise(std::size_t index, const ParsedJson& head) {
   WARDEN_ASSIGN_OR_RETURN(const ControlRequest request, ReadRecord<ControlRequest>(head));
   const bool changes = request.control > machine::Control::kCheckStop;
-  if (!options_.workload || (changes && options_.is_preview))
+  if (!options_.workload || (changes && options_.is_preview)) {
     return Status(Code::kPermissionDenied, "the agent must not stop or start etcd now");
+  }
   return options_.workload->Execute(request.control, member(index).host,
                                     situation_.Works(member(index)), env_.stop);
 }
@@ -101,9 +104,10 @@ Status Fleet::Connect(std::size_t index) {
     credentials = credentials_;
     const bool is_open = std::ranges::count(places_, identity.place) > 0;
     places_[index] = identity.place;
-    if (is_open)
+    if (is_open) {
       return {Code::kFailedPrecondition,
               "its address leads to the etcd of " + identity.member.name};
+    }
   }
   if (facts.member.peer_urls.empty()) facts.member.peer_urls = identity.member.peer_urls;
   facts.member.name = identity.member.name;

@@ -22,8 +22,9 @@ class Guard {
     std::vector<mvcc::HistorySummary> kept_whole;
     for (const Copy& copy : copies_) {
       answers.push_back(IsKept(copy));
-      if (answers.back() == mvcc::Answer::kYes && !LosesUnconfirmed(copy))
+      if (answers.back() == mvcc::Answer::kYes && !LosesUnconfirmed(copy)) {
         kept_whole.push_back(copy.history);
+      }
     }
     for (std::size_t i = 0; i < copies_.size(); ++i) {
       const Copy& copy = copies_[i];
@@ -32,8 +33,9 @@ class Guard {
         return mvcc::Contains(other, copy.history) == mvcc::Answer::kYes &&
                !mvcc::DropsUnconfirmed(other, copy.history);
       };
-      if (answers[i] == mvcc::Answer::kUnknown && std::ranges::none_of(kept_whole, has_it))
+      if (answers[i] == mvcc::Answer::kUnknown && std::ranges::none_of(kept_whole, has_it)) {
         NameUncompared(copy);
+      }
       if (answers[i] == mvcc::Answer::kNo) NameLost(copy);
       if (answers[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) NameUnconfirmed(copy);
     }
@@ -52,8 +54,9 @@ class Guard {
   mvcc::Answer AskHolders(const mvcc::HistorySummary& part) const {
     std::set<mvcc::Answer> answers;
     for (const Copy& holder : kept_.holders) answers.insert(mvcc::Contains(holder.history, part));
-    if (kept_.kind == KeptData::Kind::kWorking && answers.contains(mvcc::Answer::kYes))
+    if (kept_.kind == KeptData::Kind::kWorking && answers.contains(mvcc::Answer::kYes)) {
       return mvcc::Answer::kYes;
+    }
     if (answers.contains(mvcc::Answer::kNo)) return mvcc::Answer::kNo;
     return answers.contains(mvcc::Answer::kUnknown) ? mvcc::Answer::kUnknown : mvcc::Answer::kYes;
   }

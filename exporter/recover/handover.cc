@@ -27,8 +27,9 @@ std::vector<MemberFacts> ListStayingMembers(const Situation& situation, const De
   std::vector<MemberFacts> members;
   for (std::size_t i = 0; i < situation.members.size(); ++i) {
     const Condition condition = decision.members[i].condition;
-    if (condition != Condition::kGone && condition != Condition::kOutside)
+    if (condition != Condition::kGone && condition != Condition::kOutside) {
       members.push_back(situation.members[i]);
+    }
   }
   std::ranges::stable_sort(members, {}, [](const MemberFacts& each) {
     return std::pair(!each.machine, !each.host.empty());
@@ -92,8 +93,9 @@ Status ProposeHandover(const Situation& situation, const Decision& decision,
                      ". The cluster is NOT restored until you have taken these steps, as root:";
   proposal.next_steps.clear();
   // Only the distribution can add a machine that comes back.
-  for (std::string& risk : proposal.risks)
+  for (std::string& risk : proposal.risks) {
     risk.resize(std::min(risk.size(), risk.find(" To add the machine")));
+  }
   if (members.empty()) {
     return {Code::kFailedPrecondition,
             "no machine is left for the cluster; name the machines with --host NAME=SSH-TARGET"};

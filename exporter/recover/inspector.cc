@@ -84,8 +84,9 @@ StartResult Inspector::CheckStart(bool is_late) {
   const std::vector<std::string> log = ReadEtcdLog();
   StartResult result{.end = machine::FindEtcdEnd(log)};
   result.has_ended = is_late || (result.end && log != log_before_start_);
-  if (result.has_ended && env_.files.MakeDirectories(failed_start_file_.parent_path()).ok())
+  if (result.has_ended && env_.files.MakeDirectories(failed_start_file_.parent_path()).ok()) {
     WriteAtomically(env_.files, failed_start_file_, DescribeLogEnd()).ok();
+  }
   return result;
 }
 

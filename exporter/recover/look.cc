@@ -96,8 +96,9 @@ Result<machine::InstalledEtcd> FindOwnEtcd(const Member& member,
                                            const std::vector<machine::InstalledEtcd>& installed) {
   for (machine::InstalledEtcd etcd : installed) {
     if (etcd.distribution.empty() || !etcd.peer_urls.empty() ||
-        std::ranges::none_of(member.peer_urls, IsAtThisMachine))
+        std::ranges::none_of(member.peer_urls, IsAtThisMachine)) {
       continue;
+    }
     etcd.name = member.name;
     etcd.peer_urls = member.peer_urls;
     return etcd;
@@ -243,8 +244,9 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
                              : SeverityName(each.severity);
     }
     if (each.severity == Severity::kError ||
-        (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck))
+        (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck)) {
       view.obstacles.push_back(each.found + "; " + each.advice);
+    }
   }
   // etcd reserves the next file of its log when it starts.
   const Result<std::string> room =

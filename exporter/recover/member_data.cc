@@ -81,11 +81,13 @@ std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
     if (!point.starts_with('/') || point == "/") continue;
     const Files::Path mount = datadir::Shortest(point);
     if (!datadir::IsWithin(etcd.data_dir / "member", mount) &&
-        !datadir::IsWithin(LogDirectoryOf(etcd), mount))
+        !datadir::IsWithin(LogDirectoryOf(etcd), mount)) {
       continue;
+    }
     const Result<bool> is_mounted = files.IsMountPoint(mount);
-    if (is_mounted.ok() ? !*is_mounted : is_mounted.error().code() == Code::kNotFound)
+    if (is_mounted.ok() ? !*is_mounted : is_mounted.error().code() == Code::kNotFound) {
       return mount.string();
+    }
   }
   return "";
 }

@@ -146,8 +146,9 @@ Status MemberSteps::PreviewUndo(const Request& request) const {
                                            " is missing, so the place of the old data is unknown"};
   }
   if (journal.id.empty() || journal.state == restore::RunState::kUndone) return {};
-  if (etcd.supervisor)
+  if (etcd.supervisor) {
     WARDEN_RETURN_IF_ERROR(etcd.supervisor->Execute(machine::Control::kCheckStop).status());
+  }
   const auto probes = machine::MakeNodeProbes({}, "crictl", env.clock);
   return restore::UndoLastRestore({.data_dir = etcd.data_dir, .id = journal.id, .is_preview = true},
                                   *probes, env)

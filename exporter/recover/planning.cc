@@ -71,12 +71,16 @@ Status Planner::Run() {
     const Way way = decision_.way;
     if (way == Way::kNone) return {};
     if (wishes.names_state) return TryNamedState();
-    WARDEN_ASSIGN_OR_RETURN(const bool stands, way == Way::kRebuild   ? TryRebuild()
-                                               : way == Way::kRestore ? TryStoredState()
-                                                                      : TryRepair());
-    if (stands) return {};
+    WARDEN_ASSIGN_OR_RETURN(const bool is_feasible, Try(way));
+    if (is_feasible) return {};
   }
   return {Code::kCancelled, "interrupted"};
+}
+
+Result<bool> Planner::Try(Way way) {
+  if (way == Way::kRebuild) return TryRebuild();
+  if (way == Way::kRestore) return TryStoredState();
+  return TryRepair();
 }
 
 Result<bool> Planner::TryRepair() {
@@ -114,8 +118,9 @@ Result<std::string> Planner::FindWrongRecord(const Copy& source, const Database&
         mvcc::IsSameCluster(source.history, state.history) == mvcc::Answer::kYes &&
         mvcc::Contains(source.history, state.history) != mvcc::Answer::kNo;
     if (!is_same_history || !state.failure.empty()) continue;
-    if (const auto revision = stored_.FindDifference(state, records))
+    if (const auto revision = stored_.FindDifference(state, records)) {
       return "its record of revision " + std::to_string(*revision) + " differs from the backups";
+    }
   }
   return std::string();
 }
@@ -131,8 +136,9 @@ Result<bool> Planner::TryRebuild() {
   if (!decision_.uses_log || !attempts.applied) {
     fleet_.Say("Read the data of " + member.Label() + ", as a copy");
     const Status salvaged = SalvageSource(file);
-    if (!salvaged.ok())
+    if (!salvaged.ok()) {
       (decision_.uses_log ? attempts.log_failure : attempts.database_failure) = salvaged.message();
+    }
     // The log can have fewer writes than it seemed, or those of another history.
     if (!salvaged.ok() || decision_.uses_log) return false;
   }
@@ -159,9 +165,10 @@ Result<bool> Planner::TryRebuild() {
         source.name + ": " + wrong + "; to use it anyway, add `" + source.choice + "`";
     return false;
   }
-  if (!wrong.empty())
+  if (!wrong.empty()) {
     plan.remarks.push_back(
         {.severity = Severity::kWarning, .subject = source.name, .found = wrong});
+  }
   WARDEN_RETURN_IF_ERROR(CheckUsers(*snapshot));
   return true;
 }
@@ -191,8 +198,9 @@ Result<bool> Planner::TryStoredState() {
     reached = std::max(reached, std::optional(restored.revision));
   }
   state.restorable = reached;
-  if (!reached)
+  if (!reached) {
     state.failure = failure.ok() ? "the backups have another cluster now" : failure.message();
+  }
   return false;
 }
 
@@ -244,8 +252,9 @@ restore::PlanOptions Planner::MakePlanOptions() const {
   for (const std::size_t i : decision_.to_restore) {
     const MachineFacts& machine = situation_.members[i].machine.value();
     const std::string& name = machine.member.name;
-    for (const std::string& url : machine.member.peer_urls)
+    for (const std::string& url : machine.member.peer_urls) {
       entries.push_back(Join({name, url}, "="));
+    }
     wishes.data_dirs.by_name[name] = machine.data_dir;
     if (machine.wal_dir) wishes.wal_dirs.by_name[name] = *machine.wal_dir;
     const bool is_older =

@@ -24,6 +24,7 @@ class Planner {
 
  private:
   // Each returns whether the decision holds. Otherwise the situation has a new fact.
+  Result<bool> Try(Way way);
   Result<bool> TryRepair();
   Result<bool> TryRebuild();
   Result<bool> TryStoredState();

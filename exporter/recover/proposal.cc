@@ -27,8 +27,9 @@ std::string PlaceName(const Situation& situation, const std::string& destination
 Row DescribeCopy(const Situation& situation, const Copy& copy) {
   const mvcc::HistorySummary& history = copy.history;
   std::string revision = history.revision ? std::to_string(*history.revision) : "";
-  if (history.revision && history.pending() > 0)
+  if (history.revision && history.pending() > 0) {
     revision += " + " + std::to_string(history.pending()) + " in log";
+  }
   return {revision, copy.changed && !copy.works ? situation.Ago(*copy.changed) : "",
           history.cluster_id ? FormatId(*history.cluster_id) : ""};
 }
@@ -72,9 +73,10 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
     const Condition condition = decision.members[i].condition;
     const std::string name = member.Label();
     if (condition == Condition::kOutside) {
-      add(name + " is not in the cluster, but " +
-          (member.is_configured ? "the configuration" : "an old list") + " names it" +
-          (member.machine ? "; to add it, give --host " + ShellWord(name) + "=SSH-TARGET" : ""));
+      const char* source = member.is_configured ? "the configuration" : "an old list";
+      const std::string advice = "; to add it, give --host " + ShellWord(name) + "=SSH-TARGET";
+      add(name + " is not in the cluster, but " + source + " names it" +
+          (member.machine ? advice : ""));
     } else if (condition == Condition::kLost) {
       add(name + ": " + decision.members[i].why);
     } else if (condition == Condition::kWorks && !member.machine) {
@@ -82,16 +84,19 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
     } else if (condition == Condition::kGone && decision.to_restore.empty()) {
       add(name + " is gone and stays in the member list; `etcd-warden member remove` removes it");
     }
-    if (!member.salvage.log_failure.empty())
+    if (!member.salvage.log_failure.empty()) {
       add("the log cannot be applied on " + member.salvage.log_failure);
-    if (!member.salvage.database_failure.empty())
+    }
+    if (!member.salvage.database_failure.empty()) {
       add("the database cannot be used on " + member.salvage.database_failure);
+    }
   }
   for (const StoredState& state : situation.states) {
     const std::string backups = "backups at " + PlaceName(situation, state.destination) + ": ";
     if (!state.failure.empty()) add(backups + state.failure);
-    if (state.restorable)
+    if (state.restorable) {
       add(backups + "only revision " + std::to_string(*state.restorable) + " can be restored");
+    }
   }
   for (const StoredState& state : situation.undone_states) {
     if (decision.to_restore.empty()) break;
@@ -122,8 +127,9 @@ std::string DescribeAction(const Situation& situation, const Decision& decision,
     return "Restore " + all + " from " + (is_file ? plan->snapshot.file : "the backups") + ".";
   }
   std::vector<std::string> parts;
-  if (!decision.to_start.empty())
+  if (!decision.to_start.empty()) {
     parts.push_back("Start " + situation.LabelsOf(decision.to_start) + ".");
+  }
   if (!decision.to_replace.empty()) {
     parts.push_back("Replace " + situation.LabelsOf(decision.to_replace) +
                     "; --undo cannot take this back.");
@@ -167,8 +173,9 @@ std::string DescribeKeptState(const Situation& situation, const Decision& decisi
                      std::to_string(plan.RestoredFacts().revision);
   // The time of a snapshot is not that of an earlier revision in it, and the files of a member
   // also change without a write.
-  if (kept.state && kept.changed && !plan.moment)
+  if (kept.state && kept.changed && !plan.moment) {
     text += " of " + Absolute(*kept.changed) + " UTC, " + situation.Ago(*kept.changed);
+  }
   const bool works = std::ranges::any_of(
       situation.members, [&](const MemberFacts& each) { return situation.Works(each); });
   return text + (works ? ". Each write until the members stop is lost."
@@ -280,8 +287,9 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
     proposal.losses = {DescribeKeptState(situation, decision, *plan)};
   }
   for (const std::size_t i : plan ? decision.to_restore : decision.to_replace) {
-    if (decision.members[i].is_learner)
+    if (decision.members[i].is_learner) {
       proposal.risks.push_back("The learner " + situation.members[i].Label() + " becomes a voter.");
+    }
   }
   if (!decision.to_replace.empty()) {
     proposal.next_steps = {"When all is well, delete the files *.replaced-* of " +
@@ -314,8 +322,9 @@ void AddRehearsal(const Situation& situation, const Indexes& members, Proposal& 
       return std::string(faults.empty() ? "would work" : "would FAIL");
     };
     std::string line = member.Label() + ": a start " + judge(ready.start, {});
-    if (members.size() >= kMembersToReplaceOne)
+    if (members.size() >= kMembersToReplaceOne) {
       line += ", a replacement " + judge(ready.replace, ready.login);
+    }
     proposal.rehearsal.push_back(line + ", a rebuild " + judge(ready.rebuild, ready.login) + ".");
   }
   std::ranges::sort(proposal.rehearsal);

@@ -62,8 +62,9 @@ std::vector<std::string> FindFaultsOfJoin(const machine::InstalledEtcd& etcd,
   std::vector<std::string> faults;
   for (const Finding& each : node.CheckStart(ConditionsOf(etcd, members), Join(entries, ","))) {
     // The view of the machine already has the other checks.
-    if (each.severity == Severity::kError && !machine::IsStartCheck(each.subject))
+    if (each.severity == Severity::kError && !machine::IsStartCheck(each.subject)) {
       faults.push_back(each.found);
+    }
   }
   return faults;
 }

@@ -40,8 +40,9 @@ std::string DescribeChoice(const Options& options) {
 std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan) {
   std::optional<std::int64_t> newest;
   for (const Copy& copy : ListCopies(situation)) {
-    if (copy.history.cluster_id == plan.cluster.id)
+    if (copy.history.cluster_id == plan.cluster.id) {
       newest = std::max(newest, std::optional(copy.history.reach()));
+    }
   }
   const std::string count =
       newest ? " (at least " +
@@ -73,8 +74,9 @@ Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
   Indexes later;
   for (const Copy& copy : ListCopies(situation)) {
     if (copy.member && copy.history.cluster_id == cluster_id &&
-        std::ranges::count(undone, copy.member) == 0)
+        std::ranges::count(undone, copy.member) == 0) {
       later.push_back(*copy.member);
+    }
   }
   return later;
 }
@@ -97,8 +99,9 @@ std::vector<std::string> DescribeWritesAhead(const Situation& situation,
 bool HasLostRestoredData(const Situation& situation, const Journal& journal) {
   return journal.stage >= Stage::kStarting && journal.stage != Stage::kUndoing &&
          std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
-           if (!each.machine || !each.machine->journal || each.machine->journal->id != journal.id)
+           if (!each.machine || !each.machine->journal || each.machine->journal->id != journal.id) {
              return false;
+           }
            const MemberData& data = each.machine->data;
            return data.state != DataState::kUnknown &&
                   (data.state != DataState::kWhole ||
@@ -233,8 +236,10 @@ Status Recovery::ProposeContinuation() {
 
 Status Recovery::PreviewRestore() {
   const restore::Plan& plan = plan_.value();
-  if (!restore::StandsApart(plan) && std::ranges::count(options_.ignored, restore::kPeersDown) == 0)
+  if (!restore::StandsApart(plan) &&
+      std::ranges::count(options_.ignored, restore::kPeersDown) == 0) {
     WARDEN_RETURN_IF_ERROR(CheckNoOldMemberStays(fleet_->situation(), plan));
+  }
   participants_ = decision_.to_restore;
   journal_ = {.id = plan.id,
               .updated = journal_.updated + Milliseconds(1),
@@ -260,8 +265,9 @@ Status Recovery::ProposeNewWay() {
   proposal_ = Propose(fleet_->situation(), decision_, options_.wishes(), plan_);
   if (!planned.ok()) proposal_.way = WayName(Way::kNone);
   WARDEN_RETURN_IF_ERROR(planned);
-  if (plan_ && proposal_.changes() && !FindDistribution(fleet_->situation(), options_).empty())
+  if (plan_ && proposal_.changes() && !FindDistribution(fleet_->situation(), options_).empty()) {
     return ProposeHandover(fleet_->situation(), decision_, *plan_, options_, env_, proposal_);
+  }
   if (plan_ && proposal_.changes()) return PreviewRestore();
   const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
   return is_healthy && options_.is_preview ? Rehearse() : Status();
@@ -317,15 +323,17 @@ void Recovery::ProposeUndo() {
   }
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
-  if (journal_.stage >= Stage::kStarting)
+  if (journal_.stage >= Stage::kStarting) {
     proposal_.losses = {DescribeUndoneWrites(situation, plan_.value())};
+  }
   proposal_.risks = {"The members get the faults back that they had before the restore.",
                      "Locks and the keys of leaders come back as they were before the restore. If "
                      "Patroni has failed over since, stop it on all nodes but the primary first, "
                      "or the old primary leads again."};
-  if (!later.empty())
+  if (!later.empty()) {
     proposal_.risks.push_back("Keep etcd stopped on " + situation.LabelsOf(later) +
                               ", which has the restored data.");
+  }
   proposal_.next_steps = {
       "The revision has gone back, so restart every client that keeps a watch or a cache: the API "
       "servers, controllers and kubelets of Kubernetes, Patroni, and programs that hold a lock."};
@@ -376,8 +384,9 @@ Status Recovery::RestoreAll() {
   WARDEN_RETURN_IF_ERROR(WithWaysOn(stages.Restore(participants_, decision_, journal_)));
   if (options_.place_flags.empty()) return {};
   const Status described = DescribeSuccessor(plan, options_, env_);
-  if (!described.ok())
+  if (!described.ok()) {
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
+  }
   if (options_.daemon) return {};
   const bool is_known = described.ok() && restore::TakesOldPlace(plan);
   proposal_.next_steps.push_back(
@@ -406,9 +415,10 @@ Status Recovery::Undo() {
 Status Recovery::Execute() {
   if (!proposal_.changes()) return Remaining();
   if (proposal_.way == kUndoWay) return Undo();
-  if (proposal_.way == kHandoverWay)
+  if (proposal_.way == kHandoverWay) {
     return WriteHandover(plan_.value(), FindDistribution(fleet_->situation(), options_), options_,
                          env_);
+  }
   std::size_t working = 0;
   if (participants_.empty()) {
     WARDEN_ASSIGN_OR_RETURN(working, ExecuteRepair(*fleet_, decision_, options_, env_));

@@ -72,8 +72,9 @@ Status CheckHashes(Fleet& fleet, const Indexes& members) {
       const auto hashes,
       fleet.AskFor<HashVerdict>(members.front(),
                                 {.step = Step::kCompare, .members = fleet.MembersAt(members)}));
-  if (!hashes.failure.empty())
+  if (!hashes.failure.empty()) {
     fleet.Say("RISK the data of the members was not compared: " + hashes.failure);
+  }
   if (hashes.mismatched.empty()) return {};
   return {Code::kDataLoss, "the data of " + hashes.mismatched.front().name +
                                " differs from that of the other members; run `etcd-warden recover` "

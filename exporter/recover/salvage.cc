@@ -91,8 +91,9 @@ class MountedImage {
 
 // The settings of most distributions do not show the version, and their data does.
 Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd, const Env& env) {
-  if (etcd.distribution.empty() || !etcd.program.empty())
+  if (etcd.distribution.empty() || !etcd.program.empty()) {
     return machine::FindProgramVersion(etcd, env);
+  }
   WARDEN_ASSIGN_OR_RETURN(const Database database,
                           Database::Open(env.files, datadir::DatabaseIn(etcd.data_dir)));
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target target,
@@ -181,8 +182,9 @@ Result<Path> KeepVersions(const machine::InstalledEtcd& etcd, const Path& applie
   WARDEN_ASSIGN_OR_RETURN(const Database copy, Database::Open(env.files, applied));
   const mvcc::Contents& before = own.keys().contents();
   if (before.cluster_version.empty() ||
-      before.cluster_version == copy.keys().contents().cluster_version)
+      before.cluster_version == copy.keys().contents().cluster_version) {
     return applied;
+  }
   datadir::BucketEdits edits;
   edits.Add({{"cluster", "clusterVersion", before.cluster_version}});
   if (before.storage_version.empty()) {

@@ -29,8 +29,9 @@ Status Sampler::SampleAll(const mvcc::SamplePoints& points) {
     return Status();
   }));
   for (StoredState& state : situation.states) stored_.Sample(points, state);
-  for (const Snapshot& snapshot : snapshots_)
+  for (const Snapshot& snapshot : snapshots_) {
     WARDEN_RETURN_IF_ERROR(SampleSnapshot(snapshot, points));
+  }
   return {};
 }
 

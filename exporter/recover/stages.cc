@@ -72,8 +72,9 @@ Status Stages::Compare(const Indexes& members, const Journal& journal) {
   for (const std::size_t i : members) {
     const MemberData& data = fleet_.member(i).machine.value().data;
     if (data.history.cluster_id != journal.cluster_id || !data.member_id ||
-        std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0)
+        std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0) {
       continue;
+    }
     fleet_.Say("RISK the cluster is not compared with the plan, because " +
                fleet_.member(i).Label() + " has been replaced since the restore");
     return {};
@@ -176,8 +177,9 @@ Status Stages::Undo(const Indexes& members, Journal journal) {
   const Journal before = journal;
   Status back = Record(members, Stage::kUndoing, journal);
   if (back.ok()) back = RunUndoStage("Stop the cluster", UndoStage::kStop, members, journal);
-  if (back.ok())
+  if (back.ok()) {
     back = RunUndoStage("Put the old data back", UndoStage::kPutBack, members, journal);
+  }
   if (back.ok()) {
     WARDEN_RETURN_IF_ERROR(
         RunUndoStage("Start the members that ran before", UndoStage::kStart, members, journal));

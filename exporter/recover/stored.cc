@@ -31,8 +31,9 @@ StoredState StateOfBackup(const backup::Manifest& backup) {
                     .members = MembersOf(backup.members)};
   if (backup.cluster_id == 0) state.history.cluster_id.reset();
   state.history.member_ids = IdsOf(state.members);
-  if (!backup.is_assembled())
+  if (!backup.is_assembled()) {
     state.history.samples.entries = {{backup.raft_index_before, backup.raft_term}};
+  }
   return state;
 }
 
@@ -124,8 +125,9 @@ void StoredStates::List(Situation& situation) {
   if (!options_.cluster.backup) return;
   std::vector<std::string> places;
   if (options_.place_flags.empty()) places.emplace_back();
-  for (const config::DestinationConfig& each : options_.cluster.backup->destinations)
+  for (const config::DestinationConfig& each : options_.cluster.backup->destinations) {
     places.push_back(each.name);
+  }
   for (const std::string& place : places) {
     Result<std::vector<StoredState>> found =
         ListPlace(place, !situation.states.empty() || &place != &places.back());
@@ -163,8 +165,9 @@ std::optional<std::int64_t> StoredStates::FindDifference(
     const auto same =
         std::ranges::lower_bound(records, record.revision, {}, &mvcc::RecordDigest::revision);
     if (same != records.end() && same->revision == record.revision &&
-        same->digest != mvcc::RecordDigest::Of(record).digest)
+        same->digest != mvcc::RecordDigest::Of(record).digest) {
       difference = last;
+    }
     return !difference;
   };
   base->keys()

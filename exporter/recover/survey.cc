@@ -107,8 +107,9 @@ class Surveyor {
 
   // Each replica is meant to be a member. The data and the backups can name further members.
   Status OpenReplicas(const workload::Workload& workload) {
-    for (const workload::Replica& each : workload.ListReplicas())
+    for (const workload::Replica& each : workload.ListReplicas()) {
       all_.push_back({.member = {.name = each.name}, .host = each.place, .is_named = true});
+    }
     WARDEN_RETURN_IF_ERROR(OpenAll());
     for (const StoredState& state : situation_.states) Add(state.members);
     return {};
@@ -177,8 +178,9 @@ class Surveyor {
           !all_[i].machine && first_endpoint > 0 && IsLocalhost(all_[i].host);
       if (twin || is_local_proxy) twins.push_back(i);
       for (std::size_t other = 0; other < first_endpoint && all_[i].machine; ++other) {
-        if (!all_[other].machine && IsSameMember(all_[other].member, all_[i].member))
+        if (!all_[other].machine && IsSameMember(all_[other].member, all_[i].member)) {
           twins.push_back(other);
+        }
       }
     }
     fleet_.Drop(twins);
@@ -195,8 +197,9 @@ class Surveyor {
       if (!journal || !plan.ok() || journal->stage == Stage::kPrepared) continue;
       if (journal->stage == Stage::kUndone) undone.push_back(plan->cluster.id);
       restores.push_back(restore::SuccessorOf(*plan, plan->created));
-      if (plan->bump)
+      if (plan->bump) {
         SetJump(plan->cluster.id, {plan->RestoredFacts().revision, plan->new_revision()});
+      }
     }
     std::erase_if(restores, [&](const auto& each) {
       return std::ranges::count(undone, each.cluster_id) > 0;
@@ -208,11 +211,13 @@ class Surveyor {
   // The machine of a member that an old backup names can run another cluster today.
   void ForgetForeignMachines() {
     std::set<std::uint64_t> own_ids;
-    for (const StoredState& state : situation_.states)
+    for (const StoredState& state : situation_.states) {
       own_ids.insert(state.history.cluster_id.value_or(0));
+    }
     for (const MemberFacts& each : all_) {
-      if (each.machine && (each.is_configured || each.is_named))
+      if (each.machine && (each.is_configured || each.is_named)) {
         own_ids.insert(each.machine->data.history.cluster_id.value_or(0));
+      }
     }
     const auto has_foreign_id = [&](const MemberFacts& each) {
       const std::optional<std::uint64_t>& id = each.machine.value().data.history.cluster_id;
@@ -222,15 +227,17 @@ class Surveyor {
     };
     Members listed = situation_.own_view.Listed();
     for (const std::size_t i : fleet_.Reached()) {
-      if (!has_foreign_id(all_[i]))
+      if (!has_foreign_id(all_[i])) {
         std::ranges::copy(all_[i].machine.value().data.members, std::back_inserter(listed));
+      }
     }
     for (const std::size_t i : fleet_.Reached()) {
       MemberFacts& each = all_[i];
       const mvcc::HistorySummary& history = each.machine.value().data.history;
       if (!has_foreign_id(each) || !history.has_writes() || each.is_awaited ||
-          FindIn(listed, each.member) != nullptr)
+          FindIn(listed, each.member) != nullptr) {
         continue;
+      }
       each.failure = "its machine has the data of another cluster, " +
                      FormatId(history.cluster_id.value_or(0));
       each.machine.reset();
@@ -239,8 +246,9 @@ class Surveyor {
 
   void SetJump(std::uint64_t cluster_id, const mvcc::RevisionJump& jump) {
     for (MemberFacts& member : all_) {
-      if (member.machine && member.machine->data.history.cluster_id == cluster_id)
+      if (member.machine && member.machine->data.history.cluster_id == cluster_id) {
         member.machine->data.history.jump = jump;
+      }
     }
     for (StoredState& state : situation_.states) {
       if (state.history.cluster_id == cluster_id) state.history.jump = jump;

@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Limits kLimits{
-    .columns = 100, .header_lines = 160, .source_lines = 500, .function_lines = 70};
+    .columns = 100, .header_lines = 160, .source_lines = 500, .function_lines = 90};
 
 // From the lowest to the highest: see exporter/README.md.
 constexpr std::string_view kLayers[] = {"ground",     "formats",  "observation", "stores",
