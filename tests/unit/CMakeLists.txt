@@ -135,6 +135,7 @@ warden_test(snapshot_test
 
 warden_test(backup_test
   SOURCES backup/catalogue_test.cc backup/changes_test.cc backup/client_test.cc backup/crash_test.cc
+          backup/id_part_test.cc
           backup/fault_loop_test.cc backup/jobs_test.cc backup/lineage_test.cc backup/manifest_proof_test.cc
           backup/manifest_test.cc backup/origins_test.cc backup/queue_test.cc backup/render_test.cc
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
@@ -254,7 +255,7 @@ warden_test(app_test
 warden_test(cli_test
   SOURCES cli/completion_test.cc cli/connection_test.cc cli/help_test.cc cli/help_text_test.cc
           cli/output_test.cc cli/program_test.cc cli/progress_test.cc cli/visible_output_test.cc
-          cli/latest_test.cc cli/copies_test.cc cli/spelling_test.cc
+          cli/latest_test.cc cli/copies_test.cc cli/screen_test.cc cli/spelling_test.cc
   DEPENDS warden_cli warden_test_databases)
 
 # Long tests that only compute run one after the other from the start. They keep a processor busy while

@@ -1,0 +1,77 @@
+#include "exporter/cli/screen.h"
+
+#include <gtest/gtest.h>
+
+#include <ostream>
+#include <sstream>
+
+#include "exporter/cli/screen_buffer.h"
+
+namespace warden::cli {
+namespace {
+
+TEST(Wrap, ContinuesBelowTheTextOfALabelOrANumber) {
+  EXPECT_EQ(Wrap("warning   the disk of etcd-1 is slow today", 30),
+            "warning   the disk of etcd-1\n          is slow today");
+  EXPECT_EQ(Wrap("1. Stop every program that writes to it", 30),
+            "1. Stop every program that\n   writes to it");
+  EXPECT_EQ(Wrap("a  short   line", 30), "a  short   line");
+}
+
+TEST(Wrap, KeepsACommandOnOneLine) {
+  EXPECT_EQ(Wrap("6. Rehearse it: sudo etcd-warden recover --dry-run", 40),
+            "6. Rehearse it:\n   sudo etcd-warden recover --dry-run");
+  EXPECT_EQ(Wrap("to see the plan, use `etcd-warden recover --dry-run` first", 40),
+            "to see the plan, use\n`etcd-warden recover --dry-run` first");
+}
+
+// Half of this command would make the change that the whole command only previews.
+TEST(Wrap, ContinuesALongCommandAfterABackslash) {
+  EXPECT_EQ(Wrap("  etcd-warden recover --at-time \"10 minutes ago\" --dry-run", 40),
+            "  etcd-warden recover --at-time \\\n  \"10 minutes ago\" --dry-run");
+  EXPECT_EQ(Wrap("see `etcd-warden recover --destination s3://b/p --dry-run`", 40),
+            "see\n`etcd-warden recover --destination \\\ns3://b/p --dry-run`");
+}
+
+TEST(Wrap, BreaksNoWordAndAddsNoBackslashToASentence) {
+  const std::string path = "/" + std::string(28, 'p');
+  EXPECT_EQ(Wrap("snapshot  in " + path, 30), "snapshot  in\n " + path);
+  EXPECT_EQ(Wrap("in " + path + path, 30), "in\n" + path + path);
+  EXPECT_EQ(Wrap("failed: ssh cannot reach it, so add --host", 30),
+            "failed: ssh cannot reach it,\nso add --host");
+}
+
+TEST(FormatColumns, LeavesOutEmptyColumnsAndThenOptionalOnes) {
+  const Table table{.header = {"NAME", "NOTE", "VERSION", "STATE"},
+                    .rows = {{"étcd-1", "", "3.5.21", "ok"}},
+                    .optional = {"VERSION"}};
+  EXPECT_EQ(FormatColumns(table, 40), "NAME    VERSION  STATE\nétcd-1  3.5.21   ok\n");
+  EXPECT_EQ(FormatColumns(table, 20), "NAME    STATE\nétcd-1  ok\n");
+  EXPECT_EQ(FormatColumns({.header = {"NAME"}, .rows = {}}, 40), "");
+}
+
+TEST(FormatColumns, CutsNoCell) {
+  const std::string key = "/registry/deployments/shop/web";
+  EXPECT_EQ(FormatColumns({{"REVISION", "KEY", "CHANGE"}, {{"7", key, "deleted"}}}, 40),
+            "REVISION  CHANGE\n7         deleted\n  key: " + key + "\n");
+  EXPECT_EQ(
+      FormatColumns({{"ID", "REASON"}, {{"a1", "the newest of its day, and of its week too"}}}, 40),
+      "ID  REASON\na1  the newest of its day, and of its\n    week too\n");
+}
+
+TEST(ScreenBuffer, ChangesNothingUntilItIsEnabledAndColoursOnlyFaults) {
+  std::stringbuf terminal;
+  ScreenBuffer buffer(terminal);
+  std::ostream out(&buffer);
+  out << "etcd-1 FAULTY after a restart\n";
+  buffer.Enable(20, true);
+  out << "etcd-1 "
+      << "FAULTY after a restart\nno error here\n"
+      << "Continue? " << std::flush;
+  EXPECT_EQ(terminal.str(),
+            "etcd-1 FAULTY after a restart\n"
+            "etcd-1 \x1b[31mFAULTY\x1b[m after\na restart\nno error here\nContinue? ");
+}
+
+}  // namespace
+}  // namespace warden::cli
