@@ -20,7 +20,7 @@ add_executable(lock_claimer harness/lock_claimer.cc)
 target_link_libraries(lock_claimer PRIVATE warden_etcd warden_options)
 
 foreach(subject auth cli copies copies_newest copies_s3 copies_trouble doctor drill inputs leftovers prometheus quickstart
-        reload runbooks scrape snapshot snapshot_files snapshot_forms trust wardens webhook)
+        reload runbooks scrape screens snapshot snapshot_files snapshot_forms trust wardens webhook)
   warden_integration_test(${subject} ${subject}_test.py --verbose)
 endforeach()
 # In the words of destinations.py and copies_newest_test.py.
