@@ -35,10 +35,12 @@ def write_image(
     name: str,
     programs: Mapping[str, Path],
     settings: Mapping[str, object] | None = None,
+    homes: Mapping[str, int] | None = None,
 ) -> None:
     """As `docker save` writes it. Unless `settings` say otherwise, it starts the first program.
 
-    A program whose name is no absolute path goes into /usr/local/bin.
+    A program whose name is no absolute path goes into /usr/local/bin. `homes` are empty
+    directories with their owners.
     """
     files = {os.path.join(f"/{HOME}", each)[1:]: source for each, source in programs.items()}
     layer = io.BytesIO()
@@ -46,6 +48,10 @@ def write_image(
         scratch = tarfile.TarInfo("tmp")
         scratch.type, scratch.mode = tarfile.DIRTYPE, 0o1777
         archive.addfile(scratch)
+        for place, owner in (homes or {}).items():
+            home = tarfile.TarInfo(place)
+            home.type, home.mode, home.uid, home.gid = tarfile.DIRTYPE, 0o700, owner, owner
+            archive.addfile(home)
         for place, source in (files | libraries(files.values())).items():
             add(archive, place, source.read_bytes(), 0o755)
     content = layer.getvalue()

@@ -1,4 +1,4 @@
-"""Three members under Podman, as compose would create them, and a daemon on their host."""
+"""Three members under Podman, and a daemon on their host or in a container."""
 
 import argparse
 import json
@@ -12,8 +12,11 @@ import yaml
 from deploy.kubernetes.images import write_image
 
 from . import command
+from .buckets import BUCKET, empty_bucket, serve_buckets
+from .page import commands_of
 from .place import PATIENCE, Place
-from lab import podman
+from .warden_image import REPOSITORY, tag_of, write_warden_image
+from lab import ROOT, podman
 from lab.machine import PATH, Machine
 from lab.programs import etcd_programs
 from lab.sandbox import run
@@ -21,13 +24,18 @@ from lab.waiting import wait_until
 
 # compose: crashed containers restart, and etcd-warden must find them without flags.
 # by-hand: they stay down, `init` gets the endpoints, and each command gets a container.
-LAYOUTS = ("compose", "by-hand")
+# project: Compose creates them, and the daemon runs in the container of compose.md.
+LAYOUTS = ("compose", "by-hand", "project")
 IMAGE = "registry.example/etcd:3.6"
 PROGRAMS = etcd_programs("3.6")
 PROJECT = "shop"
 NETWORK = f"{PROJECT}_default"
 PORTS = {"etcd-1": 23791, "etcd-2": 23792, "etcd-3": 23793}
+PEERS = ",".join(f"{each}=http://{each}:2380" for each in PORTS)
 DAEMON = "127.0.0.1:12379"
+STORE = "10.99.0.1"  # an address of the host that containers reach
+COMPOSE = ROOT / "build" / "compose" / "bin" / "docker-compose"
+ENGINE = "unix:///run/podman-lab.sock"
 
 
 @contextmanager
@@ -36,6 +44,9 @@ def boot(arguments: argparse.Namespace) -> Iterator[list[Machine]]:
     write_image(state / "etcd.tar", IMAGE, PROGRAMS)
     with closing(podman.boot(state / "host", f"{state}/bin:{PATH}")) as host:
         host.must("podman", "load", f"--input={state}/etcd.tar")
+        host.must("ip", "address", "add", STORE, "dev", "lo")
+        host.environment |= serve_buckets(host, STORE, state)
+        host.spawn(state / "engine.log", "podman", "system", "service", "--time=0", ENGINE)
         yield [host]
 
 
@@ -66,7 +77,6 @@ class Containers(Place):
     def install_etcd(self) -> None:
         project = f"--label=com.docker.compose.project={PROJECT}"
         self._podman("network", "create", project, NETWORK)
-        peers = ",".join(f"{each}=http://{each}:2380" for each in self.members)
         for name, port in PORTS.items():
             self._podman("volume", "create", project, f"{PROJECT}_{name}")
             self._podman(
@@ -74,13 +84,21 @@ class Containers(Place):
                 f"--network={NETWORK}", f"--network-alias={name}", "--pull=never",
                 f"--publish=127.0.0.1:{port}:2379", f"--volume={PROJECT}_{name}:{self.mount}",
                 f"--restart={'no' if self._is_by_hand else 'unless-stopped'}",
-                f"--env=ETCD_INITIAL_CLUSTER={peers}", "--env=ETCD_INITIAL_CLUSTER_STATE=new",
-                IMAGE, "etcd", f"--name={name}", "--data-dir", self.mount,
-                "--listen-client-urls=http://0.0.0.0:2379", "--listen-peer-urls=http://0.0.0.0:2380",
-                f"--advertise-client-urls=http://{name}:2379",
-                f"--initial-advertise-peer-urls=http://{name}:2380",
+                f"--env=ETCD_INITIAL_CLUSTER={PEERS}", "--env=ETCD_INITIAL_CLUSTER_STATE=new",
+                IMAGE, *self._command(name),
             )  # fmt: skip
         self._podman("start", *self.members)
+        self._await_members()
+
+    def _command(self, name: str) -> list[str]:
+        return [
+            "etcd", f"--name={name}", "--data-dir", self.mount,
+            "--listen-client-urls=http://0.0.0.0:2379", "--listen-peer-urls=http://0.0.0.0:2380",
+            f"--advertise-client-urls=http://{name}:2379",
+            f"--initial-advertise-peer-urls=http://{name}:2380",
+        ]  # fmt: skip
+
+    def _await_members(self) -> None:
         for member in self.members:
             is_well = partial(self.etcdctl, member, "endpoint", "health")
             wait_until(is_well, PATIENCE, f"{member} works", interval=0.5)
@@ -154,5 +172,66 @@ class Containers(Place):
         return [*self._target(), "--destination", str(copies), "--key-file", str(self._key)]
 
 
+class Project(Containers):
+    def __init__(self, state: Path, machines: list[Machine], layout: str) -> None:
+        super().__init__(state, machines, layout)
+        self._state, self._own = state, state / PROJECT
+        self._image = f"{REPOSITORY}:{tag_of(state)}"
+        if self.operator.run("podman", "image", "exists", self._image).code != 0:
+            self._podman("load", f"--input={write_warden_image(state)}")
+
+    def _type(self, script: str) -> None:
+        setup = f"""cd "$0"
+            export DOCKER_HOST={ENGINE} ETCD_WARDEN_IMAGE={self._image}
+            docker() {{ shift; {COMPOSE} "$@"; }}"""
+        self.operator.must("sh", "-ec", f"{setup}\n{script}", self._own)
+
+    def create_destination(self) -> None:
+        empty_bucket(self._state)
+        self._key.unlink(missing_ok=True)
+
+    def install_etcd(self) -> None:
+        services = {
+            name: {
+                "image": IMAGE, "container_name": name, "command": self._command(name),
+                "environment": {"ETCD_INITIAL_CLUSTER": PEERS}, "restart": "unless-stopped",
+                "ports": [f"127.0.0.1:{port}:2379"], "volumes": [f"{name}:{self.mount}"],
+            }
+            for name, port in PORTS.items()
+        }  # fmt: skip
+        self._own.mkdir()
+        project = {"services": services, "volumes": {name: {} for name in PORTS}}
+        (self._own / "compose.yaml").write_text(yaml.safe_dump(project))
+        self._type("docker compose up -d")
+        self._await_members()
+
+    def install_warden(self) -> None:
+        self._type(commands_of("compose", 0, {"CHECKOUT": str(ROOT)}))
+        files = self._own / "etcd-warden"
+        if not self._key.exists():
+            shutil.copy(files / "recovery.key", self._key)
+        (files / "recovery.key").write_text(self._key.read_text())
+        config = yaml.safe_load((files / "etcd-warden.yaml").read_text())
+        [cluster] = config["clusters"]
+        cluster["endpoints"] = [f"http://{name}:2379" for name in PORTS]
+        cluster["backup"]["destinations"][0]["remote"] = f"s3://{BUCKET}/{PROJECT}"
+        (files / "etcd-warden.yaml").write_text(yaml.safe_dump(config))
+        variables = self.operator.environment.items()
+        lines = [f"{name}={value}\n" for name, value in variables if name.startswith("AWS_")]
+        (files / "s3.env").write_text("".join(lines))
+        self._type(commands_of("compose", 1, {"compose exec": "compose exec --no-TTY"}))
+
+    def recover_arguments(self) -> list[str]:
+        return commands_of("compose", 2, {"sudo etcd-warden recover": ""}).split()
+
+    def destination_arguments(self, *, has_warden: bool) -> list[str]:
+        place = ["--destination", f"s3://{BUCKET}/{PROJECT}", "--key-file", str(self._key)]
+        return [] if has_warden else place
+
+
+def make_place(state: Path, machines: list[Machine], layout: str) -> Place:
+    return (Project if layout == "project" else Containers)(state, machines, layout)
+
+
 if __name__ == "__main__":
-    command.main(command.parser_for("containers", __doc__, LAYOUTS), boot, Containers)
+    command.main(command.parser_for("containers", __doc__, LAYOUTS), boot, make_place)

@@ -50,7 +50,7 @@ def _restore_from_destination(trial: Trial, *, has_warden: bool) -> None:
     trial.objects = place.objects()
     flags = place.destination_arguments(has_warden=has_warden)
     trial.expect_way("restore", trial.run("recover", *flags, "--yes", "-w", "json"))
-    trial.check_recovered()
+    trial.check_recovered(has_warden=has_warden)
 
 
 def all_lost(trial: Trial) -> None:

@@ -1,23 +1,23 @@
-"""Three members in a StatefulSet on real kubeadm nodes, and etcd-warden from its chart."""
+"""Three members in a StatefulSet on real kubeadm nodes, and the commands of statefulset.md."""
 
 import json
-import secrets
-import shutil
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
 from . import command
-from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Object, secret
-from .nodes import REPOSITORY, S3_KEYS, boot, provide_image
+from .buckets import BUCKET, S3_KEYS, empty_bucket
+from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Object
+from .nodes import boot, provide_image
+from .page import commands_of
 from .place import PATIENCE, Place
+from .warden_image import REPOSITORY
 from lab import ROOT, pods
 from lab.machine import Machine
 from lab.programs import etcd_programs
 from lab.waiting import LabError, wait_until
 
 CHART = ROOT / "deploy" / "helm" / "etcd-warden"
-BUCKET = "backups"
 DESTINATION = f"s3://{BUCKET}/{NAMESPACE}"
 TARGET = ("statefulset/etcd", "-n", NAMESPACE)
 KINDS = (
@@ -62,11 +62,8 @@ class StatefulSet(Place):
         self.clean_operator()
 
     def create_destination(self) -> None:
-        for folder in ("buckets", "metadata"):
-            shutil.rmtree(self._state / folder / BUCKET, ignore_errors=True)
-        (self._state / "buckets" / BUCKET).mkdir()
-        self._key.touch(mode=0o600)
-        self._key.write_text(secrets.token_hex(32) + "\n")
+        empty_bucket(self._state)
+        self._key.unlink(missing_ok=True)
 
     def install_etcd(self) -> None:
         self._kubectl("create", "namespace", NAMESPACE)
@@ -91,20 +88,22 @@ class StatefulSet(Place):
         return all(found) and all(line.endswith("\t1") for line in ids)
 
     def install_warden(self) -> None:
-        self._create(
-            pods.make_volume(self._nodes[-1], NAMESPACE, "etcd-warden"),
-            secret("etcd-warden-key", {"recovery.key": self._key.read_text()}),
-            secret("etcd-warden-s3", S3_KEYS),
-        )
-        values = (
-            *(f"image.repository={REPOSITORY}", "web.open=true", *self._layout.values),
-            f"backups.destination={DESTINATION}",
-            f"backups.endpoint={self.operator.environment['AWS_ENDPOINT_URL']}",
-            *("backups.credentialsSecret=etcd-warden-s3", "backups.keySecret.name=etcd-warden-key"),
-        )
-        flags = (f"--set={','.join(values)}", f"--set-string=image.tag={self._tag}")
-        self.operator.must("helm", "install", "etcd-warden", CHART, "-n", NAMESPACE, *flags)
-        self._kubectl("rollout", "status", "deployment/etcd-warden")
+        self._create(pods.make_volume(self._nodes[-1], NAMESPACE, "etcd-warden"))
+        endpoint = self.operator.environment["AWS_ENDPOINT_URL"]
+        values = ",".join((*self._layout.values, f"backups.endpoint={endpoint}"))
+        replacements = {
+            "etcd.service=apisix-etcd-headless": values,
+            "registry.example.com/etcd-warden": f"{REPOSITORY} --set-string image.tag={self._tag}",
+            "s3://bucket/apisix": DESTINATION,
+            "apisix": NAMESPACE,
+            "deploy/helm/etcd-warden": str(CHART),
+            **{f"{name}=...": f"{name}={value}" for name, value in S3_KEYS.items()},
+            "eu-central-1": "us-east-1",
+        }
+        if self._key.exists():  # a new installation gets the old key
+            replacements["openssl rand -hex 32 >recovery.key"] = ""
+        script = commands_of("statefulset", 0, replacements)
+        self.operator.must("sh", "-ec", f'cd "$0"\n{script}', self._state)
 
     def update_warden(self) -> None:
         if self._kubectl("get", "deployment/etcd-warden", "--ignore-not-found"):
@@ -152,7 +151,7 @@ class StatefulSet(Place):
         return [member, *TARGET]
 
     def recover_arguments(self) -> list[str]:
-        return [*TARGET]
+        return commands_of("statefulset", 1, {"apisix": NAMESPACE}).split()[2:]
 
     def destination_arguments(self, *, has_warden: bool) -> list[str]:
         if has_warden:

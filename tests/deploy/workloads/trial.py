@@ -126,7 +126,7 @@ class Trial:
 
         wait_until(are_as_before, 30, "all objects are as before", interval=1)
 
-    def check_recovered(self) -> None:
+    def check_recovered(self, *, has_warden: bool = True) -> None:
         """Also after the next restart of each member, which stale files can spoil."""
         self.ledger.check()
         self.check_objects()
@@ -134,6 +134,8 @@ class Trial:
             self.place.restart(member)
             self.ledger.write(f"after-restart-of-{member}")
         self.ledger.check()
+        if has_warden:
+            self.await_archive("archive_copy")
 
     @contextmanager
     def untouched(self, lost: Sequence[str] = ()) -> Iterator[None]:
