@@ -281,8 +281,8 @@ class Maker {
                              ", so clients that remember later revisions can miss changes";
     if (kubernetes) {
       Risk("revision", what +
-                           "; this concerns the caches of Kubernetes. Omit --bump-revision to "
-                           "raise the revision");
+                           "; this concerns the caches of Kubernetes. To raise the revision, give "
+                           "--bump-revision a number");
     } else {
       Note("revision", what + "; --bump-revision auto raises them");
     }
