@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "exporter/base/env.h"
 #include "exporter/base/mutex.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/temporary_directory.h"
@@ -207,6 +208,12 @@ class Containers final : public Workload {
   std::map<std::string, std::unique_ptr<TemporaryDirectory>> scratches_ WARDEN_GUARDED_BY(mutex_);
 };
 
+bool HasAddressHere(const std::string& url) {
+  const Env env;
+  const Result<machine::HostAndPort> place = machine::ParseHostAndPort(url);
+  return place.ok() && env.resolver.Resolve(place->host, env.After(Seconds(5)).at).ok();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Workload>> OpenContainer(Files& files, const std::string& name) {
@@ -242,8 +249,14 @@ Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector
     auto found = std::make_unique<Containers>(files, std::move(cluster));
     const auto is_served = [&](const std::string& url) { return found->Serves(url, false); };
     const bool is_only = are_default && managed.empty() && listing.clusters.size() == 1;
-    if (is_only || std::ranges::any_of(urls, is_served))
+    // A destination has the endpoints of a daemon in the network of the containers.
+    const auto is_served_inside = [&](const std::string& url) {
+      return found->Serves(url, true) && !HasAddressHere(url);
+    };
+    const bool is_named_inside = !urls.empty() && std::ranges::all_of(urls, is_served_inside);
+    if (is_only || is_named_inside || std::ranges::any_of(urls, is_served)) {
       return std::unique_ptr<Workload>(std::move(found));
+    }
   }
   if (listing.failures.empty() || !managed.empty()) return std::unique_ptr<Workload>();
   return Status(Code::kUnavailable, Join(listing.failures, "; "));
