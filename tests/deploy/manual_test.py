@@ -2,12 +2,13 @@
 """Types the manual on a booted Debian 12, which is the first of three members of an old cluster and
 has only a copy of the program. The operator is not root.
 
-With WARDEN_MANUAL=update, the pages get the output that has changed.
+With WARDEN_MANUAL=update, the pages get the output of this run.
 """
 
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -15,6 +16,7 @@ import sys
 import tempfile
 import time
 import unittest
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -32,8 +34,13 @@ from lab.waiting import wait_until
 
 PKI = "/etc/etcd/pki"
 HOSTS = {f"etcd-{number}": f"10.0.0.1{number}" for number in (1, 2, 3)}
-PAGES = ("getting-started", "commands", "backups", "point-in-time-recovery", "deleted-keys",
-         "repairing-members", "restore-by-hand", "monitoring", "../README")  # fmt: skip
+PAGES = ("getting-started", "backups", "destinations", "from-cron", "point-in-time-recovery",
+         "machine-lost", "key-history", "deleted-keys", "repairing-members", "restore-by-hand",
+         "monitoring", "../README")  # fmt: skip
+COLUMNS = 100
+# A meter of progress erases its line. The terminal of sudo echoes the end of the input as ^@.
+INVISIBLE = re.compile(r"[^\n]*\r\x1b\[K|\r|\^@")
+INCIDENT = re.compile(r"--incident \S+")
 KEYS = ("/shop/cart", "/shop/prices")
 OLD = OldCluster(
     debian.ETCD_VERSION,
@@ -111,8 +118,8 @@ class Manual(unittest.TestCase):
         self.assertEqual(0, done.code, f"{line}\n{done.out}")
         return done.out
 
-    def etcdctl(self, *arguments: str) -> str:
-        endpoints = ",".join(f"https://{host}:2379" for host in HOSTS.values())
+    def etcdctl(self, *arguments: str, hosts: Iterable[str] = HOSTS.values()) -> str:
+        endpoints = ",".join(f"https://{host}:2379" for host in hosts)
         return self.machine.out(
             "etcdctl", f"--endpoints={endpoints}", f"--cacert={PKI}/ca.crt",
             f"--cert={PKI}/client.crt", f"--key={PKI}/client.key", "--command-timeout=30s",
@@ -126,11 +133,48 @@ class Manual(unittest.TestCase):
         listed = self.machine.run("etcd-warden", "backup", "list", "-w", "json", *flags)
         return json.loads(listed.out) if listed.code == 0 else []
 
-    def type(self, typed: str) -> str:
-        """Makes the situation that the page describes, and runs the command."""
-        machine, command = self.machine, typed.removeprefix("sudo ")
-        if command.startswith("etcd-warden keys restore") and "--dry-run" in command:
+    def on_terminal(self, command: str) -> Result:
+        """Runs the command with sudo, which would drop a NO_COLOR of the operator."""
+        line = f"stty cols {COLUMNS} rows 50; sudo NO_COLOR=1 {command}"
+        return self.as_operator(f"script -qec {shlex.quote(line)} /dev/null")
+
+    def wait_for_archive(self) -> None:
+        revision = json.loads(self.etcdctl("get", "-w", "json", KEYS[0]))["header"]["revision"]
+        history = ("etcd-warden", "keys", "history", f"--since-revision={revision - 1}")
+        wait_until(
+            lambda: KEYS[1] in self.machine.run(*history).out,
+            PATIENCE,
+            "the archive has the last change",
+        )
+
+    def prepare(self, command: str) -> None:
+        """Makes the situation that the page describes."""
+        machine = self.machine
+        if command.startswith("etcd-warden snapshot verify"):
+            machine.must("mkdir", "-p", "/backup/etcd")
+            for day in ("monday", "tuesday"):
+                self.etcdctl("snapshot", "save", f"/backup/etcd/{day}.db", hosts=[HOSTS["etcd-1"]])
+        elif command == "etcd-warden backup list":
+            wait_until(
+                lambda: len(self.backups("--destination=offsite")) == len(self.backups()),
+                PATIENCE,
+                "every backup is copied",
+            )
+        elif command == "etcd-warden backup ranges":
+            wait_until(
+                lambda: machine.out(*command.split()).count("every time") == 2,
+                PATIENCE,
+                "the archive is copied",
+            )
+        elif "--key-file recovery.key" in command:
+            machine.must("cp", "/etc/etcd-warden/recovery.key", str(HOME))
+        elif command.startswith(f"etcd-warden keys history {KEYS[1]}"):
+            for value in ("apples: 3", "apples: 300"):
+                self.etcdctl("put", KEYS[1], value)
+            self.wait_for_archive()
+        elif command.startswith("etcd-warden keys history --deleted"):
             self.etcdctl("del", "--prefix", "/shop/")
+            self.wait_for_archive()
         elif command.startswith("etcd-warden member replace"):
             self.etcdctl("put", KEYS[0], "2")
             machine.must("sh", "-c", "systemctl stop etcd && rm -r /var/lib/etcd/default/member")
@@ -145,10 +189,13 @@ class Manual(unittest.TestCase):
                 other.start()
         elif "s ago" in command:
             time.sleep(3)  # the moment must lie after the backups of the previous page
-        # `script` gives `status` a terminal.
-        line = f"script -qec '{typed}' /dev/null" if command.endswith("status") else typed
+
+    def type(self, typed: str) -> tuple[str, str]:
+        typed = INCIDENT.sub(self.incident, typed)
+        command = typed.removeprefix("sudo ")
+        self.prepare(command)
         for _ in range(60):  # the daemon's first drill can begin at any time
-            done = self.as_operator(line)
+            done = self.on_terminal(command)
             if "another drill of this cluster is running" not in done.out:
                 break
             time.sleep(1)
@@ -164,8 +211,9 @@ class Manual(unittest.TestCase):
             self.assertEqual(list(KEYS) if "--apply" in command else [], self.keys())
         elif command.startswith("etcd-warden restore check"):
             self.assertEqual([KEYS[0]], self.keys())
-        # The terminal of sudo echoes the end of the input of `script` as ^@.
-        return re.sub(r"\r(?=\n)|\^@", "", done.out)
+        if offered := INCIDENT.search(done.out):
+            self.incident = offered[0]
+        return typed, INVISIBLE.sub("", done.out)
 
     def restore_others(self) -> None:
         plan = self.machine.path(HOME / "plan.json")
@@ -217,6 +265,7 @@ class Manual(unittest.TestCase):
         program.write_bytes(stripped_binary().read_bytes())
         program.chmod(0o755)
         self.is_paused = False
+        self.incident = ""
         updates = os.environ.get("WARDEN_MANUAL") == "update"
         differences = []
         for page in PAGES:
