@@ -11,6 +11,8 @@ namespace warden::doctor {
 namespace {
 
 constexpr Seconds kDiskPatience{2};
+// The daemon waits for a hanging member as long as the command does, and answers only then.
+constexpr Seconds kDaemonPatience{2};
 
 // The disk of the backups can hang, and must not keep the members from being shown.
 Result<Findings> ReadLostData(const Files::Path& directory, const etcd::ClusterView& view) {
@@ -36,7 +38,8 @@ FullCheckup::FullCheckup(const config::ClusterConfig& config,
     : config_(config),
       clock_(clock),
       own_(config, clock, deadline),
-      daemon_(std::async(std::launch::async, AskDaemon, daemon, config.name, deadline)) {}
+      daemon_(std::async(std::launch::async, AskDaemon, daemon, config.name,
+                         Deadline{.at = deadline.at + kDaemonPatience, .stop = deadline.stop})) {}
 
 CheckupResult FullCheckup::Finish(const etcd::ClusterView& view) {
   CheckupResult result;

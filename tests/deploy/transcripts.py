@@ -8,7 +8,6 @@ BLOCK = re.compile(r"(?<=^```console\n).*?(?=^```)", re.DOTALL | re.MULTILINE)
 # These parts differ from run to run, and so do the places at which a screen breaks its lines.
 VARYING = (
     (r"(?m)^[0-9a-f]{8}  .*", ""),  # the row of a backup
-    (r"(?m)^trends .*", ""),  # the daemon can be late while a member hangs
     (r"; the newest backup has.*", ""),
     (r"\b(leader|follower)\b", "role"),
     (r"\S*\d\S*|\b[a-f]{4,8}\b", ""),

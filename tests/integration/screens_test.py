@@ -180,6 +180,8 @@ class Screens(ArchiveTest):
             piped = self.command.output(*arguments, f"--config.file={self.config}")
             self.assertIn(piped, self.type(line)[1])
 
+        self.etcd.members[1].pause()
+        self.assertNotIn("cannot be asked", self.look_at("status", "1"))
         self.etcd.members[1].kill()
         for line in IN_AN_INCIDENT:
             self.look_at(line.format(**words))
