@@ -5,6 +5,8 @@
 
 #include "exporter/backup/changes.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/backup_screen.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/output.h"
@@ -21,6 +23,12 @@ struct BackupPinFlags {
   std::string duration;
   std::string reason;
 };
+
+std::string DescribeNewPin(const std::optional<backup::Hold>& hold, bool is_pinned) {
+  if (!hold) return is_pinned ? "is still pinned; `backup show` has the reason" : "is not pinned";
+  if (!hold->until) return "is pinned until you unpin it";
+  return "is pinned until " + Absolute(*hold->until) + " UTC";
+}
 
 // Pins the backup with a hold, and unpins it without.
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
@@ -46,6 +54,11 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
                             : backup::Unpin(command.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
   const bool is_pinned = changed->pinned(command.clock().Now());
+  if (console.is_screen()) {
+    console.out << "Backup " << ShortId(changed->id) << " " << DescribeNewPin(hold, is_pinned)
+                << ".\n";
+    return kSuccess;
+  }
   flags.dry_run.Report(console, flags.format.format(),
                        changed->id + (is_pinned ? ": pinned" : ": not pinned"), "",
                        {{"id", changed->id}, {"pinned", is_pinned}});

@@ -56,8 +56,10 @@ void PrintEvents(Console& console, Format format, const history::Events& found) 
                     {"fields", each.fields ? Json(*each.fields) : Json()},
                     {"manager", each.manager}});
   }
-  Print(console, format, {"TIME (UTC)", "REVISION", "CHANGE", "KEY", "FIELDS", "MANAGER"}, rows,
-        json);
+  Print(console, format,
+        {"TIME (UTC)", "REVISION", "CHANGE", "KEY", console.is_screen() ? "WRITTEN" : "FIELDS",
+         "MANAGER"},
+        rows, json);
   if (found.may_have_more) Note(console, "there may be earlier changes; raise --limit to see them");
   if (found.events.empty()) Note(console, "no change of these keys is known in this period");
 }

@@ -110,11 +110,6 @@ void PrintWrites(Console& console, const keys::RestoreReport& report) {
   }
 }
 
-std::string SummarizePlan(const keys::RestoreReport& report) {
-  return std::string("The restore ") + (report.is_applied ? "writes " : "would write ") +
-         Count(report.plan.differences.size(), "key") + ".";
-}
-
 std::vector<std::string> PrintableKeys(const std::vector<std::string>& keys) {
   std::vector<std::string> printable;
   std::ranges::transform(keys, std::back_inserter(printable), mvcc::PrintableKey);
@@ -129,7 +124,11 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
     rows.push_back(RowOf(prefix.empty() ? "(none)" : mvcc::PrintableKey(prefix), counts));
   }
   rows.push_back(RowOf("total", report.comparison.total));
-  if (console.is_screen()) console.out << SummarizePlan(report) << "\n\n";
+  if (console.is_screen() && rows.size() == 2) rows.pop_back();
+  if (console.is_screen() && !report.is_applied) {
+    console.out << "The restore would write " << Count(report.plan.differences.size(), "key")
+                << ".\n\n";
+  }
   PrintTable(console, {kKeysHeader, rows});
   if (console.is_screen()) console.out << "\n";
   const std::vector<keys::Difference>& differences = report.plan.differences;

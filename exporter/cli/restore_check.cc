@@ -46,7 +46,7 @@ void PrintReport(Console& console, Format format, const Findings& report) {
                     check.found});
   }
   if (console.is_screen()) {
-    console.out << (AllOk(report) ? "No check of the restored cluster has failed: "
+    console.out << (AllOk(report) ? "The restored cluster has passed its checks: "
                                   : "The check of the restored cluster has FAILED: ")
                 << Summary(report) << (rows.empty() ? ".\n" : ".\n\n");
   }

@@ -190,13 +190,10 @@ Run DeclareSnapshotSave(CLI::App& app) {
   flags->format.Declare(app);
   flags->dry_run.Declare(app, "Find the member from which the snapshot would be saved");
   app.footer(
-      "LEVEL 2: the snapshot is complete and every record is valid. LEVEL 3: also, a quorum of "
-      "the\n"
-      "voters has the same keys and values. A voter accepts no writes while it computes its hash, "
-      "so\n"
-      "followers are asked one after the other, and the leader only with --attest all. If voters "
-      "have\n"
-      "other data, the file is saved as FILE.quarantined and the exit code is 1.\n"
+      "The command checks every record (LEVEL 2 in the table). Then it asks voters until a quorum\n"
+      "confirms the data (LEVEL 3). A voter accepts no writes while it computes its hash, so the\n"
+      "followers are asked one after the other, and the leader only with --attest all. If voters\n"
+      "have other data, the file is saved as FILE.quarantined and the exit code is 1.\n"
       "  etcd-warden snapshot save - | zstd >backup.db.zst     # with `set -o pipefail` in "
       "scripts\n"
       "The member list of the cluster is stored in the hidden directory .etcd-warden next to FILE, "

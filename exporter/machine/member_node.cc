@@ -60,8 +60,8 @@ class TextNode : public MemberNode {
     if (!edit) return {};
     WARDEN_RETURN_IF_ERROR(EditAtomically(context_.env.files, edit->file, edit->text));
     WARDEN_RETURN_IF_ERROR(Reload());
-    context_.env.progress.Step("changed --initial-cluster and --initial-cluster-state in " +
-                               edit->file.string());
+    context_.env.progress.Detail("changed --initial-cluster and --initial-cluster-state in " +
+                                 edit->file.string());
     WARDEN_ASSIGN_OR_RETURN(const auto left, FindEdit(initial_cluster, state));
     if (!left) return {};
     return {Code::kFailedPrecondition, "etcd would not use the change in " + edit->file.string() +

@@ -96,9 +96,11 @@ Status CheckPeers(const RunOptions& options, const Env& env) {
                           FindListeners(options.plan, options.member, env));
   if (listeners.answered.empty()) {
     const std::string doubts = DescribeDoubts(listeners);
-    env.progress.Step("preflight peers-down: ok: " + (doubts.empty()
-                                                          ? "no server listens at the peer URLs"
-                                                          : "as far as can be told: " + doubts));
+    if (doubts.empty()) {
+      env.progress.Detail("preflight peers-down: ok: no server listens at the peer URLs");
+    } else {
+      env.progress.Step("preflight peers-down: ok: as far as can be told: " + doubts);
+    }
     return {};
   }
   const std::string answered = Join(listeners.answered, ", ");
@@ -171,7 +173,7 @@ Status CheckAllIsDown(const RunOptions& options, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const std::string down,
                           CheckIsDown(PeerUrlsOf(options.plan, options.member),
                                       options.plan.PlaceOf(options.member)->data_dir, env));
-  env.progress.Step("preflight down: ok: " + down);
+  env.progress.Detail("preflight down: ok: " + down);
   return CheckPeers(options, env);
 }
 

@@ -93,9 +93,7 @@ Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replace
   }
   WARDEN_RETURN_IF_ERROR(machine::ReportPreflight(checks, options.ignored, context.env.progress)
                              .WithContext("replace " + journal.member));
-  for (const std::string& line : DescribeReplacement(replacement, journal, context.node)) {
-    context.env.progress.Step(line);
-  }
+  ReportReplacement(replacement, journal, context.node, context.env.progress);
   return options.is_preview ? std::nullopt : std::optional(journal);
 }
 

@@ -22,17 +22,15 @@ std::string DescribeRisk(const Replacement& replacement) {
 
 }  // namespace
 
-std::vector<std::string> DescribeReplacement(const Replacement& replacement,
-                                             const ReplaceJournal& journal,
-                                             const machine::MemberNode& node) {
+void ReportReplacement(const Replacement& replacement, const ReplaceJournal& journal,
+                       const machine::MemberNode& node, ProgressSink& progress) {
   const std::string data = ShellWord((journal.data_dir / "member").string());
-  std::vector<std::string> lines;
   int number = 0;
   // Leaves out what the journal has.
   const auto add = [&](ReplaceStep done_with, const std::string& step, const std::string& command) {
     if (journal.step >= done_with || command.empty()) return;
-    lines.push_back(std::to_string(++number) + ". " + step);
-    lines.push_back("     " + command);
+    progress.Step(std::to_string(++number) + ". " + step);
+    progress.Detail("     " + command);
   };
   add(ReplaceStep::kSaved, "Save a verified snapshot of the cluster.",
       "etcd-warden snapshot save FILE");
@@ -60,8 +58,7 @@ std::vector<std::string> DescribeReplacement(const Replacement& replacement,
   add(ReplaceStep::kPromoted, "Give the new member its vote when it has all data.",
       "etcdctl member promote ID");
   add(ReplaceStep::kDone, "Compare the data of all members.", "etcdctl endpoint hashkv --cluster");
-  if (journal.step < ReplaceStep::kPromoted) lines.push_back(DescribeRisk(replacement));
-  return lines;
+  if (journal.step < ReplaceStep::kPromoted) progress.Step(DescribeRisk(replacement));
 }
 
 }  // namespace warden::upkeep

@@ -10,9 +10,9 @@
 
 namespace warden::upkeep {
 
-// Each step with the commands that do the same, and what a second failure would mean meanwhile.
-std::vector<std::string> DescribeReplacement(const Replacement& replacement,
-                                             const ReplaceJournal& journal,
-                                             const machine::MemberNode& node);
+// Reports each step, the commands that do the same as details, and what a second failure would mean
+// meanwhile.
+void ReportReplacement(const Replacement& replacement, const ReplaceJournal& journal,
+                       const machine::MemberNode& node, ProgressSink& progress);
 
 }  // namespace warden::upkeep

@@ -151,7 +151,7 @@ class Preparation {
         tool_, FindTool(options_.tool,
                         {.at = env_.clock.Steady() + options_.tool_timeout, .stop = env_.stop}));
     WARDEN_RETURN_IF_ERROR(CheckTool(*tool_, options_.plan));
-    env_.progress.Step("preflight tool: ok: " + tool_->program.string() + " " + tool_->version);
+    env_.progress.Detail("preflight tool: ok: " + tool_->program.string() + " " + tool_->version);
     const std::string alarms = DescribeKeptAlarms(*tool_, options_.plan);
     if (!alarms.empty()) env_.progress.Step("note: " + alarms);
     return {};
@@ -325,7 +325,7 @@ Status Swap(Journal& journal, const Plan& plan, const Env& env) {
     WARDEN_RETURN_IF_ERROR(files.ChangeOwner(journal.data_dir, owner));
   }
   for (const Move& move : journal.moves) {
-    env.progress.Step("renaming " + move.from.string() + " to " + move.to.string());
+    env.progress.Detail("renaming " + move.from.string() + " to " + move.to.string());
   }
   WARDEN_RETURN_IF_ERROR(MakeMoves(files, journal));
   WARDEN_RETURN_IF_ERROR(CheckNobodyRunsAside(files, journal));
@@ -347,7 +347,7 @@ Status Finish(Journal& journal, const Env& env) {
   for (const Path& kept : KeptIn(journal)) {
     env.progress.Step("the old data is kept in " + kept.string());
   }
-  env.progress.Step("receipt in " + JournalPath(journal).string());
+  env.progress.Detail("receipt in " + JournalPath(journal).string());
   return {};
 }
 

@@ -120,7 +120,7 @@ Status WriteStaging(const RunOptions& options, const Env& env, const Journal& jo
 
 Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source) {
   WARDEN_ASSIGN_OR_RETURN(const datadir::DirectoryOptions staged, StagedOptions(plan, journal));
-  env.progress.Step("verifying " + staged.path.string());
+  env.progress.Detail("verifying " + staged.path.string());
   WARDEN_ASSIGN_OR_RETURN(datadir::DirectoryVerification verification,
                           datadir::VerifyDirectory(env.files, source.file(), staged,
                                                    {.threads = 2,
@@ -130,7 +130,7 @@ Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, Snapshot
   if (IsByTool(journal)) JudgeAsOfTool(env.files, staged, plan, journal, verification);
   journal.verification = ToJson(verification);
   for (const Finding& check : verification.checks) {
-    if (check.ok()) env.progress.Step("verified " + check.subject + ": " + check.found);
+    if (check.ok()) env.progress.Detail("verified " + check.subject + ": " + check.found);
   }
   if (verification.ok()) return {};
   return {Code::kDataLoss, "the files that " + journal.writer +
