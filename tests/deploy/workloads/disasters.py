@@ -18,7 +18,7 @@ def status(trial: Trial) -> None:
 
 def one_lost(trial: Trial) -> None:
     lost, *others = trial.place.members
-    trial.lose_volumes([lost])
+    trial.lose_member(lost)
     running = [trial.place.processes(member) for member in others]
     trial.recover("replace")
     if running != [trial.place.processes(member) for member in others]:
@@ -28,7 +28,7 @@ def one_lost(trial: Trial) -> None:
 
 def member_replace(trial: Trial) -> None:
     lost = trial.place.members[1]
-    trial.lose_volumes([lost])
+    trial.lose_member(lost)
     trial.run("member", "replace", *trial.place.replace_arguments(lost), "--yes")
     trial.check_recovered()
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from . import command
 from .buckets import BUCKET, S3_KEYS, empty_bucket
-from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Object
+from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Bitnami, Object
 from .nodes import boot, provide_image
 from .page import commands_of
 from .place import PATIENCE, Place
@@ -34,6 +34,7 @@ class StatefulSet(Place):
         self._state, self._key = state, state / "recovery.key"
         self._layout = LAYOUTS[layout](state)
         self.mount, self.data = self._layout.mount, self._layout.data
+        self.replaces_members = isinstance(self._layout, Bitnami)
         self.has_hook = self._layout.has_hook
         self._tag = provide_image(state, self._nodes)
         self._kubectl = partial(self.operator.must, "kubectl", f"--namespace={NAMESPACE}")

@@ -72,6 +72,14 @@ class Trial:
         self.place.lose_volumes(members)
         time.sleep(CRASHES)
 
+    def lose_member(self, member: str) -> None:
+        """Bitnami's scripts replace a member without data. Then its log is damaged."""
+        self.lose_volumes([member])
+        if self.place.replaces_members:
+            self.ledger.check()
+            self.place.damage_logs([member])
+            time.sleep(CRASHES)
+
     def lose_quorum(self, members: Sequence[str]) -> None:
         """Founders without data can get it back from the survivor. Then their logs are damaged."""
         self.lose_volumes(members)
