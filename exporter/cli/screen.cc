@@ -29,24 +29,6 @@ std::size_t FindIndent(std::string_view line, std::size_t columns) {
   return indent > columns / 2 || indent >= line.size() ? 0 : indent;
 }
 
-// Whether the rest of a line is a command and not a sentence about a program.
-bool IsCommand(std::string_view text) {
-  constexpr std::string_view kPrograms =
-      "chmod chown cp crictl docker etcd-warden etcdctl etcdutl helm journalctl k0s k3s kubectl "
-      "mkdir mv oc podman rclone rke2 rm scp ssh sudo systemctl talosctl";
-  constexpr std::size_t kWordsWithoutFlagMax = 5;
-  const std::vector<std::string_view> words = Split(text, ' ');
-  if (!IsOneOf(words.front(), kPrograms) || text.ends_with('.')) return false;
-  const auto ends_clause = [](std::string_view word) {
-    return word.ends_with(',') || word.ends_with(';') || word.ends_with(':');
-  };
-  const auto is_argument = [](std::string_view word) {
-    return word.starts_with('-') || word.find('/') != std::string_view::npos;
-  };
-  return std::ranges::none_of(words, ends_clause) &&
-         (words.size() <= kWordsWithoutFlagMax || std::ranges::any_of(words, is_argument));
-}
-
 // The length of the first word. Blanks between two of the `quotes` belong to it.
 std::size_t WordLength(std::string_view text, std::string_view quotes) {
   std::size_t end = 0;
@@ -56,6 +38,22 @@ std::size_t WordLength(std::string_view text, std::string_view quotes) {
     end = close == std::string_view::npos ? end + 1 : close + 1;
   }
   return end;
+}
+
+// A command that is broken like a sentence does something else when it is pasted. So a text counts
+// as a command unless it has a small word or a mark of English outside of quotes.
+bool IsCommand(std::string_view text) {
+  constexpr std::string_view kSmallWords =
+      "a an and are as at be by can cannot does for from has have if in is it its no not of on or "
+      "than that the this to was were will with without";
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, WordLength(text, "\"'"));
+    const bool ends_sentence = word.size() > 1 && word.ends_with('.');
+    if (ends_sentence || word.ends_with(',') || word.ends_with(':')) return false;
+    if (word.starts_with('`') || IsOneOf(word, kSmallWords)) return false;
+    text = Trim(text.substr(word.size()));
+  }
+  return true;
 }
 
 class LineBreaker {

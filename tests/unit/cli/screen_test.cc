@@ -33,6 +33,12 @@ TEST(Wrap, ContinuesALongCommandAfterABackslash) {
             "see\n`etcd-warden recover --destination \\\ns3://b/p --dry-run`");
 }
 
+// Without its second half, `mv` fails, and the next step deletes the data.
+TEST(Wrap, TakesAnUnknownProgramForACommand) {
+  EXPECT_EQ(Wrap("NEXT   On m2: test ! -e /k0s/etcd || mv /k0s/etcd /k0s.old", 40),
+            "NEXT   On m2:\n       test ! -e /k0s/etcd || mv \\\n       /k0s/etcd /k0s.old");
+}
+
 TEST(Wrap, BreaksNoWordAndAddsNoBackslashToASentence) {
   const std::string path = "/" + std::string(28, 'p');
   EXPECT_EQ(Wrap("snapshot  in " + path, 30), "snapshot  in\n " + path);
