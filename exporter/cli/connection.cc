@@ -73,6 +73,7 @@ Result<ConnectionFlags::Choice> ConnectionFlags::Choose(const Clock& clock,
     const std::string file = skips_file ? "" : setup::FindConfigFile(files);
     WARDEN_ASSIGN_OR_RETURN(found, setup::FindDefaultTarget(files, file, clock));
   }
+  for (const std::string& remark : found.remarks) Note(console, remark);
   if (!found.config_file.empty()) {
     Note(console, "using " + found.config_file);
     return Choice{.config_file = found.config_file, .name = found.cluster};

@@ -138,6 +138,7 @@ Result<config::ClusterConfig> EndpointFlags::Find(Console& console) const {
   PosixFiles files;
   WARDEN_ASSIGN_OR_RETURN(const setup::DefaultTarget found,
                           setup::FindDefaultTarget(files, "", SystemClock()));
+  for (const std::string& remark : found.remarks) Note(console, remark);
   return Describe(found.etcd, console);
 }
 

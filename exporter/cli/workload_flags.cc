@@ -1,6 +1,7 @@
 #include "exporter/cli/workload_flags.h"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -53,7 +54,16 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
                   target_ + " cannot be used; write statefulset/NAME or container/NAME");
   }
   Resolved resolved;
-  WARDEN_ASSIGN_OR_RETURN(resolved.target, connection.Resolve(SystemClock(), console, !is_set));
+  // The notes about the default cluster are wrong if the workload is another cluster.
+  std::ostringstream notes;
+  Console held{.out = console.out, .err = notes};
+  Result<ConnectionFlags::Target> usual = connection.Resolve(SystemClock(), held, !is_set);
+  if (!usual.ok() && given()) usual = connection.Resolve(SystemClock(), held, false);
+  if (!usual.ok()) {
+    console.err << notes.str();
+    return usual.error();
+  }
+  resolved.target = *std::move(usual);
   ConnectionFlags::Target& target = resolved.target;
   const std::vector<std::string> urls = UrlsOf(target.cluster);
   if (is_set) {
@@ -64,6 +74,7 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
     WARDEN_ASSIGN_OR_RETURN(resolved.workload, workload::OpenContainer(FilesOfMachine(), name));
   } else if (finds_containers) {
     auto found = workload::FindContainers(FilesOfMachine(), urls, !target.is_named);
+    if (found.status().code() == Code::kInvalidArgument) return found.error();
     if (found.ok()) resolved.workload = *std::move(found);
     if (!found.ok())
       Note(console, "the containers of this machine are unknown: " + found.error().message());
@@ -71,7 +82,10 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
   const auto is_served = [&](const std::string& url) {
     return resolved.workload->Serves(url, false);
   };
-  if (!resolved.workload || std::ranges::any_of(urls, is_served)) return resolved;
+  const bool is_usual = !resolved.workload || std::ranges::any_of(urls, is_served);
+  if (is_usual || !target.place_flags.empty()) console.err << notes.str();
+  if (is_usual) return resolved;
+  if (!given()) Note(console, "using the cluster of " + resolved.workload->Arguments());
   if (!target.config_file.empty() && connection.config().file().empty()) {
     Note(console, target.config_file + " is not used, because it names another cluster");
     WARDEN_ASSIGN_OR_RETURN(target, connection.Resolve(SystemClock(), console, false));

@@ -11,7 +11,7 @@ namespace warden::manual {
 namespace {
 
 // Other names of pages, in lower case.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 12> kOtherTopics = {
+constexpr std::array<std::pair<std::string_view, std::string_view>, 14> kOtherTopics = {
     {{"config", "configuration"},
      {"deleted_keys", "deleted-keys"},
      {"from_cron", "from-cron"},
@@ -21,6 +21,8 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 12> kOtherTo
      {"pitr", "point-in-time-recovery"},
      {"k3s", "k3s-and-rke2"},
      {"rke2", "k3s-and-rke2"},
+     {"docker", "compose"},
+     {"podman", "compose"},
      {"api", "http-api"},
      {"install", "installation"},
      {"deploy", "installation"}}};

@@ -6,8 +6,11 @@
 
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
+#include "exporter/recover/database.h"
 #include "exporter/recover/look.h"
 #include "exporter/recover/stored.h"
+#include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/succession.h"
 
@@ -49,6 +52,8 @@ class Surveyor {
       AddPlanned(*options_.plan);
     } else {
       AddFirstMembers();
+      if (all_.empty() && !options_.distribution.empty())
+        WARDEN_RETURN_IF_ERROR(AddMembersOfFile());
     }
     WARDEN_RETURN_IF_ERROR(OpenAll());
     if (options_.plan) {
@@ -58,9 +63,10 @@ class Surveyor {
       WARDEN_RETURN_IF_ERROR(VisitEndpoints());
     }
     if (all_.empty()) {
-      return {Code::kNotFound,
-              "no member of the cluster is known; run the command on the machine of a member, or "
-              "add --host NAME=SSH-TARGET"};
+      return {
+          Code::kNotFound,
+          "no member of the cluster is known; run the command on the machine of a member, or "
+          "add --host NAME=SSH-TARGET. Containers that were removed must be created again first"};
     }
     WARDEN_RETURN_IF_ERROR(CheckGone());
     ReadJournals();
@@ -135,6 +141,19 @@ class Surveyor {
       if (!own.is_hint && IsMeant(list)) Add({list.back()});
     }
     for (const auto& [name, host] : options_.hosts) Add({{.name = name}});
+  }
+
+  // The machines of a distribution may have no ssh, so the operator cannot name them with --host.
+  Status AddMembersOfFile() {
+    const recovery_point::Request& named = options_.source;
+    if (named.source.empty() || recovery_point::NamesBackup(named.source)) return {};
+    WARDEN_ASSIGN_OR_RETURN(
+        const offsite::UnpackedFile unpacked,
+        recovery_point::Unpack(env_.files, named.source, named.fetch.identity_file, env_.progress,
+                               env_.stop));
+    WARDEN_ASSIGN_OR_RETURN(const Database snapshot, Database::Open(env_.files, unpacked.path()));
+    Add(MembersOf(snapshot.keys().contents().members));
+    return {};
   }
 
   Status OpenAll() {

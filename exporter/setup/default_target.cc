@@ -97,16 +97,24 @@ Result<DefaultTarget> ChooseLocal(std::vector<ClientAccess> local) {
 // The cluster that has the default address comes first, whether it runs in containers or not.
 Result<DefaultTarget> ChooseContainers(Files& files, const Clock& clock) {
   std::vector<ClientAccess> found;
+  std::vector<std::string> remarks;
   for (const workload::ContainerCluster& cluster :
        workload::ListContainerClusters(files).clusters) {
     std::optional<ClientAccess> access = cluster.FindAccess(files);
-    if (!access) continue;
+    if (!access) {
+      remarks.push_back("the etcd of container/" + cluster.members.front().name +
+                        " publishes no client port, so this machine cannot ask it; publish the "
+                        "port, or add etcd-warden to its network: `etcd-warden help compose`");
+      continue;
+    }
     if (machine::IsDefaultAddress(access->endpoint) ||
         std::ranges::any_of(access->other_endpoints, machine::IsDefaultAddress))
       return DefaultTarget{.etcd = std::move(access)};
     found.push_back(*std::move(access));
   }
-  if (found.empty() || LookForPlainEtcd({}, clock).answers) return DefaultTarget();
+  if (found.empty() && remarks.empty()) return DefaultTarget();
+  if (LookForPlainEtcd({}, clock).answers) return DefaultTarget();
+  if (found.empty()) return DefaultTarget{.remarks = std::move(remarks)};
   return ChooseLocal(std::move(found));
 }
 

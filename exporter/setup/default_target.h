@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
@@ -25,7 +26,8 @@ struct DefaultTarget {
   std::string config_file = {};
   std::string cluster = {};  // in this file; empty: its only cluster
   std::optional<machine::ClientAccess> etcd = {};
-  std::string passed_over = {};  // the installed file, if it is not used
+  std::string passed_over = {};           // the installed file, if it is not used
+  std::vector<std::string> remarks = {};  // about etcds that this machine cannot ask
 };
 
 // Chooses `config_file`, which may be empty, or else the etcd of this machine. An etcd without TLS

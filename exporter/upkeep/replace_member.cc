@@ -258,6 +258,19 @@ Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, con
                           LookAtMembers(*cluster, clock, options.look_timeout, env.stop));
   const auto installed =
       command.etcd ? std::vector{*command.etcd} : machine::FindInstalled(files, search);
+  const auto is_installed = [&](const config::Endpoint& each) {
+    return std::ranges::count(installed.front().client_urls, each.url) > 0;
+  };
+  if (installed.size() == 1 && !installed.front().distribution.empty() &&
+      std::ranges::any_of(command.cluster.endpoints, is_installed)) {
+    const std::string& name = installed.front().distribution;
+    const std::string advice =
+        name + " manages its members itself; follow \"Replace a member\" in `etcd-warden help " +
+        name + "`";
+    // The other members of k0s serve only their own machines, so the guard cannot judge them.
+    if (name == machine::kK0s) return Status(Code::kFailedPrecondition, advice);
+    env.progress.Note(advice);
+  }
   WARDEN_ASSIGN_OR_RETURN(options.target,
                           FindReplaceTarget(command.request, look, installed, files));
   options.target.has_predecessors_data = command.has_predecessors_data;

@@ -60,8 +60,10 @@ class Containers final : public Workload {
     std::vector<Daemon> daemons;
     for (const ParsedJson& object : cluster_.daemons) {
       const std::string name = Files::Path(TextAt(object, "Name")).filename();
+      const std::string stopped =
+          "it does not run; start this container, or add --destination and --key-file";
       daemons.push_back({"container/" + name, engine_.Line({"exec", "-i", name, "etcd-warden"}),
-                         At(object, "State/Running") == true ? "" : "it does not run"});
+                         At(object, "State/Running") == true ? "" : stopped});
     }
     return daemons;
   }
@@ -238,6 +240,11 @@ Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector
   std::vector<machine::InstalledEtcd> managed =
       machine::FindInstalled(files, machine::ThisMachine());
   std::erase_if(managed, [](const machine::InstalledEtcd& each) { return each.is_process; });
+  std::vector<std::string> names;
+  names.reserve(listing.clusters.size());
+  for (const ContainerCluster& cluster : listing.clusters) {
+    names.push_back("container/" + cluster.members.front().name);
+  }
   for (ContainerCluster& cluster : listing.clusters) {
     // systemd would start a container again that the engine has stopped.
     const auto is_member = [&](const machine::InstalledEtcd& service) {
@@ -254,9 +261,14 @@ Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector
       return found->Serves(url, true) && !HasAddressHere(url);
     };
     const bool is_named_inside = !urls.empty() && std::ranges::all_of(urls, is_served_inside);
-    if (is_only || is_named_inside || std::ranges::any_of(urls, is_served)) {
-      return std::unique_ptr<Workload>(std::move(found));
+    if (!is_only && !is_named_inside && std::ranges::none_of(urls, is_served)) continue;
+    if (are_default && managed.empty() && !is_only) {
+      return Status(Code::kInvalidArgument,
+                    "the containers of this machine have several clusters; "
+                    "name one: " +
+                        Join(names, ", "));
     }
+    return std::unique_ptr<Workload>(std::move(found));
   }
   if (listing.failures.empty() || !managed.empty()) return std::unique_ptr<Workload>();
   return Status(Code::kUnavailable, Join(listing.failures, "; "));

@@ -65,8 +65,13 @@ class Handover(Scenario):
         if self.distribution == "talos":
             recover += ["--distribution=talos", "--ssh-config=/tmp/closed"]
             warden.machine.write("/tmp/closed", "ProxyCommand false\n")
+            # On the operator's machine, only the file knows the members.
+            expect(report, warden.run("snapshot", "save", "/tmp/talos.db"), 0)
+            alone = ["--endpoints=127.0.0.1:1", "--from=/tmp/talos.db", "--dry-run"]
+            expect(report, warden.run(*recover, *alone), 0, "Talos")
         elif self.distribution == "k0s":
             expect(report, warden.run(*recover, "--dry-run"), 0, "m3: all its data could")
+            expect(report, warden.run("member", "replace", "m3", "--dry-run"), 1, "help k0s")
             others[0].stop()
             expect(report, warden.run(*recover, "--yes"), 1, "systemctl restart k0scontroller")
         for member in cluster.members if self.survivor == "nothing" else others:
