@@ -158,6 +158,7 @@ class StatefulSet(Place):
         if has_warden:
             return [*TARGET]
         place = ["--destination", DESTINATION, "--key-file", str(self._key)]
+        place += self._layout.root_flags()
         return [*TARGET, *place, "--image", f"{REPOSITORY}:{self._tag}"]
 
 

@@ -34,6 +34,10 @@ class Layout(ABC):
     def __init__(self, state: Path) -> None:
         self.state = state
 
+    def root_flags(self) -> list[str]:
+        """The login of `recover` without a daemon, unless the members have it."""
+        return []
+
     @abstractmethod
     def write_image(self, file: Path) -> None: ...
 
@@ -122,6 +126,10 @@ class Kamaji(Layout):
             secret("etcd-certs", texts),
             secret("etcd-root-client-certs", {"tls.crt": cert, "tls.key": key}),
         ]
+
+    def root_flags(self) -> list[str]:
+        pki = self.state / "pki"
+        return [f"--cacert={pki}/ca.crt", f"--cert={pki}/root.crt", f"--key={pki}/root.key"]
 
     def client_flags(self, address: str) -> list[str]:
         # The certificates do not have the addresses of the pods.
