@@ -75,9 +75,11 @@ Result<WorkloadFlags::Resolved> WorkloadFlags::Resolve(const ConnectionFlags& co
   } else if (finds_containers) {
     auto found = workload::FindContainers(FilesOfMachine(), urls, !target.is_named);
     if (found.status().code() == Code::kInvalidArgument) return found.error();
-    if (found.ok()) resolved.workload = *std::move(found);
-    if (!found.ok())
+    if (found.ok()) {
+      resolved.workload = *std::move(found);
+    } else {
       Note(console, "the containers of this machine are unknown: " + found.error().message());
+    }
   }
   const auto is_served = [&](const std::string& url) {
     return resolved.workload->Serves(url, false);

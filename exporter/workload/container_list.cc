@@ -80,8 +80,12 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
     return std::nullopt;
   const auto to_host = [&](const Files::Path& path) { return FindPathOnHost(object, path); };
   Result<machine::InstalledEtcd> etcd = machine::DescribeWorkloadEtcd(files, workload, to_host);
-  found.etcd = etcd.ok() ? *std::move(etcd) : machine::UnknownEtcd(workload.source, etcd.error());
-  if (!etcd.ok()) found.etcd.listen_client_urls = {"http://0.0.0.0:2379"};
+  if (etcd.ok()) {
+    found.etcd = *std::move(etcd);
+  } else {
+    found.etcd = machine::UnknownEtcd(workload.source, etcd.error());
+    found.etcd.listen_client_urls = {"http://0.0.0.0:2379"};
+  }
   found.published = FindPublishedPort(object, found.etcd);
   return found;
 }

@@ -178,13 +178,12 @@ class Containers final : public Workload {
 
   // The name is the lock. The agent of a command that was killed first finishes its step.
   Status AwaitEndOfHelper(const std::string& name, const std::stop_token& stop) const {
-    const Status ended =
-        Await(remote::kSilenceMax + Seconds(10), stop, [&]() -> Result<std::string> {
-          const Result<ParsedJson> found = engine_.Get({"container", "inspect", name});
-          if (!found.ok() || found->empty()) return std::string();
-          if (At(found->front(), "State/Running") != true) engine_.Run({"rm", name}).ok();
-          return name + " still runs";
-        });
+    Status ended = Await(remote::kSilenceMax + Seconds(10), stop, [&]() -> Result<std::string> {
+      const Result<ParsedJson> found = engine_.Get({"container", "inspect", name});
+      if (!found.ok() || found->empty()) return std::string();
+      if (At(found->front(), "State/Running") != true) engine_.Run({"rm", name}).ok();
+      return name + " still runs";
+    });
     if (ended.code() != Code::kDeadlineExceeded) return ended;
     return {Code::kAlreadyExists,
             "another recovery uses this container; run the command again when it has ended"};
