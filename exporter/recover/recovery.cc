@@ -388,6 +388,11 @@ Status Recovery::RestoreAll() {
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
   }
   if (options_.daemon) return {};
+  if (options_.workload && options_.workload->Arguments().starts_with("statefulset/")) {
+    proposal_.next_steps.emplace_back(
+        "Install the chart again, with this destination and key: `etcd-warden help statefulset`");
+    return {};
+  }
   const bool is_known = described.ok() && restore::TakesOldPlace(plan);
   proposal_.next_steps.push_back(
       "Set up the backups again: sudo etcd-warden init" + options_.place_flags +
