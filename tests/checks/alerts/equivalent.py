@@ -24,7 +24,7 @@ REASONS: dict[tuple[str, str], str] = {
     ("EtcdMemberUnreachable", "max -> min at column 5 of line 6"): ALWAYS_ONE,
     ("EtcdBackupCopyTooOld", "0 -> 1 at column 97"): NO_SUCH_TIME,
     ("EtcdBackupLost", "0 -> 1 at column 117"): NO_SUCH_TIME,
-    ("EtcdRestoreDrillOverdue", "0 -> 1 at column 77 of line 2"): NO_SUCH_TIME,
+    ("EtcdRestoreDrillOverdue", "0 -> 1 at column 80 of line 3"): NO_SUCH_TIME,
     ("EtcdArchiveBehind", "0 -> 1 at column 74 of line 2"): NO_SUCH_TIME,
     ("EtcdArchiveBehind", "0 -> 1 at column 29 of line 3"): "the covered time is 0 there",
     ("EtcdArchiveBehind", "0 -> -1 at column 29 of line 3"): "the covered time is 0 there",
