@@ -108,11 +108,23 @@ class SupervisedNode final : public MemberNode {
     if (files.Stat(removal).ok())
       WARDEN_RETURN_IF_ERROR(files.Rename(removal, removal.string() + ".old"));
     const Files::Path id_file = etcd_.data_dir / "member_id";
-    if (!files.Stat(id_file).ok()) return {};
+    const bool has_file = files.Stat(id_file).ok();
+    if (!has_file && !HasOldIdFile()) return {};
     // With this file, the script would update the member, which can give a learner a vote.
     const bool is_learner = !files.Stat(datadir::DatabaseIn(etcd_.data_dir)).ok();
-    return is_learner ? files.Remove(id_file)
-                      : WriteAtomically(files, id_file, FormatId(ids->member_id) + "\n");
+    if (is_learner) return has_file ? files.Remove(id_file) : Status();
+    return WriteAtomically(files, id_file, FormatId(ids->member_id) + "\n");
+  }
+
+  // A restore has moved the file aside with the old data directory.
+  bool HasOldIdFile() const {
+    Files& files = context_.env.files;
+    const Files::Path parent = etcd_.data_dir.parent_path();
+    const auto entries = files.List(parent);
+    return entries.ok() && std::ranges::any_of(*entries, [&](const DirectoryEntry& each) {
+             return each.name.starts_with(etcd_.data_dir.filename().string() + ".") &&
+                    files.Stat(parent / each.name / "member_id").ok();
+           });
   }
 
   const InstalledEtcd etcd_;

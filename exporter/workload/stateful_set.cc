@@ -124,6 +124,11 @@ class StatefulSet final : public Workload {
           "An update of the StatefulSet is not finished, so Kubernetes can replace a pod "
           "meanwhile. Then run the same command again.");
     }
+    const Result<ParsedJson> container = FindEtcdContainer(At(object_, "spec/template/spec"));
+    if (container.ok() && HasStopHook(*container)) {
+      risks.emplace_back(
+          "The pods have a preStop hook, so `--undo` is refused until you take it out.");
+    }
     return risks;
   }
 

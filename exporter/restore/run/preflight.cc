@@ -265,14 +265,15 @@ Status CheckNothingIsMountedIn(Files& files, const Path& data_dir) {
 }
 
 // Whether the data directory has files that are not etcd's. etcd only has the directory `member`
-// and perhaps the log.
+// and perhaps the log. Bitnami's `member_id` belongs to the old data: its scripts can empty the
+// directory, so this data must not be kept inside.
 Result<bool> HasOthers(Files& files, const MemberPlace& place, bool is_there) {
   if (!is_there) return false;
   WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files.List(place.data_dir));
   return std::ranges::any_of(entries, [&](const DirectoryEntry& entry) {
     const bool is_log =
         place.wal_dir && datadir::IsWithin(*place.wal_dir, place.data_dir / entry.name);
-    return entry.name != "member" && !is_log;
+    return entry.name != "member" && entry.name != "member_id" && !is_log;
   });
 }
 

@@ -36,6 +36,9 @@ def member_replace(trial: Trial) -> None:
 def two_lost(trial: Trial) -> None:
     trial.lose_quorum(trial.place.members[:2])
     trial.recover("rebuild")
+    volume = trial.place.volume(trial.place.members[-1])
+    if trial.place.data != "." and not list(volume.glob("*.pre-restore-*/member")):
+        raise LabError("the old data is inside the data directory, which start scripts can empty")
     trial.check_recovered()
 
 
