@@ -24,6 +24,7 @@
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
 #include "exporter/recover/daemon_store.h"
+#include "exporter/workload/containers.h"
 
 namespace warden::cli {
 namespace {
@@ -182,9 +183,27 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   console.out << FormatBackupScreen(lines, console.columns);
 }
 
+// Returns the containers at the default endpoints if an etcd-warden runs next to them.
+std::shared_ptr<workload::Workload> FindWatchedContainers(const WorkloadFlags::Resolved& resolved) {
+  if (resolved.target.is_named) return nullptr;
+  std::shared_ptr<workload::Workload> containers = resolved.workload;
+  if (!containers) {
+    std::vector<std::string> urls;
+    std::ranges::transform(resolved.target.cluster.endpoints, std::back_inserter(urls),
+                           &config::Endpoint::url);
+    auto found = workload::FindContainers(MachineFiles(), urls, false);
+    if (found.ok()) containers = *std::move(found);
+  }
+  if (!containers) return nullptr;
+  const auto daemons = containers->ListDaemons();
+  const auto runs = [](const workload::Daemon& each) { return each.failure.empty(); };
+  return daemons.ok() && std::ranges::any_of(*daemons, runs) ? containers : nullptr;
+}
+
 // Only the etcd-warden next to the members can resolve their names, and knows their backups.
-int RunStatusInDaemon(Console& console, const StatusFlags& flags,
-                      const workload::Workload& workload) {
+// Returns the exit code, or why there is no daemon to ask.
+Result<int> RunStatusInDaemon(Console& console, const StatusFlags& flags,
+                              const workload::Workload& workload) {
   const Interruption interruption;
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   const auto daemon =
@@ -193,11 +212,7 @@ int RunStatusInDaemon(Console& console, const StatusFlags& flags,
   const Status failure =
       daemon ? daemon->failure()
              : Status(Code::kNotFound, "no etcd-warden next to the members watches them");
-  if (!failure.ok()) {
-    return Fail(console, kFailed,
-                {failure.code(), failure.message() + "; `etcd-warden recover " +
-                                     workload.Arguments() + " --dry-run` looks at the members"});
-  }
+  WARDEN_RETURN_IF_ERROR(failure);
   const Format format = flags.format.format();
   const char* const name = console.is_screen() ? "summary" : "table";
   warden::Command command;
@@ -220,8 +235,18 @@ int RunStatus(Console& console, const StatusFlags& flags) {
   const auto resolved = flags.workload.Resolve(flags.connection, false, console);
   if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
   const ConnectionFlags::Target& target = resolved->target;
-  if (resolved->workload && target.cluster.endpoints.empty())
-    return RunStatusInDaemon(console, flags, *resolved->workload);
+  const bool needs_daemon = resolved->workload && target.cluster.endpoints.empty();
+  if (const auto watched = needs_daemon ? resolved->workload : FindWatchedContainers(*resolved)) {
+    const Result<int> exit_code = RunStatusInDaemon(console, flags, *watched);
+    if (exit_code.ok()) return *exit_code;
+    const Status& failure = exit_code.error();
+    if (needs_daemon) {
+      return Fail(console, kFailed,
+                  {failure.code(), failure.message() + "; `etcd-warden recover " +
+                                       watched->Arguments() + " --dry-run` looks at the members"});
+    }
+    Note(console, failure.message());
+  }
   if (target.is_named && target.config_file.empty()) NoteUnusedConfig(console);
   const SystemClock clock;
   constexpr Seconds kWatchPause{2};

@@ -157,10 +157,12 @@ void AddRisks(const Situation& situation, const Decision& decision, const restor
   }
   for (const std::size_t i : decision.With({Condition::kGone})) {
     const std::string name = situation.members[i].Label();
-    proposal.risks.push_back(name +
-                             " is not in the new cluster, which rejects its old data. To add the "
-                             "machine later, run `recover --host " +
-                             ShellWord(name) + "=SSH-TARGET`.");
+    const std::string advice =
+        situation.has_workload
+            ? "To add it later, create its pod or container, and run the command again."
+            : "To add the machine later, run `recover --host " + ShellWord(name) + "=SSH-TARGET`.";
+    proposal.risks.push_back(
+        Join({name, "is not in the new cluster, which rejects its old data.", advice}, " "));
   }
 }
 

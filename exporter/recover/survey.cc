@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
 #include "exporter/recover/database.h"
@@ -324,7 +325,9 @@ class Surveyor {
       if (!options_.workload) {
         ChooseHost(each);
       } else if (each.host.empty()) {
-        each.failure = "no pod or container of the workload has this member";
+        each.failure =
+            "no pod or container of the workload has this member; create it again, or add --gone " +
+            ShellWord(each.Label()) + " if it stays away";
       }
       const bool is_wanted =
           only_.empty() || only_ == each.Label() || only_ == FormatId(each.member.id);

@@ -56,7 +56,7 @@ class Containers(Place):
 
     def __init__(self, state: Path, machines: list[Machine], layout: str) -> None:
         [self.operator] = machines
-        self._is_by_hand = layout == "by-hand"
+        self._is_by_hand, self.has_warden_inside = layout == "by-hand", layout == "project"
         self._own, self._far, self._key = state / "own", state / "far", state / "recovery.key"
         self._config = self._own / "etcd-warden.yaml"
         self._podman = partial(self.operator.must, "podman")

@@ -18,6 +18,7 @@ class Place(ABC):
     operator: Machine  # where the commands under test run
     mount: str  # of the volume, in the container
     data: str = "."  # the data directory, in the volume
+    has_warden_inside = True  # next to the members, and not on the host
     replaces_members = False  # that have lost their data
     has_hook = False  # that removes a member when it is stopped
 
