@@ -161,8 +161,7 @@ class Screens(ArchiveTest):
         walk = [line.split(" ", 1) for line in WALK.strip().splitlines()]
         screens = {line: self.look_at(line.format(**words), codes) for codes, line in walk}
 
-        commands = self.look_at("--help", "0")
-        listed = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?)  +[A-Z]", commands)
+        listed = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?)  +[A-Z]", self.look_at("--help", "0"))
         self.assertGreater(len(listed), 50)
         for command in listed:
             self.look_at(f"{command} --help", "0")

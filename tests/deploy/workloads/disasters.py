@@ -115,7 +115,7 @@ def undo_restore(trial: Trial) -> None:
 
 
 def undo_rebuild(trial: Trial) -> None:
-    """The old cluster has no quorum, so only a second rebuild can show its keys."""
+    """The old cluster needs a second rebuild, unless its start scripts bring a quorum back."""
     ledger, (*lost, survivor) = trial.ledger, trial.place.members
     old, database = (dict(ledger.keys), ledger.revision), trial.place.database(survivor)
     trial.lose_quorum(lost)
@@ -127,7 +127,7 @@ def undo_rebuild(trial: Trial) -> None:
         raise LabError(f"{survivor} does not have its old database")
     trial.check_objects()
     ledger.keys, ledger.revision = old
-    trial.recover("rebuild", "--from-member", survivor)
+    trial.run(*trial.recover_words("--from-member", survivor))
     trial.check_recovered()
 
 
