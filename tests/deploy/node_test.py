@@ -148,7 +148,8 @@ class Node(unittest.TestCase):
 
     def test_it_takes_a_backup_at_once(self) -> None:
         self.wait_for("/api/v1/backups", '"verification')
-        (file,) = (self.directory / "backups" / "prod").glob("*.db")
+        # The schedule and the archive each ask for a backup.
+        file = min((self.directory / "backups" / "prod").glob("*.db"))
         self.assertEqual((0, 0o600), (file.stat().st_uid, file.stat().st_mode & 0o777))
 
 
