@@ -74,6 +74,8 @@ def _observe(world: World) -> dict[str, Any]:
     seen: dict[str, Any] = {}
     for member in world.cluster.members:
         settings = (TOP / "machines" / member.name / "upper" / "etc").rglob("*")
+        # An installed Podman creates its locks when it first lists the containers.
+        settings = (each for each in settings if each.suffix != ".lock")
         with suppress(OSError):
             seen[f"the settings of {member}"] = {
                 each: each.lstat().st_mtime_ns for each in settings if each.is_file()
@@ -91,6 +93,13 @@ def _observe(world: World) -> dict[str, Any]:
     return seen
 
 
+def _list_changes(before: Any, after: Any) -> str:
+    if not isinstance(before, dict):
+        return ""
+    names = [str(each) for each in {*before, *after} if before.get(each) != after.get(each)]
+    return ": " + ", ".join(sorted(names)[:5])
+
+
 class Preview:
     """Types a command with --dry-run if it has this flag, and judges that nothing changes."""
 
@@ -106,7 +115,9 @@ class Preview:
         self.result = terminal.run(*(each for each in words if each != "--apply"), "--dry-run")
         after = _observe(world)
         if changed := [part for part in before if after.get(part, before[part]) != before[part]]:
-            self._judge(f"the preview has changed {changed[0]}")
+            part = changed[0]
+            files = _list_changes(before[part], after[part])
+            self._judge(f"the preview has changed {part}{files}")
 
     def compare(self, run: Result) -> None:
         if self.result:

@@ -78,7 +78,13 @@ def check_silence(world: World) -> set[str]:
     _check_drill(world, warden)
     is_hidden = world.cluster.installer.hides_metrics and warden.member
     members = 1 if is_hidden else len(world.cluster.members)
-    found = len(world.monitoring.query('etcd_server_has_leader{job="etcd"}'))
+
+    def count_scraped() -> int:
+        return len(world.monitoring.query('etcd_server_has_leader{job="etcd"}'))
+
+    with suppress(LabError):  # Prometheus finds its targets, and scrapes them, only in rounds
+        wait_until(lambda: count_scraped() == members, SETTLE_LIMIT, "", interval=1)
+    found = count_scraped()
     missing = f"Prometheus has etcd's own metrics of {found} of {members} members"
     judge("scraped", None if found == members else missing, tags)
     if not wrong and not names:
