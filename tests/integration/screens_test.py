@@ -161,7 +161,8 @@ class Screens(ArchiveTest):
         walk = [line.split(" ", 1) for line in WALK.strip().splitlines()]
         screens = {line: self.look_at(line.format(**words), codes) for codes, line in walk}
 
-        listed = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?)  +[A-Z]", self.look_at("--help", "0"))
+        commands = self.look_at("--help", "0")
+        listed = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?)  +[A-Z]", commands)
         self.assertGreater(len(listed), 50)
         for command in listed:
             self.look_at(f"{command} --help", "0")
