@@ -100,15 +100,24 @@ double CountSeenChanges(const Subject& subject) {
 }
 
 // A rolling restart can stop each member while it leads. Frequent restarts have their own finding.
+// A member whose page cannot be read may have taken part in each round that another member shows.
 double CountRecentRestarts(const Context& context) {
-  double count = 0;
+  const auto is_recent = [&](SteadyTime at) {
+    return context.evidence.view.began - at <= kElectionWindow;
+  };
+  std::ptrdiff_t seen = 0;
+  std::ptrdiff_t rounds = 0;
+  std::ptrdiff_t unread_members = 0;
   for (const Subject& subject : context.subjects) {
-    if (subject.readings == nullptr) continue;
-    for (const SteadyTime at : subject.readings->restarts()) {
-      if (context.evidence.view.began - at <= kElectionWindow) ++count;
+    if (subject.readings == nullptr || subject.readings->last() == nullptr) {
+      ++unread_members;
+      continue;
     }
+    const std::ptrdiff_t restarts = std::ranges::count_if(subject.readings->restarts(), is_recent);
+    seen += restarts;
+    rounds = std::max(rounds, restarts);
   }
-  return count;
+  return static_cast<double>(seen + rounds * unread_members);
 }
 
 void CheckElections(const Context& context) {

@@ -471,6 +471,27 @@ TEST_F(Causes, AMemberThatServesOnlyLoopbackIsJudgedByItsPeers) {
   EXPECT_FALSE(DiagnoseNow().IsToleranceKnown());
 }
 
+TEST_F(Causes, MembersThatCannotBeAskedTakePartInARollingRestart) {
+  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
+  view.endpoints.resize(1);
+  testing::SetList(view, members);
+  history = {};
+  const auto elect = [&](std::size_t leader) {
+    StatusOf(0).leader_id = kMemberIds.at(leader + 1);
+    ++StatusOf(0).raft_term;
+    Pass(kOneReading);
+  };
+  Pass(kOneReading);
+  for (const std::size_t restarted : {0U, 1U, 2U, 0U, 1U, 2U}) {
+    elect((restarted + 1) % 3);
+    pages.at(restarted).started = ToUnixSeconds(view.started);
+    Pass(kOneReading);
+    EXPECT_FALSE(verdict.Has(Cause::kElections)) << Summary();
+  }
+  for (const std::size_t leader : {1U, 2U, 1U, 2U}) elect(leader);
+  EXPECT_TRUE(verdict.Has(Cause::kElections)) << Summary();
+}
+
 TEST_F(Causes, TheLimitsCanBeChanged) {
   sync_seconds[2] = 0.15;
   Pass(kTwoReadings);
