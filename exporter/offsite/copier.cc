@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/changes.h"
 #include "exporter/backup/events.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/prune.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/copy_round.h"
 #include "exporter/offsite/mounted.h"
+#include "exporter/offsite/trust.h"
 
 namespace warden::offsite {
 namespace {
@@ -31,6 +33,31 @@ Nanoseconds CopyTimeLimit(std::uint64_t bytes, std::uint64_t bandwidth_limit) {
                            : std::min(kRateMin, std::max<std::uint64_t>(bandwidth_limit / 2, 1));
   // Up, and perhaps back again.
   return std::chrono::minutes(10) + Seconds(2 * bytes / rate);
+}
+
+// A crash, or a machine that was set back, leaves a copy without a record. A second upload would
+// give its names other content. kNotFound: the destination has no copy that is intact and signed.
+Result<backup::Manifest> FindIntactCopy(const CopySource& source, const backup::Manifest& backup,
+                                        const config::DestinationConfig& destination,
+                                        const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
+  if (keys.empty()) return Status(Code::kNotFound, "");
+  const auto find = [&]() -> Result<backup::Manifest> {
+    WARDEN_ASSIGN_OR_RETURN(const std::string text, MakeRclone(destination)
+                                                        .Read(backup::ManifestName(backup.id),
+                                                              backup::kManifestBytesMax, deadline));
+    WARDEN_ASSIGN_OR_RETURN(backup::Manifest copy, backup::ParseManifest(text));
+    const backup::ManifestProof proof = backup::Prove(text, keys);
+    if (proof != backup::ManifestProof::kProven || copy.id != backup.id || !copy.stored)
+      return Status(Code::kNotFound, "");
+    WARDEN_RETURN_IF_ERROR(CompareWithRecord(backup, copy));
+    WARDEN_RETURN_IF_ERROR(CheckOrigin(copy, proof, destination, Unproven::kRefuse));
+    WARDEN_RETURN_IF_ERROR(CheckCopy(copy, destination, true, deadline));
+    return copy;
+  };
+  Result<backup::Manifest> copy = find();
+  const bool is_undecided = IsAboutDestination(copy.status().code()) && !IsRefused(copy.status());
+  return copy.ok() || is_undecided ? copy : Status(Code::kNotFound, "");
 }
 
 }  // namespace
@@ -296,8 +323,13 @@ Status DestinationCopier::Copy(const std::string& id, CopyState& state, const Ro
   WARDEN_ASSIGN_OR_RETURN(const backup::Manifest backup,
                           backup::ReadManifest(context_.env.files, source_.directory, id));
   if (!backup.verified()) return {};  // it has gone into quarantine meanwhile
-  const auto copy =
-      CopyBackup(source_, backup, destination_, store_, context_, Limit(round, backup.size_bytes));
+  const Deadline deadline = Limit(round, backup.size_bytes);
+  Result<backup::Manifest> copy = round.destination.can_read()
+                                      ? FindIntactCopy(source_, backup, destination_, deadline)
+                                      : Status(Code::kNotFound, "");
+  if (copy.ok()) WARDEN_RETURN_IF_ERROR(store_.Record(*copy));
+  if (copy.status().code() == Code::kNotFound)
+    copy = CopyBackup(source_, backup, destination_, store_, context_, deadline);
   if (!copy.ok()) return copy.error().WithContext("copy backup " + backup.id);
   state.last_success = context_.env.clock.Now();
   state.failures = 0;

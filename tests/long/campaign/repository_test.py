@@ -22,6 +22,7 @@ from long.campaign.evidence_test import expect
 
 FIGURE = "destination_restorable_timestamp_seconds"
 KEY_FILE = "/home/admin/recovery.key"
+PENDING = "backup_copy_pending"
 PLACE = "--destination=s3://copies/prod"
 WITH_KEY = (PLACE, f"--key-file={KEY_FILE}")
 
@@ -58,6 +59,10 @@ class LostMachine(Scenario):
         warden.terminal.prefix += world.destination.variables
         world.start(is_monitored=False)
         write_until_copied(world, warden)
+        # The file of an upload that is cut off is sent again, and its encryption differs.
+        wait_until(
+            lambda: warden.metrics().value(PENDING) == 0, START_LIMIT, "all backups are copied"
+        )
         first_versions = self.read_destination(world)
         warden.kill()
         warden.start()

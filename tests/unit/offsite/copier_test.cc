@@ -57,6 +57,26 @@ TEST_F(CopierTest, BesideAnEncryptedCopyNothingTellsWhatItHolds) {
   EXPECT_EQ(TheStore().List()->front().contents["keys"]["live"], 3);
 }
 
+// A crash can come between the upload and its record, and each encryption gives other bytes.
+TEST_F(CopierTest, RecordsAnIntactCopyAndReplacesADamagedOne) {
+  source_.manifest_key_file = dir_.Write("key", "0123456789abcdef");
+  destination_.age_recipients = {"age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"};
+  const backup::Manifest manifest = Store(1);
+  ASSERT_TRUE(Copy().ok());
+  const backup::StoredForm first = TheStore().Find(manifest.id)->stored.value();
+
+  ASSERT_TRUE(TheStore().Forget(manifest.id).ok());
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(WholeCopies(), Ids{manifest.id});
+  EXPECT_EQ(TheStore().Find(manifest.id)->stored->sha256, first.sha256);
+
+  ASSERT_TRUE(TheStore().Forget(manifest.id).ok());
+  dir_.Write("far/" + first.file, std::string(first.size_bytes, 'x'));
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(WholeCopies(), Ids{manifest.id});
+  EXPECT_NE(TheStore().Find(manifest.id)->stored->sha256, first.sha256);
+}
+
 TEST_F(CopierTest, SendsNothingTwice) {
   const backup::Manifest manifest = Store(1);
   ASSERT_TRUE(Copy().ok());
