@@ -38,6 +38,13 @@ std::string Summary(const Findings& report) {
   return Join(counts, ", ");
 }
 
+std::string Headline(const Findings& report) {
+  if (!AllOk(report)) return "The check of the restored cluster has FAILED";
+  return std::ranges::count(report, Severity::kNotChecked, &Finding::severity) > 0
+             ? "No fault was found, but the restored cluster is only partly checked"
+             : "The restored cluster has passed its checks";
+}
+
 void PrintReport(Console& console, Format format, const Findings& report) {
   std::vector<Row> rows;
   for (const Finding& check : report) {
@@ -46,9 +53,7 @@ void PrintReport(Console& console, Format format, const Findings& report) {
                     check.found});
   }
   if (console.is_screen()) {
-    console.out << (AllOk(report) ? "The restored cluster has passed its checks: "
-                                  : "The check of the restored cluster has FAILED: ")
-                << Summary(report) << (rows.empty() ? ".\n" : ".\n\n");
+    console.out << Headline(report) << ": " << Summary(report) << (rows.empty() ? ".\n" : ".\n\n");
   }
   Print(console, format, kRestoreCheckHeader, rows, restore::ToJson(report));
   if (format == Format::kTable && !console.is_screen()) console.out << Summary(report) << "\n";
