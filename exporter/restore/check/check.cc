@@ -18,7 +18,8 @@ namespace {
 // So many leases do not all run out by themselves between a start and its check.
 constexpr std::uint64_t kManyLeases = 10;
 
-constexpr std::string_view kUserAdvice = "; give --user with a user that has the role root";
+constexpr std::string_view kUserAdvice =
+    "; give --user with a user that has the role root, or its --cert and --key";
 
 Finding Say(Severity severity, std::string found, bool may_pass_later = false) {
   return {.severity = severity, .found = std::move(found), .may_pass_later = may_pass_later};

@@ -97,7 +97,9 @@ Finding JudgeMembers(const ExpectedCluster& expected, const ClusterAnswers& answ
   // Nobody learns by waiting who we are.
   const bool refused =
       !problems.empty() && std::ranges::any_of(answers.silent, &SilentEndpoint::refuses);
-  if (refused) problems.emplace_back("give --user with a user that has the role root");
+  if (refused)
+    problems.emplace_back(
+        "give --user with a user that has the role root, or its --cert and --key");
   std::string found = std::to_string(answered) + " of " + std::to_string(wanted.size()) + " answer";
   if (!problems.empty()) {
     return {.severity = Severity::kError,

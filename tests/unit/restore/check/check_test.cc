@@ -82,7 +82,7 @@ TEST(RestoreCheck, WantsEveryMemberOfThePlanAndNobodyElse) {
       {"refuses", [&](World& world) { silent(world, "user name is empty", true); }, "members",
        Severity::kError,
        "2 of 3 answer; m3 (a5c40fe21b7d396) does not answer: user name is empty; give --user with "
-       "a user that has the role root"},
+       "a user that has the role root, or its --cert and --key"},
       {"refuses, and is none of them",
        [](World& world) {
          world.answers.silent = {{.url = "https://10.0.0.19:2379", .why = "no", .refuses = true}};
@@ -162,9 +162,9 @@ TEST(RestoreCheck, AsksForAUserWhereEveryMemberRefuses) {
   const Findings report = Judge(MakeExpected(), answers);
   EXPECT_TRUE(IsFinal(report));
   EXPECT_EQ(Find(report, "keys").severity, Severity::kUnknown);
-  EXPECT_EQ(
-      Find(report, "keys").found,
-      "https://10.0.0.11:2379 refuses: refused; give --user with a user that has the role root");
+  EXPECT_EQ(Find(report, "keys").found,
+            "https://10.0.0.11:2379 refuses: refused; give --user with a user that has the role "
+            "root, or its --cert and --key");
 }
 
 TEST(RestoreCheck, WantsOneLeaderAndAQuorum) {
@@ -200,7 +200,7 @@ TEST(RestoreCheck, WantsEveryMemberAtTheRestoredRevision) {
        },
        "revision", Severity::kUnknown,
        "m2 (91bc3c398fb3c146) refuses: etcdserver: user name is empty; give --user with a user "
-       "that has the role root"},
+       "that has the role root, or its --cert and --key"},
   });
 }
 
@@ -292,7 +292,7 @@ TEST(RestoreCheck, CountsKeysAtTheRestoredRevision) {
        [](World& world) { world.answers.members[0].keys = Failure<etcd::KeyCount>(NoUser()); },
        "keys", Severity::kUnknown,
        "m1 (8211f1d0f64f3269) refuses: etcdserver: user name is empty; give --user with a user "
-       "that has the role root"},
+       "that has the role root, or its --cert and --key"},
       {"not asked", [](World& world) { world.answers.members[0].keys = {}; }, "keys",
        Severity::kNotChecked, "not requested"},
   });
