@@ -489,6 +489,7 @@ TEST_F(Causes, MembersThatCannotBeAskedTakePartInARollingRestart) {
     EXPECT_FALSE(verdict.Has(Cause::kElections)) << Summary();
   }
   for (const std::size_t leader : {1U, 2U, 1U, 2U}) elect(leader);
+  Pass(kOneReading);
   EXPECT_TRUE(verdict.Has(Cause::kElections)) << Summary();
 }
 

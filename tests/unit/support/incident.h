@@ -2,6 +2,7 @@
 // and reads the verdict.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <functional>
@@ -63,7 +64,7 @@ struct Incident {
       view.began += kStep;
       view.started += kStep;
       change();
-      for (std::size_t i = 0; i < pages.size(); ++i) Read(i);
+      for (std::size_t i = 0; i < std::min(pages.size(), view.endpoints.size()); ++i) Read(i);
       verdict = DiagnoseNow();
       history.Add(verdict, view);
     }
