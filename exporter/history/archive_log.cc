@@ -45,6 +45,9 @@ class ArchiveLog final : public ChangeLog {
     if (until.revision) wanted_.last = *until.revision;
     if (since.time) WARDEN_RETURN_IF_ERROR(Limit(*since.time, true));
     if (until.time) WARDEN_RETURN_IF_ERROR(Limit(*until.time, false));
+    if (since.time > env_.clock.Now()) {
+      remarks_.emplace_back("--since is in the future; append UTC to a time from a table");
+    }
     RemarkOnGaps(period.since.given());
     return {};
   }
@@ -59,10 +62,10 @@ class ArchiveLog final : public ChangeLog {
     Status parsed;
     const auto visit = [&](const archive::ArchivedRevision& each) {
       const auto take = [&](const archive::ArchivedRecord& record) {
-        if (!keys(record.key())) return;
+        if (!keys(record.key()) || !IsInTime(each)) return;
         visitor({record.Parse(each.revision), each.time, each.is_late, record.record.size()});
       };
-      if (IsInTime(each)) parsed = archive::ForEachRecord(each.content, take);
+      parsed = archive::ForEachRecord(each.content, take);
       return parsed.ok() && each.revision < part.last;
     };
     WARDEN_ASSIGN_OR_RETURN(

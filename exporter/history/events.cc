@@ -75,6 +75,9 @@ class EventCollector {
     event.is_encrypted = !kubernetes::EncryptionMark(write.value).empty();
     Event& added = events_.emplace_back(std::move(event));
     if (added.kind == Event::Kind::kDeleted) return;
+    added.is_object =
+        kubernetes::ParseObjectKey(added.key, write.value) &&
+        !kubernetes::ParseObject(write.value).value_or(kubernetes::Object()).uid.empty();
     Precede(added.key, write);
     if (write.version > 1) {
       waiting_[added.key] = std::move(write);
@@ -93,6 +96,7 @@ class EventCollector {
       return;
     }
     Event& event = events_[later.event];
+    event.is_unchanged = earlier.value == later.value;
     const Result<kubernetes::Decoded> before = kubernetes::Decode(earlier.value);
     const Result<kubernetes::Decoded> after = kubernetes::Decode(later.value);
     if (before.ok() && after.ok()) {
@@ -126,20 +130,22 @@ Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
 
 // Controllers write the status, and with it or alone some of the metadata.
 bool MayBeOfUser(const Event& event) {
-  if (!event.fields) return true;
-  const auto has = [&](std::string_view part) {
-    return std::ranges::any_of(*event.fields,
-                               [&](const std::string& field) { return field.starts_with(part); });
+  if (event.is_unchanged) return false;
+  if (!event.is_object || !event.fields) return true;
+  const auto is_in = [](std::string_view field, std::string_view part) {
+    return field.substr(0, field.find_first_of(".[")) == part;
   };
-  const auto is_content = [](const std::string& field) {
-    return !field.starts_with("status") && !field.starts_with("metadata");
+  const auto is_status = [&](const std::string& field) { return is_in(field, "status"); };
+  const auto is_content = [&](const std::string& field) {
+    return !is_status(field) && !is_in(field, "metadata");
   };
   const auto is_label = [](const std::string& field) {
     return (field.starts_with("metadata.labels") || field.starts_with("metadata.annotations")) &&
            !field.ends_with("deployment.kubernetes.io/revision");
   };
   return std::ranges::any_of(*event.fields, is_content) ||
-         (std::ranges::any_of(*event.fields, is_label) && !has("status") &&
+         (std::ranges::any_of(*event.fields, is_label) &&
+          std::ranges::none_of(*event.fields, is_status) &&
           event.manager != "kube-controller-manager");
 }
 

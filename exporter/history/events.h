@@ -26,6 +26,8 @@ struct Event {
   std::optional<std::vector<std::string>> fields = {};
   std::string manager = {};  // empty: the object does not tell
   bool is_encrypted = false;
+  bool is_object = false;     // of Kubernetes
+  bool is_unchanged = false;  // the write has repeated the value
 };
 std::string_view EventName(Event::Kind kind);  // "created", "changed", "deleting", "deleted"
 

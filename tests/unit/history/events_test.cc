@@ -26,6 +26,17 @@ TEST(FindLastChange, PassesOverTheStatusAndTakesOneKey) {
             Code::kInvalidArgument);
 }
 
+TEST(FindLastChange, TakesEveryFieldOfAPlainKeyAndPassesOverARepeatedValue) {
+  for (const std::string key : {"/users/ann", "/registry/users/ann"}) {
+    MemoryLog log;
+    log.Put(key, R"({"plan":"free","status":"ok"})");
+    log.Put(key, R"({"plan":"gold","status":"ok"})");
+    const std::int64_t changed = log.Put(key, R"({"plan":"gold","status":"banned"})");
+    log.Put(key, R"({"plan":"gold","status":"banned"})");
+    EXPECT_EQ(FindLastChange(log, {.names = {key}}, {})->revision, changed) << key;
+  }
+}
+
 TEST(FindFinished, DoesNotCountAPodThatWasStopped) {
   const std::string done = "/registry/pods/shop/done";
   const std::string stopped = "/registry/pods/shop/stopped";
