@@ -1,6 +1,7 @@
 #include "exporter/archive/incident_tracker.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "exporter/mvcc/census.h"
@@ -40,6 +41,11 @@ bool IsYoung(WallTime now, const KeyFacts& facts) {
   return AgeAt(now, facts).value_or(kShortLife) < kShortLife;
 }
 
+// The deletion of a claim or a volume waits for its pods, and a restore can still end it.
+bool IsStorage(const kubernetes::ObjectKey& key) {
+  return key.is_claim() || key.IsIn(kubernetes::kVolumes);
+}
+
 }  // namespace
 
 std::string IncidentTracker::PrefixOf(std::string_view key) const {
@@ -63,7 +69,7 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
   const KeyFacts facts = inventory_.Apply(change, time);
   const bool is_deleted = change.is_tombstone || facts.is_being_deleted;
   if (!is_deleted) return NoteWrite(change, facts);
-  if (before.is_being_deleted || before.has_lease) {
+  if (before.is_being_deleted) {
     if (change.is_tombstone) containers_.erase(std::string(change.key));
     return;
   }
@@ -79,6 +85,7 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
 void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& facts) {
   const auto key = inventory_.Parse(change.key);
   if (key && key->is_container()) NoteContainer(change, facts);
+  if (key && IsStorage(*key)) containers_.erase(std::string(change.key));
   const bool is_new = change.version <= 1;
   const auto lost = lost_keys_.find(mvcc::HashOf(change.key));
   if (lost != lost_keys_.end()) {
@@ -127,6 +134,10 @@ void IncidentTracker::NoteContainer(const mvcc::Record& change, const KeyFacts& 
 
 void IncidentTracker::FinishRevision() {
   if (pending_.empty()) return;
+  const auto has_lease = [](const Pending& each) { return each.facts.has_lease; };
+  std::vector<Pending> with_lease;
+  std::ranges::copy_if(pending_, std::back_inserter(with_lease), has_lease);
+  std::erase_if(pending_, has_lease);
   std::vector<Pending*> uncaused;
   Pending* first_unusual = nullptr;
   for (Pending& each : pending_) {
@@ -148,6 +159,8 @@ void IncidentTracker::FinishRevision() {
       AddName(PrefixOf(each->deletion.key), requests.prefixes);
       Join(number, *each);
     }
+    // The end of a lease deletes no other keys, so a request has deleted these keys.
+    for (const Pending& each : with_lease) Join(number, each);
   } else if (!uncaused.empty()) {
     const std::uint64_t number = FindRoutine(*uncaused.front());
     for (const Pending* each : uncaused) Join(number, *each);
@@ -320,6 +333,8 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
   if (key && key->is_container()) {
     AddName(key->name,
             key->is_namespace() ? incident.deleted_namespaces : incident.deleted_definitions);
+  }
+  if (key && (key->is_container() || IsStorage(*key))) {
     containers_.erase(name);
     if (!each.is_gone) containers_[name] = {.incident = number, .active = now_};
   }

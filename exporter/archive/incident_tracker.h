@@ -3,7 +3,7 @@
 // The deletion of an object begins when it gets a deletionTimestamp; its key can stay for minutes.
 // Each deletion is judged by the first rule that fits:
 //
-// 1. Events, Leases and keys with a lease do not count.
+// 1. Events and Leases do not count. A key with a lease follows the other keys of its revision.
 // 2. Its namespace, its definition or its owner is being deleted: it belongs to that incident.
 // 3. It is routine: see IsRoutine. Routine deletions have incidents of their own.
 // 4. It follows the last request of an incident closely: see FindByTime.
@@ -70,7 +70,7 @@ class IncidentTracker {
     std::set<std::string> scopes = {};  // the namespaces; empty for all other keys
     std::set<std::string> prefixes = {};
   };
-  // A Namespace or a definition that is being deleted.
+  // A Namespace, a definition, a claim or a volume that is being deleted.
   struct Container {
     std::uint64_t incident = 0;  // its number; 0: there is none yet
     std::int64_t revision = 0;

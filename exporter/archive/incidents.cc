@@ -94,8 +94,10 @@ std::string Incident::Describe() const {
 std::string Incident::DescribeState() const {
   if (is_routine) return "routine";
   if (is_unfinished) return "still being deleted";
-  if (restored == keys) return "restored";
-  return restored == 0 ? "" : std::to_string(restored) + " restored";
+  // Only a uid shows that an object is the old one. A plain key can have any value.
+  std::string back = tenant.empty() ? "written again" : "restored";
+  if (restored == keys) return back;
+  return restored == 0 ? "" : std::to_string(restored) + " " + back;
 }
 
 std::string Incident::RestoreCommand(const std::string& flags) const {

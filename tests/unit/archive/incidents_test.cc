@@ -155,6 +155,29 @@ TEST_F(IncidentsTest, AnEncryptedOwnerIsKnownByItsName) {
   EXPECT_EQ(Found(), Texts{At(began, "secrets and pods in a, 2 objects")});
 }
 
+TEST_F(IncidentsTest, ARequestTakesKeysWithALeaseAlongAndPlainKeysAreOnlyWrittenAgain) {
+  Put("/services/0", "address", 7);
+  Put("/services/1", "setting");
+  Age();
+  const std::int64_t deleted = Delete("/services/", 2);
+  EXPECT_EQ(Found(), Texts{At(deleted, "/services/, 2 keys")});
+  Put("/services/1", "default");
+  EXPECT_EQ(tracker_.List().back().DescribeState(), "1 written again");
+}
+
+TEST_F(IncidentsTest, AClaimIsStillBeingDeletedUntilItIsGoneOrRescued) {
+  const std::string claim = "persistentvolumeclaims/shop/data";
+  Put(claim, ObjectOf("c"));
+  for (const bool is_rescued : {true, false}) {
+    Age();
+    Put(claim, ObjectOf("c", kDeleting));
+    EXPECT_TRUE(tracker_.List().back().is_unfinished);
+    if (is_rescued) Put(claim, ObjectOf("c"));
+    if (!is_rescued) Delete(claim);
+    EXPECT_FALSE(tracker_.List().back().is_unfinished);
+  }
+}
+
 TEST_F(IncidentsTest, FinishedWorkAndLeasesDoNotCount) {
   Put("pods/shop/done", ObjectOf("p", "", R"(,"status":{"phase":"Succeeded"})"));
   Put("jobs/shop/done", ObjectOf("j", "", R"(,"status":{"conditions":[{"type":"Complete"}]})"));
