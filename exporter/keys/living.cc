@@ -62,7 +62,7 @@ void LivingObjects::ForEachNear(const std::vector<kubernetes::ObjectKey>& keys,
   const auto visit = [&](const etcd::KeyEntry& entry) {
     std::string buffer;
     if (const auto key = kubernetes::ParseKey(entry.key)) {
-      visitor(*key, entry.key, context_.encryption.Open(entry.key, entry.value, buffer));
+      visitor(*key, entry, context_.encryption.Open(entry.key, entry.value, buffer));
     }
     return true;
   };

@@ -26,7 +26,7 @@ class LivingObjects {
 
   // Visits the objects that these objects can own, except events: those of their namespaces, or all
   // objects for an object without a namespace. The values are decrypted if that is possible.
-  using ObjectVisitor = std::function<void(const kubernetes::ObjectKey&, const std::string& key,
+  using ObjectVisitor = std::function<void(const kubernetes::ObjectKey&, const etcd::KeyEntry&,
                                            std::string_view value)>;
   void ForEachNear(const std::vector<kubernetes::ObjectKey>& keys, const ObjectVisitor& visitor);
 

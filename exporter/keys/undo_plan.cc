@@ -35,8 +35,12 @@ struct Neighbour {
 // Finds the objects that must stay, because an object that stays needs them.
 class Needs {
  public:
-  Needs(Names deleted, const CompareContext& context)
-      : deleted_(std::move(deleted)), context_(context), living_(context) {}
+  // The cluster had `revision_before` when the restore began.
+  Needs(Names deleted, std::int64_t revision_before, const CompareContext& context)
+      : deleted_(std::move(deleted)),
+        revision_before_(revision_before),
+        context_(context),
+        living_(context) {}
 
   // Returns the reason for each key that must stay.
   Result<std::map<std::string, std::string>> Find() {
@@ -64,8 +68,11 @@ class Needs {
       spaces_.emplace(key.name_space);
       if (key.is_namespace()) Add(name, living_.Read(name).value_or(""));
     }
-    living_.ForEachNear(keys, [&](const ObjectKey& /*key*/, const std::string& name,
-                                  std::string_view value) { Add(name, value); });
+    living_.ForEachNear(
+        keys, [&](const ObjectKey& /*key*/, const etcd::KeyEntry& entry, std::string_view value) {
+          Add(entry.key, value);
+          if (entry.create_revision <= revision_before_) older_.insert(entry.key);
+        });
   }
 
   void Add(const std::string& name, std::string_view value) {
@@ -106,9 +113,11 @@ class Needs {
         const bool is_automatic =
             key.is_derived() && !key.is_workload() &&
             deleted_.contains(key.KeyOf(kubernetes::kNamespaces, key.name_space));
-        const bool goes = owners.empty()
-                              ? is_automatic
-                              : !key.holds_data() && std::ranges::all_of(owners, is_going);
+        // A restored owner can adopt pods that have run all the time.
+        const bool is_precious =
+            key.holds_data() || (older_.contains(name) && !each.object.is_being_deleted);
+        const bool goes =
+            owners.empty() ? is_automatic : !is_precious && std::ranges::all_of(owners, is_going);
         if (goes) going.insert(name);
       }
     }
@@ -139,7 +148,9 @@ class Needs {
   }
 
   Names deleted_;
+  const std::int64_t revision_before_;
   Names spaces_;  // of the deleted keys
+  Names older_;   // the neighbours that were created before the restore
   const CompareContext& context_;
   LivingObjects living_;
   std::map<std::string, Neighbour> neighbours_;
@@ -248,7 +259,8 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context)
     }
   }
   WARDEN_RETURN_IF_ERROR(GuardOldValues(std::move(writes), context, plan));
-  WARDEN_ASSIGN_OR_RETURN(const auto needed, Needs(std::move(objects), context).Find());
+  const std::int64_t before = receipt.keys.empty() ? 0 : receipt.keys.front().after;
+  WARDEN_ASSIGN_OR_RETURN(const auto needed, Needs(std::move(objects), before, context).Find());
   Leave(needed, plan);
   return plan;
 }

@@ -148,22 +148,21 @@ class VolumeGuard {
       owners[object ? object->uid : name] = write;
       keys.push_back(kubernetes::ParseKey(name).value_or(ObjectKey()));
     }
-    living_.ForEachNear(keys,
-                        [&](const ObjectKey& key, const std::string& name, std::string_view value) {
-                          if (displaced_.contains(name)) return;
-                          const auto object = kubernetes::ParseObject(value);
-                          if (!kubernetes::EncryptionMark(value).empty())
-                            RefuseUnseenOwners(key, keys);
-                          if (!object) return;
-                          for (const kubernetes::Owner& owner : object->owners) {
-                            std::vector<std::string> names = owner.KeysFor(key);
-                            names.push_back(owner.uid);
-                            for (const std::string& each : names) {
-                              if (const auto own = owners.extract(each))
-                                RefuseOwner(*own.mapped(), name);
-                            }
-                          }
-                        });
+    living_.ForEachNear(
+        keys, [&](const ObjectKey& key, const etcd::KeyEntry& entry, std::string_view value) {
+          const std::string& name = entry.key;
+          if (displaced_.contains(name)) return;
+          const auto object = kubernetes::ParseObject(value);
+          if (!kubernetes::EncryptionMark(value).empty()) RefuseUnseenOwners(key, keys);
+          if (!object) return;
+          for (const kubernetes::Owner& owner : object->owners) {
+            std::vector<std::string> names = owner.KeysFor(key);
+            names.push_back(owner.uid);
+            for (const std::string& each : names) {
+              if (const auto own = owners.extract(each)) RefuseOwner(*own.mapped(), name);
+            }
+          }
+        });
   }
 
   void RefuseOwner(const ObjectWrite& owner, const std::string& dependent) {

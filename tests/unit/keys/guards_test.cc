@@ -152,6 +152,18 @@ TEST_F(GuardsTest, AnUndoTakesNoOwnerFromALivingClaim) {
   EXPECT_TRUE(edits_.ValueOf(tenant));
 }
 
+TEST_F(GuardsTest, AnUndoTakesNoOwnerFromAPodThatIsOlderThanTheRestore) {
+  SetSnapshot({{set_, Make("set")}});
+  for (const bool is_older : {false, true}) {
+    if (is_older) edits_.Put(pod_, Make("pod"));
+    ASSERT_TRUE(Restore().ok());
+    edits_.Put(pod_, Make("pod", "", OwnedBy("set")));
+    EXPECT_EQ(UndoRestore(options_.receipt, 0, context_)->status.ok(), !is_older);
+    EXPECT_EQ(edits_.ValueOf(set_).has_value(), is_older);
+    edits_.Delete(pod_);
+  }
+}
+
 TEST_F(GuardsTest, AnUndoLeavesAVolumeRetained) {
   SetSnapshot({{volumes_ + "v", Volume("c", "Retain")}});
   edits_.Put(volumes_ + "v", Volume("c", "Delete"));
