@@ -98,7 +98,8 @@ class VolumeGuard {
     }
     if (key->is_claim() && write.is_other && !MayReplaceClaim(write.key, *key, write.old, now))
       return;
-    if (key->is_claim() && !write.now && !FindOtherHolder(*key, write.old, living_).empty()) {
+    if (key->is_claim() && (!write.now || write.is_other) &&
+        !FindOtherHolder(*key, write.old, living_).empty()) {
       return Refuse(
           write.key, "the volume has had another claim since, so the old claim would be Lost",
           "if no claim uses the volume, run " +
@@ -239,7 +240,10 @@ class VolumeGuard {
 
 std::string FindLivingVolume(const ObjectKey& key, std::string_view claim, LivingObjects& living) {
   std::string volume = ReadField(claim, "spec.volumeName");
-  if (!volume.empty()) return living.Read(key.KeyOf(kubernetes::kVolumes, volume)) ? volume : "";
+  if (!volume.empty()) {
+    const bool exists = living.Read(key.KeyOf(kubernetes::kVolumes, volume)).has_value();
+    return exists && FindOtherHolder(key, claim, living).empty() ? volume : "";
+  }
   const std::string uid = kubernetes::ParseObject(claim).value_or(Object()).uid;
   const std::string folder = key.KeyOf(kubernetes::kVolumes, "");
   living.ForEach(folder, [&](const etcd::KeyEntry& entry) {

@@ -115,7 +115,9 @@ void Clean(ParsedJson& object) {
     }
   }
   ParsedJson* annotations = FindPart(metadata, "annotations");
-  EraseFields(annotations, {kLastApplied});
+  // A new claim that says it is bound becomes Lost.
+  EraseFields(annotations, {kLastApplied, "pv.kubernetes.io/bind-completed",
+                            "pv.kubernetes.io/bound-by-controller"});
   if (annotations != nullptr && annotations->empty()) EraseFields(metadata, {"annotations"});
 }
 

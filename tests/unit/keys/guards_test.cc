@@ -100,6 +100,16 @@ TEST_F(GuardsTest, NoStepTakesAClaimFromTheOldVolume) {
   EXPECT_TRUE(Has(restored.message(), "already has the old volume")) << restored.message();
 }
 
+TEST_F(GuardsTest, AClaimThatOnlyNamesTheOldVolumeCanBeReplaced) {
+  SetSnapshot({{claim_, Claim("old")}});
+  edits_.Put(claim_, Make("new", R"("spec":{"volumeName":"old"})"));
+  edits_.Put(volumes_ + "old", Volume("old", "Retain"));
+  EXPECT_FALSE(Has(Restore({claim_}).message(), "already has the old volume"));
+  options_.with_changed = true;
+  EXPECT_TRUE(Restore({claim_}).ok());
+  EXPECT_EQ(edits_.ValueOf(claim_), Claim("old"));
+}
+
 TEST_F(GuardsTest, AClaimThatWouldBeLostIsNotWritten) {
   SetSnapshot({{claim_, Claim("old")}});
   edits_.Put(volumes_ + "old", Volume("later", "Retain"));
