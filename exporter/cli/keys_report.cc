@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/keys/forecast.h"
 #include "exporter/kubernetes/resource.h"
@@ -129,7 +130,9 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
     console.out << "The restore would write " << Count(report.plan.differences.size(), "key")
                 << ".\n\n";
   }
-  PrintTable(console, {kKeysHeader, rows});
+  PrintTable(
+      console,
+      {.header = kKeysHeader, .rows = rows, .optional = {"WITH LEASE", "TO WRITE", "EQUAL"}});
   if (console.is_screen()) console.out << "\n";
   const std::vector<keys::Difference>& differences = report.plan.differences;
   PrintWrites(console, report);
@@ -160,7 +163,7 @@ void PrintRestored(Console& console, const keys::RestoreReport& report) {
   console.out << Count(restored.written, "key") << (restored.written == 1 ? " was" : " were")
               << " written (" << FormatBytes(restored.bytes) << ").\n";
   PrintLeft(console, restored.left);
-  console.out << "To take this back, run `etcd-warden keys undo " << report.receipt
+  console.out << "To take this back, run `etcd-warden keys undo " << ShellWord(report.receipt)
               << "` with the same endpoints.\n";
 }
 

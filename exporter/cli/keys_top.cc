@@ -64,9 +64,10 @@ void PrintUsage(Console& console, const KeysTopFlags& flags, const history::Usag
                       : flags.by == "namespace" ? "NAMESPACE"
                                                 : "RESOURCE";
   Print(console, flags.format.format(),
-        flags.space ? Row{group, "KEYS", "LIVING", "HISTORY", "SHARE"}
-                    : Row{group, "PUTS", "DELETIONS", "WRITTEN", "SHARE"},
-        rows,
+        Table{.header = flags.space ? Row{group, "KEYS", "LIVING", "HISTORY", "SHARE"}
+                                    : Row{group, "PUTS", "DELETIONS", "WRITTEN", "SHARE"},
+              .rows = rows,
+              .optional = {"SHARE", "DELETIONS"}},
         {{"top", std::move(top)},
          {"total", UsageToJson(total, flags.space)},
          {"approximate", table.is_approximate()}});
