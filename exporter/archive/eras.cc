@@ -32,9 +32,12 @@ std::optional<std::string> LinkIn(const Result<Segment>& segment, std::int64_t r
 // revision tells.
 bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& read,
                      const Chain& earlier, const Chain& later) {
-  // Revisions only rise. A fetched chain may lack its begin, and a chain that follows another one
-  // begins in the past.
-  if (!earlier.is_fetched() && later.follows.empty() && later.after < earlier.after) return true;
+  // Revisions only rise, but a chain that follows another one begins in the past. A fetched chain
+  // of an earlier version may lack its begin, and the clocks of two writers may be in another
+  // order.
+  const bool is_order_known =
+      !earlier.is_fetched() || (!earlier.writer.empty() && later.begun() > earlier.covered);
+  if (is_order_known && later.follows.empty() && later.after < earlier.after) return true;
   const std::int64_t common = std::min(listing.NewestOf(earlier), listing.NewestOf(later));
   const SegmentFile* one = SegmentWith(listing.SegmentsOf(earlier), common);
   const SegmentFile* other = SegmentWith(listing.SegmentsOf(later), common);

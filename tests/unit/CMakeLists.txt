@@ -147,7 +147,7 @@ warden_test(backup_test
   DEPENDS warden_backup warden_test_databases warden_test_retention)
 
 warden_test(archive_test
-  SOURCES archive/copies_test.cc archive/deleted_test.cc archive/follower_test.cc
+  SOURCES archive/copies_test.cc archive/deleted_test.cc archive/eras_test.cc archive/follower_test.cc
           archive/incidents_test.cc archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
           archive/recorder_test.cc archive/render_test.cc archive/restart_test.cc archive/retention_test.cc
           archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc

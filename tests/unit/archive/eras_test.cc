@@ -1,0 +1,36 @@
+// Histories without a common revision, as a new machine finds them at a destination.
+#include "exporter/archive/eras.h"
+
+#include <gtest/gtest.h>
+
+namespace warden::archive {
+namespace {
+
+Chain MakeFetchedChain(const std::string& id, std::int64_t after) {
+  Chain chain;
+  chain.id = id;
+  chain.cluster_id = 1;
+  chain.after = after;
+  chain.covered_revision = after + 20;
+  chain.writer = "process of " + id;
+  chain.fetched_from = "far";
+  chain.covered = chain.begun() + Seconds(30);
+  return chain;
+}
+
+TEST(HasOtherHistory, FindsAClusterThatHasComeBackBelowTheArchiveAtADestination) {
+  const auto read = [](const SegmentFile&) -> Result<Segment> {
+    return Status(Code::kNotFound, "there is no segment");
+  };
+  const Chain earlier = MakeFetchedChain("20260101T100000000Z-00000001", 231);
+  const auto differs = [&](const Chain& later) {
+    return HasOtherHistory({}, read, earlier, later);
+  };
+  EXPECT_TRUE(differs(MakeFetchedChain("20260101T110000000Z-00000002", 31)));
+  EXPECT_FALSE(differs(MakeFetchedChain("20260101T110000000Z-00000002", 260)));
+  EXPECT_FALSE(differs(MakeFetchedChain("20260101T100001000Z-00000002", 229)))
+      << "a second writer whose clock is ahead";
+}
+
+}  // namespace
+}  // namespace warden::archive
