@@ -128,6 +128,14 @@ class Decider {
     return copy;
   }
 
+  // One place lists its histories apart, so a higher revision does not make up for later writes.
+  bool HasFollowed(const Copy& copy, const Copy& other) const {
+    return copy.state && other.state && copy.state < other.state && copy.history.has_writes() &&
+           situation_.states[*copy.state].destination ==
+               situation_.states[*other.state].destination &&
+           mvcc::Contains(other.history, copy.history) == mvcc::Answer::kUnknown;
+  }
+
   // The usable copies that no other contains. With equal data, a whole voter comes first.
   std::vector<Copy> FindNewestCopies() const {
     std::vector<Copy> usable;
@@ -143,7 +151,7 @@ class Decider {
     for (Copy& copy : usable) {
       if (copy.member && !copy.history.has_writes()) continue;
       const auto has_it = [&](const Copy& other) {
-        return MayContain(other.history, copy.history);
+        return MayContain(other.history, copy.history) && !HasFollowed(copy, other);
       };
       if (std::ranges::any_of(newest, has_it)) continue;
       std::erase_if(newest, [&](const Copy& other) {

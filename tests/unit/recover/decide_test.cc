@@ -90,6 +90,15 @@ TEST_F(DecideTest, AStoppedMemberAheadOfAWorkingQuorumIsNotStarted) {
   EXPECT_TRUE(Says("95 writes of c are given up"));
 }
 
+TEST_F(DecideTest, AnEarlierHistoryDoesNotWinByItsHigherRevision) {
+  Harm({0, 1, 2}, Damage::kErased);
+  world_.states.push_back({Continue(First(all_, 5), 1000, 20, 3), true});
+  Archive(100);
+  for (StoredState& each : Look().states) each.history.samples = {};
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("have different histories"));
+}
+
 TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
   Situation& facts = Look();
   facts.members[0].view.obstacles =
