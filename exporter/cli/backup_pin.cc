@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <ostream>
@@ -24,10 +25,20 @@ struct BackupPinFlags {
   std::string reason;
 };
 
-std::string DescribeNewPin(const std::optional<backup::Hold>& hold, bool is_pinned) {
-  if (!hold) return is_pinned ? "is still pinned; `backup show` has the reason" : "is not pinned";
-  if (!hold->until) return "is pinned until you unpin it";
-  return "is pinned until " + Absolute(*hold->until) + " UTC";
+std::string DescribeEndOfPins(const std::vector<backup::Hold>& holds) {
+  if (holds.empty()) return "is not pinned";
+  const WallTime end = std::ranges::max(holds, {}, [](const backup::Hold& each) {
+                         return each.until.value_or(WallTime::max());
+                       }).until.value_or(WallTime::max());
+  if (end == WallTime::max()) return "is pinned until you unpin it";
+  return "is pinned until " + Absolute(end) + " UTC";
+}
+
+// All operators pin under one name, so only the reason tells their pins apart.
+bool Replaces(const backup::Hold& added, const backup::Hold& earlier) {
+  const bool lasts_longer = added.until && (!earlier.until || *earlier.until > *added.until);
+  const bool has_other_reason = !earlier.reason.empty() && earlier.reason != added.reason;
+  return earlier.by == added.by && !(lasts_longer && has_other_reason);
 }
 
 // Pins the backup with a hold, and unpins it without.
@@ -50,12 +61,16 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
                          {{"id", backup->id}, {"pinned", backup->pinned(command.clock().Now())}});
     return kSuccess;
   }
-  const auto changed = hold ? backup::Pin(command.files(), directory, backup->id, *hold)
+  const auto pin = [&](backup::Manifest& manifest) {
+    std::erase_if(manifest.holds, [&](const backup::Hold& each) { return Replaces(*hold, each); });
+    manifest.holds.push_back(*hold);
+  };
+  const auto changed = hold ? backup::ChangeManifest(command.files(), directory, backup->id, pin)
                             : backup::Unpin(command.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
   const bool is_pinned = changed->pinned(command.clock().Now());
   if (console.is_screen()) {
-    console.out << "Backup " << ShortId(changed->id) << " " << DescribeNewPin(hold, is_pinned)
+    console.out << "Backup " << ShortId(changed->id) << " " << DescribeEndOfPins(changed->holds)
                 << ".\n";
     return kSuccess;
   }
@@ -100,7 +115,9 @@ Run DeclareBackupPin(CLI::App& app) {
   app.add_option("--hold", flags->duration,
                  "How long to keep the backup, such as 30d; default: until it is unpinned")
       ->type_name("DURATION");
-  app.add_option("--reason", flags->reason, "Reason, which `backup show` displays")
+  app.add_option("--reason", flags->reason,
+                 "Reason, which `backup show` displays. Only a pin with the same reason can "
+                 "shorten this pin")
       ->type_name("TEXT");
   return [flags](Console& console) { return RunBackupPin(console, *flags); };
 }

@@ -310,11 +310,12 @@ class OnTheCommandLine(RequestedTest):
         self.assertIn(": pinned", self.backup("pin", first, "--reason=for the audit").stdout)
         self.assertEqual(1, warden.page().value("backup_pinned"))
         self.assertIn("for the audit", self.backup("show", first).stdout)
-        # A second pin takes the place of the first.
-        self.assertEqual(GOOD, self.backup("pin", first, "--for=30d").returncode)
-        [shown] = self.command.json("backup", "show", first, f"--config.file={self.config}")
-        [hold] = shown["holds"]
-        self.assertTrue(hold["until"])
+        # A shorter pin takes the place of the first only with the same reason.
+        for reason, is_shortened in (("an upgrade", False), ("for the audit", True)):
+            pinned = self.backup("pin", first, "--for=30d", f"--reason={reason}")
+            self.assertEqual(GOOD, pinned.returncode)
+            [shown] = self.command.json("backup", "show", first, f"--config.file={self.config}")
+            self.assertEqual(is_shortened, all(hold["until"] for hold in shown["holds"]))
         self.assertIn(": pinned", self.backup("pin", "latest").stdout)
         self.assertEqual(2, warden.page().value("backup_pinned"))
         for backup in (first, second):
