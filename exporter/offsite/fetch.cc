@@ -269,7 +269,17 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   backup::Manifest manifest = AsFetched(copy, destination.name, context.env.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());
-  return PublishFetched(source, std::move(manifest), keys, unpacked.path(), context);
+  WARDEN_ASSIGN_OR_RETURN(
+      manifest, PublishFetched(source, std::move(manifest), keys, unpacked.path(), context));
+  // The copier sends the changes since these marks, so an unpin reaches the destination.
+  const Marks marks = Marks::Of(manifest.holds, manifest.quarantined);
+  if (there.records().marks.contains(id) && marks == Marks::Of(copy.holds, copy.quarantined)) {
+    Ledger ledger = store.ReadLedger();
+    ledger.sent[id] = {
+        .sequence = there.records().marks.at(id).sequence, .backup_id = id, .marks = marks};
+    WARDEN_RETURN_IF_ERROR(store.SaveLedger(ledger));
+  }
+  return manifest;
 }
 
 }  // namespace warden::offsite

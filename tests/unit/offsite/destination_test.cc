@@ -86,6 +86,19 @@ TEST_F(DestinationTest, APinOfOneMachineLeavesTheQuarantineOfAnother) {
   EXPECT_NE(marks.quarantined, "");
 }
 
+TEST_F(DestinationTest, ANewMachineCanUnpinAFetchedBackupAtOnce) {
+  const std::string id = Store(1).id;
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(backup::Pin(posix_, source_.directory, id, {.by = "manual"}).ok());
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("second");
+  ASSERT_TRUE(Rebuild({.unproven = Unproven::kAccept}).ok());
+  ASSERT_TRUE(Fetch(id, {.unproven = Unproven::kAccept}).ok());
+  ASSERT_TRUE(backup::Unpin(posix_, source_.directory, id).ok());
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_FALSE(Look().records().MarksOf(id, {}).IsPinned(clock_.Now()));
+}
+
 TEST_F(DestinationTest, WhatAnEmptiedDestinationRestoresIsUnknown) {
   Store(1);
   ASSERT_TRUE(Copy().ok());
