@@ -92,6 +92,20 @@ std::string DescribeCopies(const offsite::DestinationSubject& destination,
          (is_behind ? "; the newest backup has no copy yet; " : "; ") + figure;
 }
 
+std::string AdviseOnFailedTry(const Status& tried, const config::DestinationConfig& destination) {
+  const auto says = [&](const char* words) {
+    return tried.message().find(words) != std::string::npos;
+  };
+  if (says("server_side_encryption")) return "correct the configuration of rclone";
+  if (says("x509:"))
+    return "check the name of the store, and add its CA to the trust store of the system";
+  if (says("NoSuchBucket")) return "create the bucket, or correct its name";
+  if (says("SignatureDoesNotMatch") || says("InvalidAccessKeyId"))
+    return "correct the access key and its secret";
+  return "allow etcd-warden to write, read, list and delete files in " + destination.remote +
+         ", or set `put_only` if it must not delete files";
+}
+
 Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
   if (kept.spans.empty()) {
     return {.severity = Severity::kWarning,
@@ -244,11 +258,7 @@ Findings CheckDestinations(const config::ClusterConfig& cluster,
     } else if (!tried.ok()) {
       check.severity = Severity::kError;
       check.found = tried.message();
-      check.advice = check.found.find("server_side_encryption") != std::string::npos
-                         ? "correct the configuration of rclone"
-                         : "allow etcd-warden to write, read, list and delete files in " +
-                               destination.remote +
-                               ", or set `put_only` if it must not delete files";
+      check.advice = AdviseOnFailedTry(tried, destination);
     } else {
       check.found =
           "a test file was written to " + destination.remote + ", read back, listed and removed";

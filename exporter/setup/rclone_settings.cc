@@ -93,6 +93,11 @@ Result<std::string> FormatAwsSection(Files& files) {
   Section settings = ReadProfile(files, VariableOr("AWS_CONFIG_FILE", home + "/.aws/config"),
                                  profile == "default" ? profile : "profile " + profile);
   const std::string endpoint = offsite::AwsEndpoint();
+  if (endpoint.empty() && !settings["endpoint_url"].empty()) {
+    return Status(Code::kInvalidArgument,
+                  "the profile of AWS has an endpoint_url, which rclone does not read; set "
+                  "AWS_ENDPOINT_URL to the same address");
+  }
   const std::string region = offsite::AwsRegion();
   return FormatSection("s3", {{"type", "s3"},
                               {"provider", endpoint.empty() ? "AWS" : "Other"},
