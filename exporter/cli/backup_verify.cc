@@ -54,9 +54,11 @@ bool AddArchive(const std::vector<recovery_point::VerifiedArchive>& places, std:
 bool AddCopies(const BackupVerifyFlags& flags, const config::ClusterConfig& cluster,
                const config::DestinationConfig& destination, const Env& env, std::vector<Row>& rows,
                Json& json) {
-  const auto verified = recovery_point::VerifyCopies(
-      cluster, destination,
-      {.reads_all = !flags.destination.empty(), .is_preview = flags.dry_run.given()}, env);
+  const auto verified = recovery_point::VerifyCopies(cluster, destination,
+                                                     {.reads_all = !flags.destination.empty(),
+                                                      .is_preview = flags.dry_run.given(),
+                                                      .identity_file = flags.identity.file()},
+                                                     env);
   if (!verified) return true;
   const auto& [inspection, findings] = *verified;
   const std::string id = "copies at " + destination.name;

@@ -92,4 +92,23 @@ Status DecryptWithAge(const std::filesystem::path& identity_file, const Source& 
   });
 }
 
+Result<bool> CanOpen(const std::filesystem::path& identity_file,
+                     const std::vector<std::string>& recipients, const Deadline& deadline) {
+  std::string sample;
+  std::string_view unread;
+  const Source read = [&]() -> Result<std::span<const std::byte>> {
+    return std::as_bytes(std::span(std::exchange(unread, {})));
+  };
+  const Sink keep = [&](std::span<const std::byte> bytes) {
+    sample += AsText(bytes);
+    return Status();
+  };
+  WARDEN_RETURN_IF_ERROR(EncryptWithAge(recipients, {}, read, keep, deadline));
+  unread = sample;
+  const Status opened = DecryptWithAge(
+      identity_file, read, [](std::span<const std::byte>) { return Status(); }, deadline);
+  if (opened.ok() || opened.code() == Code::kPermissionDenied) return opened.ok();
+  return opened;
+}
+
 }  // namespace warden::offsite

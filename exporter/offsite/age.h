@@ -22,4 +22,8 @@ Status EncryptWithAge(const std::vector<std::string>& recipients,
 Status DecryptWithAge(const std::filesystem::path& identity_file, const Source& encrypted,
                       const Sink& plain, const Deadline& deadline);
 
+// Whether a private key in the file opens what is encrypted for these public keys.
+Result<bool> CanOpen(const std::filesystem::path& identity_file,
+                     const std::vector<std::string>& recipients, const Deadline& deadline);
+
 }  // namespace warden::offsite

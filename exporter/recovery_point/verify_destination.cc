@@ -1,8 +1,11 @@
 #include "exporter/recovery_point/verify_destination.h"
 
 #include <algorithm>
+#include <map>
 
+#include "exporter/base/text.h"
 #include "exporter/metrics/instruments.h"
+#include "exporter/offsite/age.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/archived.h"
@@ -80,6 +83,26 @@ Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& clus
   return all;
 }
 
+// The hash of an encrypted file does not show that a key opens it.
+Status CheckKeys(const offsite::DestinationStore& store, const Files::Path& identity_file,
+                 const Env& env, std::vector<std::string>& findings) {
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
+  std::map<std::vector<std::string>, std::size_t> counts;  // by the recipients
+  for (const backup::Manifest& copy : copies) {
+    if (copy.stored && !copy.stored->recipients.empty()) ++counts[copy.stored->recipients];
+  }
+  const Deadline deadline{.at = env.clock.Steady() + Seconds(60), .stop = env.stop};
+  for (const auto& [recipients, count] : counts) {
+    WARDEN_ASSIGN_OR_RETURN(const bool opens,
+                            offsite::CanOpen(identity_file, recipients, deadline));
+    if (opens) continue;
+    findings.push_back(identity_file.string() + " lacks the private key for " +
+                       offsite::CountCopies(count) + "; add the key of " +
+                       Join(recipients, " or "));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
@@ -98,7 +121,16 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
   VerifiedCopies verified{.inspection = *inspection};
   for (const offsite::CopyFault& fault : inspection->faults)
     verified.findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
+  if (!options.identity_file.empty()) {
+    const offsite::DestinationStore store(env.files, cluster.backup->directory, destination.name);
+    const Status checked = CheckKeys(store, options.identity_file, env, verified.findings);
+    if (!checked.ok()) verified.findings.push_back("the key is not checked: " + checked.message());
+  }
   const std::size_t unread = inspection->listed - inspection->read;
+  if (!options.reads_all && inspection->unknown > 0) {
+    env.progress.Note(destination.name + " also has " + offsite::CountCopies(inspection->unknown) +
+                      " that this machine does not know; `backup rebuild` learns them");
+  }
   if (!options.reads_all) return verified;
   if (verified.findings.empty() && unread > 0)
     verified.findings = {offsite::CountCopies(unread) + " cannot be read"};

@@ -14,8 +14,9 @@
 namespace warden::recovery_point {
 
 struct CopiesToVerify {
-  bool reads_all = false;   // otherwise the next 256 MiB
-  bool is_preview = false;  // otherwise a wrong copy loses its record, and is made again
+  bool reads_all = false;          // otherwise the next 256 MiB
+  bool is_preview = false;         // otherwise a wrong copy loses its record, and is made again
+  Files::Path identity_file = {};  // must open each encrypted copy; empty: this is not checked
 };
 
 struct VerifiedCopies {

@@ -10,6 +10,7 @@
 #include "exporter/base/temporary_directory.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/offsite/age.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/share.h"
 #include "exporter/offsite/url.h"
@@ -44,7 +45,7 @@ Path DirectoryOfCopies(Files& files, const InitOptions& options) {
 Result<std::string> PlanDirectory(Files& files, const InitOptions& options, Installation& plan) {
   const std::string& given = options.destination;
   WARDEN_RETURN_IF_ERROR(offsite::PingShare(given));
-  const Result<DirectoryEntry> found = files.Stat(given);
+  const Result<DirectoryEntry> found = files.Stat(given + "/");  // follows a link
   if (!given.starts_with('/') || !found.ok() || !found->is_directory) {
     return Status(
         Code::kInvalidArgument,
@@ -74,6 +75,18 @@ Result<KeyFile> FindKeys(Files& files, const InitOptions& options, const Path& d
   return KeyFile{.manifest_keys = {key}};
 }
 
+Status CheckOpens(const InitOptions& options, const std::vector<std::string>& recipients) {
+  const Deadline deadline{.at = SystemClock().Steady() + Seconds(60), .stop = {}};
+  WARDEN_ASSIGN_OR_RETURN(const bool opens,
+                          offsite::CanOpen(options.key_file, recipients, deadline));
+  if (opens) return {};
+  return {Code::kInvalidArgument,
+          options.key_file.string() + " cannot open the copies, which are encrypted for " +
+              Join(recipients, " or ") +
+              "; add that private key to the file, or name the key for new copies with "
+              "--age-recipient"};
+}
+
 Status ChooseRecipients(const InitOptions& options, bool has_file, KeyFile& keys,
                         BackupChoices& choices) {
   choices.age_recipients = options.age_recipients;
@@ -87,7 +100,9 @@ Status ChooseRecipients(const InitOptions& options, bool has_file, KeyFile& keys
     }
     WARDEN_ASSIGN_OR_RETURN(keys.age_identity, MakeAgeIdentity());
   }
-  if (keys.age_identity.empty() || !(options.encrypts || choices.age_recipients.empty())) return {};
+  if (keys.age_identity.empty()) return {};
+  if (!options.encrypts && !choices.age_recipients.empty())
+    return options.age_recipients.empty() ? CheckOpens(options, choices.age_recipients) : Status();
   if (keys.has_several_identities) {
     if (!choices.age_recipients.empty()) return {};
     return {Code::kInvalidArgument,
@@ -143,7 +158,8 @@ Result<PlannedDestination> OpenPlanned(Files& files, const InitOptions& options,
 }
 
 // A cluster id does not tell two installations apart, because one template gives one id.
-Status CheckIsSameInstallation(const offsite::Destination& there, const InitOptions& options) {
+Status CheckIsSameInstallation(const offsite::Destination& there, const InitOptions& options,
+                               bool has_key_file) {
   const std::string& remote = there.config().remote;
   if (options.adopts && !there.can_read() && !options.replaces) {
     return {Code::kInvalidArgument,
@@ -163,6 +179,11 @@ Status CheckIsSameInstallation(const offsite::Destination& there, const InitOpti
                 ", which an earlier installation has signed; add --key-file with "
                 "its recovery.key. Without that key, or for another cluster, choose another "
                 "directory or bucket"};
+  }
+  if (owner->settings.is_encrypted && !has_key_file && options.age_recipients.empty()) {
+    return {Code::kFailedPrecondition,
+            remote + " has encrypted backups of " + name +
+                "; add --key-file with their recovery.key, so that new copies get the same key"};
   }
   if (options.adopts || name == options.cluster.name) return {};
   return {Code::kFailedPrecondition, remote + " has the backups of " + name + ", and not of " +
@@ -269,7 +290,8 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
                                 ", add --adopt, and --key-file with the keys of the owner"};
     }
   }
-  return CheckIsSameInstallation(there, options);
+  const bool has_key_file = !options.key_file.empty() || files.Stat(plan.key_file).ok();
+  return CheckIsSameInstallation(there, options, has_key_file);
 }
 
 Status AdoptDestination(Files& files, const InitOptions& options, const Installation& plan,
