@@ -45,9 +45,9 @@ std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan
     }
   }
   const std::string count =
-      newest ? " (at least " +
-                   std::to_string(std::max<std::int64_t>(*newest - plan.new_revision(), 0)) + ")"
-             : "";
+      newest > plan.new_revision()
+          ? " (at least " + std::to_string(*newest - plan.new_revision()) + ")"
+          : "";
   return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
          situation.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
 }
@@ -93,6 +93,31 @@ std::vector<std::string> DescribeWritesAhead(const Situation& situation,
                      " of " + copy.name + ". This copy has " + copy.DescribeState(situation) + ".");
   }
   return losses;
+}
+
+// An operator can have started the new cluster by hand, before the journal has come so far.
+bool IsSwapped(const Situation& situation, const Journal& journal) {
+  return journal.stage >= Stage::kStarting ||
+         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
+           return copy.member && copy.history.cluster_id == journal.cluster_id;
+         });
+}
+
+// The choice of the first run has given up the writes until all old members were stopped.
+bool HasWorkedSinceStop(const Situation& situation, const Journal& journal) {
+  constexpr Seconds kClockDoubt{5};
+  return journal.stage < Stage::kSwapping ||
+         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
+           return copy.member && copy.history.cluster_id == journal.old_cluster_id &&
+                  copy.changed > journal.updated + kClockDoubt;
+         });
+}
+
+std::string DescribeWaysOn(const Journal& journal) {
+  std::string command =
+      "`etcd-warden recover" + (journal.choice.empty() ? "" : " " + journal.choice) + "`";
+  if (journal.choice.starts_with("--plan")) command = "the `restore run` that began it";
+  return "continue it with " + command + ", or go back with `etcd-warden recover --undo`";
 }
 
 // Whether a member has lost the data that the restore had put in place. Another start cannot help.
@@ -156,7 +181,9 @@ void Recovery::FindJournal() {
 Status Recovery::FindParticipants(bool is_undo) {
   WARDEN_ASSIGN_OR_RETURN(plan_, restore::ParsePlan(journal_.plan));
   const std::vector<MemberFacts>& all = fleet_->situation().members;
-  for (const Member& member : ParseMembers(plan_->InitialCluster())) {
+  const Members planned = ParseMembers(plan_->InitialCluster());
+  std::size_t gone = 0;
+  for (const Member& member : planned) {
     const auto found = std::ranges::find(all, member.name, &MemberFacts::Label);
     const bool is_reached = found != all.end() && found->machine;
     if (is_reached && found->machine->journal && found->machine->journal->id == journal_.id) {
@@ -164,14 +191,20 @@ Status Recovery::FindParticipants(bool is_undo) {
       continue;
     }
     if (is_undo && found != all.end() && (found->is_gone || is_reached)) continue;
+    // Once the new members have started, a quorum of them can finish the restore.
+    if (found != all.end() && found->is_gone && journal_.stage >= Stage::kStarting &&
+        2 * ++gone < planned.size()) {
+      continue;
+    }
     const std::string why = is_reached || found == all.end() || found->is_gone
                                 ? "the machine is gone, or has lost its journal"
                                 : found->failure;
-    return {Code::kUnavailable,
-            "restore " + journal_.id + " needs " + member.name + ": " + why +
-                "; repair the access, or go back with `etcd-warden recover --undo`, and add "
-                "--gone " +
-                member.name + " if the machine is lost"};
+    return {Code::kUnavailable, "restore " + journal_.id + " needs " + member.name + ": " + why +
+                                    "; repair the access, or " +
+                                    (journal_.stage >= Stage::kStarting && gone == 0
+                                         ? ""
+                                         : "go back with `etcd-warden recover --undo`, and ") +
+                                    "add --gone " + member.name + " if the machine is lost"};
   }
   return {};
 }
@@ -197,9 +230,8 @@ Status Recovery::ProposeContinuation() {
   }
   const std::string choice = DescribeChoice(options_);
   if (!choice.empty() && choice != journal_.choice) {
-    return {Code::kFailedPrecondition,
-            restore + " is not finished, and has another state than " + choice +
-                "; continue it with `etcd-warden recover` alone, or go back with " + undo};
+    return {Code::kFailedPrecondition, restore + " is not finished, and has another state than " +
+                                           choice + "; " + DescribeWaysOn(journal_)};
   }
   WARDEN_RETURN_IF_ERROR(FindParticipants(false));
   const Situation& situation = fleet_->situation();
@@ -209,14 +241,14 @@ Status Recovery::ProposeContinuation() {
   if (old_works && situation.now - journal_.updated > kInterruptionMax) {
     return {Code::kFailedPrecondition,
             restore + " was interrupted at " + Absolute(journal_.updated) +
-                " UTC, and another cluster works now; end this restore with " + undo};
+                " UTC, and the members work with other data now; end this restore with " + undo};
   }
   proposal_.way = kContinueWay;
   proposal_.reasons = {"A restore was interrupted in the stage \"" +
                        std::string(StageName(journal_.stage)) + "\"."};
   proposal_.action = "Continue " + restore + ".";
   AddPlan(*plan_, proposal_);
-  const bool is_swapped = journal_.stage >= Stage::kStarting;
+  const bool is_swapped = IsSwapped(situation, journal_);
   proposal_.losses = {
       (is_swapped ? "The restore has begun with revision " : "The cluster goes back to revision ") +
       std::to_string(plan_->RestoredFacts().revision) + ", as the first run has said."};
@@ -226,8 +258,13 @@ Status Recovery::ProposeContinuation() {
     proposal_.losses.emplace_back(
         "The old cluster works, and each of its writes until the members stop is lost.");
   }
-  const bool has_chosen = !choice.empty() || !journal_.choice.empty();
-  if (has_chosen || (!old_works && ahead.empty())) return {};
+  if (!choice.empty() || (!old_works && ahead.empty())) return {};
+  if (!journal_.choice.empty()) {
+    if (!old_works && !HasWorkedSinceStop(situation, journal_)) return {};
+    return {Code::kFailedPrecondition,
+            restore + " is not finished, and would give up writes of the old cluster; " +
+                DescribeWaysOn(journal_)};
+  }
   return {Code::kFailedPrecondition,
           restore +
               " is not finished, and the old cluster has worked since; end this restore with " +
@@ -306,8 +343,8 @@ void Recovery::ProposeUndo() {
   const bool is_undone = journal_.stage == Stage::kUndone && !is_journal_behind_;
   if (journal_.stage == Stage::kPrepared || is_undone) {
     return proposal_.Refuse(
-        "no machine has a restore of all members that can be undone; for a restore of one member, "
-        "run `etcd-warden restore undo` on its machine");
+        "no machine has a last restore of all members that can be undone; for an earlier restore, "
+        "or that of one member, stop etcd, and run `etcd-warden restore undo` on each machine");
   }
   if (const Status checked = CheckUndo(); !checked.ok()) return proposal_.Refuse(checked.message());
   const Situation& situation = fleet_->situation();
@@ -323,7 +360,11 @@ void Recovery::ProposeUndo() {
   }
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
-  if (journal_.stage >= Stage::kStarting) {
+  if (journal_.stage < Stage::kSwapping) {
+    proposal_.action = "End restore " + journal_.id + ": each member still has its old data.";
+    return AddWorkloadRemarks();
+  }
+  if (IsSwapped(situation, journal_)) {
     proposal_.losses = {DescribeUndoneWrites(situation, plan_.value())};
   }
   proposal_.risks = {"The members get the faults back that they had before the restore.",
@@ -404,7 +445,9 @@ Status Recovery::Undo() {
   WARDEN_RETURN_IF_ERROR(Stages(*fleet_, options_, env_).Undo(participants_, journal_));
   Indexes started = participants_;
   std::erase_if(started, [&](std::size_t i) {
-    return !fleet_->member(i).machine.value().journal.value().was_running;
+    const MachineFacts& machine = fleet_->member(i).machine.value();
+    const bool has_gone_on = journal_.stage < Stage::kSwapping && machine.is_running;
+    return !machine.journal.value().was_running && !has_gone_on;
   });
   const Milliseconds limit = std::min<Milliseconds>(options_.timeout, kWaitAfterUndo);
   const bool works =

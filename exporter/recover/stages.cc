@@ -69,6 +69,10 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
 
 Status Stages::Compare(const Indexes& members, const Journal& journal) {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
+  if (members.size() < plan.cluster.members.size()) {
+    fleet_.Say("RISK the cluster is not compared with the plan, because a machine is gone");
+    return {};
+  }
   for (const std::size_t i : members) {
     const MemberData& data = fleet_.member(i).machine.value().data;
     if (data.history.cluster_id != journal.cluster_id || !data.member_id ||

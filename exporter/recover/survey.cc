@@ -90,6 +90,8 @@ class Surveyor {
         known->member = member;
       } else if (known->member.id == 0 && IsSameMember(known->member, member)) {
         known->member.id = member.id;
+      } else if (known->member.name.empty() && has_own_name) {
+        known->member.name = member.name;  // etcd has no name for a member that has never started
       }
     }
   }

@@ -1,4 +1,4 @@
-"""An undo that fails on one machine must leave the restored cluster working."""
+"""A failed undo leaves the restored cluster working, and a failed restore keeps later writes."""
 
 import unittest
 from dataclasses import dataclass, replace
@@ -12,6 +12,7 @@ from lab.report import Report
 from lab.runner import Scenario
 from lab.waiting import wait_until
 from lab.world import World
+from long.campaign.evidence_test import expect
 
 BEFORE, LOST, SINCE = b"/before", b"/lost", b"/since"
 
@@ -42,7 +43,7 @@ class FailingUndo(Scenario):
         world = World(self.installation, report)
         members, [warden] = world.cluster.members, world.wardens
 
-        def expect(result: Result, code: int, words: str, keys: set[bytes]) -> None:
+        def check(result: Result, code: int, words: str, keys: set[bytes]) -> None:
             is_right = result.code == code and words in result.out + result.err
             report.judge("undo", None if is_right else f"expected {words!r}: {result}")
             found = [read_keys(each) for each in members]
@@ -56,27 +57,61 @@ class FailingUndo(Scenario):
         warden.run("backup", "take")
         put(members[0], LOST)
         [backup] = warden.directory.glob("*.db")
-        expect(recover(f"--from={backup.stem}"), 0, "The cluster works", {BEFORE})
+        check(recover(f"--from={backup.stem}"), 0, "The cluster works", {BEFORE})
         put(members[0], SINCE)
 
         machine = members[1].machine
         kept = machine.shell("find /var/lib -name '*.pre-restore-*' -prune").strip()
         machine.must("mount", "--bind", "-o", "ro", kept, kept)
-        expect(recover("--undo", "--dry-run"), 1, "cannot be put back", {BEFORE, SINCE})
+        check(recover("--undo", "--dry-run"), 1, "cannot be put back", {BEFORE, SINCE})
         # A mount point cannot be renamed, so this undo fails after its first rename.
         machine.must("mount", "-o", "remount,bind,rw", kept)
-        expect(recover("--undo"), 1, "the restored cluster runs", {BEFORE, SINCE})
-        expect(recover("--dry-run"), 0, "", {BEFORE, SINCE})
+        check(recover("--undo"), 1, "the restored cluster runs", {BEFORE, SINCE})
+        check(recover("--dry-run"), 0, "", {BEFORE, SINCE})
 
         machine.must("umount", kept)
-        expect(recover("--undo"), 0, "The restore is undone", {BEFORE, LOST})
-        expect(recover("--undo"), 1, "that can be undone", {BEFORE, LOST})
+        check(recover("--undo"), 0, "The restore is undone", {BEFORE, LOST})
+        check(recover("--undo"), 1, "that can be undone", {BEFORE, LOST})
+
+
+@dataclass(frozen=True)
+class AbandonedRestore(Scenario):
+    """The restore fails while it stops the members, and the operator starts them again."""
+
+    title = "a restore that the operator has given up"
+    installation = Installation(runs_as="apart", destination="none")
+
+    def play(self, report: Report) -> None:
+        world = World(self.installation, report)
+        members, [warden] = world.cluster.members, world.wardens
+        warden.set_up()
+        put(members[0], BEFORE)
+        warden.run("backup", "take")
+        machine = members[0].machine
+        systemctl = machine.shell("command -v systemctl").strip()
+        machine.must("cp", systemctl, "/var/tmp/systemctl")
+        script = '#!/bin/sh\n[ "$1" != stop ] && exec /var/tmp/systemctl "$@"\n'
+        machine.write("/var/tmp/refusing", script, 0o755)
+        machine.must("mount", "--bind", "/var/tmp/refusing", systemctl)
+        expect(report, warden.run("recover", "--yes", "--from=latest"), 1, "--undo")
+        machine.must("umount", systemctl)
+        for member in members[1:]:
+            member.start()
+        put(members[0], SINCE)
+        expect(report, warden.run("recover", "--yes"), 1, "would give up writes")
+        for member in members:
+            member.kill()
+        expect(report, warden.run("recover", "--yes"), 1, "recover --from latest")
+        expect(report, warden.run("recover", "--yes", "--undo"), 0, "still has its old data")
+        expect(report, warden.run("recover", "--yes"), 0, "")
+        found = [read_keys(each) for each in members]
+        report.judge("undo", None if found == [{BEFORE, SINCE}] * len(members) else f"{found}")
 
 
 class UndoTest(unittest.TestCase):
     def test_a_failed_undo_is_taken_back(self) -> None:
         service = Installation(runs_as="apart", destination="none")
         pods = replace(service, installer="kubeadm", tls=True)
-        scenarios = [FailingUndo(service), FailingUndo(pods)]
-        for outcome in runner.check_all(self, scenarios, 2, known.load()):
+        scenarios = [FailingUndo(service), FailingUndo(pods), AbandonedRestore()]
+        for outcome in runner.check_all(self, scenarios, 3, known.load()):
             self.assertIn("undo", outcome.report.passed)
