@@ -1,6 +1,7 @@
 #include "exporter/recover/member_data.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <span>
 #include <sstream>
@@ -70,6 +71,14 @@ std::vector<std::string> ListMountPoints(Files& files) {
   return points;
 }
 
+// Also follows a link whose target is missing, as it is on a disk that is not mounted.
+Files::Path FollowAllLinks(Files& files, const Files::Path& path) {
+  Files::Path followed;
+  for (const Files::Path& part : path)
+    followed = datadir::Shortest(FollowLinks(files, followed / part));
+  return followed;
+}
+
 }  // namespace
 
 Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
@@ -77,13 +86,14 @@ Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
 }
 
 std::string FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
+  const Files::Path data = FollowAllLinks(files, etcd.data_dir / "member");
+  const Files::Path log = FollowAllLinks(files, LogDirectoryOf(etcd));
   for (const std::string& point : ListMountPoints(files)) {
     if (!point.starts_with('/') || point == "/") continue;
     const Files::Path mount = datadir::Shortest(point);
-    if (!datadir::IsWithin(etcd.data_dir / "member", mount) &&
-        !datadir::IsWithin(LogDirectoryOf(etcd), mount)) {
-      continue;
-    }
+    const auto is_on_disk = [&](const Files::Path& path) { return datadir::IsWithin(path, mount); };
+    const std::array paths = {etcd.data_dir / "member", LogDirectoryOf(etcd), data, log};
+    if (std::ranges::none_of(paths, is_on_disk)) continue;
     const Result<bool> is_mounted = files.IsMountPoint(mount);
     if (is_mounted.ok() ? !*is_mounted : is_mounted.error().code() == Code::kNotFound) {
       return mount.string();

@@ -46,8 +46,9 @@ class HiddenData(Scenario):
         third.erase()
         change_byte(survivor.database)
         unit = "/etc/systemd/system/var-lib-etcd.mount"
-        first.machine.write(unit, "[Mount]\nWhere=/var/lib/etcd\n")
-        expect(report, warden.run("recover", "--yes"), 1, "is not mounted at /var/lib/etcd")
+        for point in ("/var/lib/etcd", "/var/lib/etcd/moved"):
+            first.machine.write(unit, f"[Mount]\nWhere={point}\n")
+            expect(report, warden.run("recover", "--yes"), 1, f"is not mounted at {point}")
         first.machine.must("rm", unit)
         expect(report, warden.run("recover", "--yes"), 0, "differs from the backups")
         for member in cluster.members:
