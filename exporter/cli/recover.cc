@@ -7,6 +7,7 @@
 
 #include "exporter/backup/client.h"
 #include "exporter/base/interruption.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/backup_target.h"
 #include "exporter/cli/confirm.h"
@@ -18,6 +19,7 @@
 #include "exporter/recover/local_backups.h"
 #include "exporter/recover/recovery.h"
 #include "exporter/restore/run/preflight.h"
+#include "exporter/setup/default_target.h"
 
 namespace warden::cli {
 namespace {
@@ -60,8 +62,9 @@ Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags&
 
 // On a screen, the findings come first, and the losses stand next to the question.
 std::string FormatProposal(recover::Proposal proposal, std::size_t columns) {
-  const Table members{
-      proposal.table.front(), {proposal.table.begin() + 1, proposal.table.end()}, {"CERT", "FREE"}};
+  const Table members{proposal.table.front(),
+                      {proposal.table.begin() + 1, proposal.table.end()},
+                      {"CERT", "FREE", "ETCD"}};
   std::string text;
   if (columns == 0) {
     text = FormatTable(members.header, members.rows);
@@ -75,6 +78,40 @@ std::string FormatProposal(recover::Proposal proposal, std::size_t columns) {
   }
   return text;
 }
+
+// The flags that have chosen the cluster and its machines, each behind a blank.
+std::string RepeatTarget(const recover::Options& options, const ConnectionFlags::Target& target) {
+  std::string flags = target.place_flags;
+  if (!target.config_file.empty() && target.config_file != setup::kInstalledConfig) {
+    flags += " --config.file " + ShellWord(target.config_file) + " --cluster " +
+             ShellWord(target.cluster.name);
+  } else if (target.config_file.empty() && target.is_named && flags.empty() && !options.workload) {
+    std::vector<std::string> urls;
+    for (const config::Endpoint& each : target.cluster.endpoints) urls.push_back(each.url);
+    flags += " --endpoints " + ShellWord(Join(urls, ","));
+  }
+  for (const auto& [name, host] : options.hosts)
+    flags += " --host " + ShellWord(Join({name, host}, "="));
+  return options.ssh_config.empty() ? flags
+                                    : flags + " --ssh-config " + ShellWord(options.ssh_config);
+}
+
+// Makes each printed `recover` concern the same cluster as this run.
+struct CommandCompleter {
+  const workload::Workload* workload;
+  std::string flags;
+
+  std::string operator()(const std::string& original) const {
+    constexpr std::string_view kCommand = "`etcd-warden recover";
+    std::string text = NameWorkloadInCommands(original, workload);
+    for (std::size_t at = text.find(kCommand); at != std::string::npos;
+         at = text.find(kCommand, at + 1)) {
+      const std::size_t end = text.find('`', at + 1);
+      if (end != std::string::npos) text.insert(end, flags);
+    }
+    return text;
+  }
+};
 
 // Returns the file. Without a named file, a directory that is not writable does not lose the
 // report.
@@ -92,7 +129,7 @@ Result<Files::Path> WriteReport(const std::string& named, const std::string& tex
 }
 
 Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
-                       const workload::Workload* workload, const std::string& plan,
+                       const CommandCompleter& complete, const std::string& plan,
                        const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
   Status done = recovery.Execute();
   std::vector<std::string> outcome = {dialogue.is_undo ? "The restore is undone."
@@ -100,7 +137,7 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
   for (const std::string& step : recovery.proposal().next_steps)
     outcome.push_back("NEXT   " + step);
   if (!done.ok()) outcome = {"FAILED: " + done.message()};
-  for (std::string& line : outcome) line = NameWorkloadInCommands(line, workload);
+  for (std::string& line : outcome) line = complete(line);
   const Result<Files::Path> report = WriteReport(
       dialogue.report,
       plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + Join(outcome, "\n") + "\n",
@@ -237,9 +274,9 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
   if (!opened.ok()) return FailOnFlags(console, opened.error());
   recover::Recovery& recovery = **opened;
   dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
-  const workload::Workload* workload = options.workload.get();
+  const CommandCompleter complete{options.workload.get(), RepeatTarget(options, target)};
   const auto format = [&](std::size_t columns) {
-    return NameWorkloadInCommands(FormatProposal(recovery.proposal(), columns), workload);
+    return complete(FormatProposal(recovery.proposal(), columns));
   };
   const std::string plan = format(0);
   text << format(console.columns) << std::flush;
@@ -249,12 +286,12 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
     done = dialogue.asks ? Confirm(console, interruption.token()) : Status();
     if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
     if (done.ok())
-      done = ExecuteRecovery(console, recovery, workload, plan, dialogue, progress, json);
+      done = ExecuteRecovery(console, recovery, complete, plan, dialogue, progress, json);
   }
-  if (!done.ok()) done = {done.code(), NameWorkloadInCommands(done.message(), workload)};
+  if (!done.ok()) done = {done.code(), complete(done.message())};
   json["dry_run"] = options.is_preview;
   json["error"] = done.ok() ? Json() : Json(done.message());
-  for (Json& step : json["next_steps"]) step = NameWorkloadInCommands(step, workload);
+  for (Json& step : json["next_steps"]) step = complete(step);
   if (is_json) console.out << DumpJson(json, 2) << "\n";
   return done.ok() ? kSuccess : Fail(console, kFailed, done);
 }
