@@ -96,7 +96,7 @@ Status Database::CheckLogin(const Credentials& credentials, WallTime now,
     return Status(Code::kUnauthenticated,
                   "the data has authentication on, and " + cause +
                       "; give a user of this data with the role root in the configuration, or with "
-                      "--user NAME in place of --config.file");
+                      "--user NAME if the command has no configuration");
   };
   if (wanted.empty()) return refuse("no user is given");
   const std::string name = ToSingleLine(wanted, 64);

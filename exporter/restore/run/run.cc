@@ -54,11 +54,11 @@ Status RefuseAgain(const Journal& journal, const std::string& member) {
             "member " + journal.member + " of this plan was restored here: this is not " + member +
                 "'s machine, or --data-dir of the plan is wrong"};
   }
-  return {Code::kAlreadyExists,
-          "this plan was carried out here already, at " +
-              FormatTime(journal.ended.value_or(journal.started)) + " (" +
-              JournalPath(journal).string() +
-              "); --again does it once more, and keeps the present data next to the new data"};
+  return {Code::kAlreadyExists, "this plan was carried out here already, at " +
+                                    FormatTime(journal.ended.value_or(journal.started)) + " (" +
+                                    JournalPath(journal).string() +
+                                    "); --again does it once more, and keeps the present data next "
+                                    "to the new data. With --all-members, make a new plan instead"};
 }
 
 MemberPlace PlaceOf(const Journal& journal) {
