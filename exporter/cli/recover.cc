@@ -151,7 +151,8 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
 }
 
 int RunRecover(Console& console, const RecoverFlags& flags) {
-  const auto resolved = flags.workload.Resolve(flags.connection, !flags.ssh.given(), console);
+  const auto resolved = flags.workload.Resolve(
+      flags.connection, !flags.ssh.given() && flags.distribution.empty(), console);
   if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
   const ConnectionFlags::Target& target = resolved->target;
   Result<recover::Options> options = flags.ssh.Read(target, resolved->workload);

@@ -183,7 +183,13 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   console.out << FormatBackupScreen(lines, console.columns);
 }
 
-// Returns the containers at the default endpoints if an etcd-warden runs next to them.
+bool Answers(const ConnectionFlags::Target& target) {
+  const Deadline soon{.at = MachineClock().Steady() + Seconds(1), .stop = {}};
+  return etcd::ListMembers(*etcd::MakeCluster(target.options, MachineClock()), soon).ok();
+}
+
+// Returns the containers at the default endpoints, or else the only cluster in containers, if an
+// etcd-warden runs next to them.
 std::shared_ptr<workload::Workload> FindWatchedContainers(const WorkloadFlags::Resolved& resolved) {
   if (resolved.target.is_named) return nullptr;
   std::shared_ptr<workload::Workload> containers = resolved.workload;
@@ -192,6 +198,10 @@ std::shared_ptr<workload::Workload> FindWatchedContainers(const WorkloadFlags::R
     std::ranges::transform(resolved.target.cluster.endpoints, std::back_inserter(urls),
                            &config::Endpoint::url);
     auto found = workload::FindContainers(MachineFiles(), urls, false);
+    if (found.ok() && !*found) {
+      found = workload::FindContainers(MachineFiles(), urls, true);
+      if (found.ok() && *found && Answers(resolved.target)) return nullptr;
+    }
     if (found.ok()) containers = *std::move(found);
   }
   if (!containers) return nullptr;

@@ -43,15 +43,16 @@ struct AgentPlaces {
 
 // A helper ends with the command, so the volume of the member has what must stay.
 AgentPlaces PlacesOf(const machine::InstalledEtcd& etcd) {
-  if (etcd.supervisor) {
-    const Files::Path state =
-        machine::FindVolume(etcd.supervisor->workload(), etcd.data_dir) / ".etcd-warden";
-    const Files::Path temporary = ScratchDirectory();
-    return {state, temporary / "work", state, temporary / "lock", state / "failed-start"};
-  }
   Sha256 digest;
   digest.Add(etcd.data_dir.string());
   const std::string name = FormatHex(digest.Digest().substr(0, 8));
+  if (etcd.supervisor) {
+    const machine::WorkloadEtcd& workload = etcd.supervisor->workload();
+    Files::Path state = machine::FindVolume(workload, etcd.data_dir) / ".etcd-warden";
+    if (!workload.is_pod) state /= name;  // containers can share one volume
+    const Files::Path temporary = ScratchDirectory();
+    return {state, temporary / "work", state, temporary / "lock", state / "failed-start"};
+  }
   const Files::Path state = Files::Path(kStateDirectory) / name;
   const Files::Path lock = Files::Path(kLockDirectory) / name;
   return {state, state / "work", kStateDirectory, lock, lock.string() + ".failed-start"};

@@ -102,9 +102,12 @@ Result<DefaultTarget> ChooseContainers(Files& files, const Clock& clock) {
        workload::ListContainerClusters(files).clusters) {
     std::optional<ClientAccess> access = cluster.FindAccess(files);
     if (!access) {
+      const std::string remedy =
+          cluster.daemons.empty()
+              ? "publish the port, or add etcd-warden to its network: `etcd-warden help compose`"
+              : "run all commands but `status` and `recover` in the container of etcd-warden";
       remarks.push_back("the etcd of container/" + cluster.members.front().name +
-                        " publishes no client port, so this machine cannot ask it; publish the "
-                        "port, or add etcd-warden to its network: `etcd-warden help compose`");
+                        " publishes no client port, so this machine cannot ask it; " + remedy);
       continue;
     }
     if (machine::IsDefaultAddress(access->endpoint) ||

@@ -26,7 +26,8 @@ Status UseAllMembers(config::ClusterConfig& cluster, const Env& env) {
   for (const etcd::Member& member : members) {
     const auto endpoint =
         config::ParseEndpoint(member.client_urls.empty() ? "" : member.client_urls.front());
-    const bool is_usable = endpoint.ok() && endpoint->tls == cluster.endpoints.front().tls &&
+    const bool is_usable = endpoint.ok() && endpoint->url.find("//0.0.0.0:") == std::string::npos &&
+                           endpoint->tls == cluster.endpoints.front().tls &&
                            std::ranges::count(all.endpoints, *endpoint) == 0;
     if (is_usable) all.endpoints.push_back(*endpoint);
   }

@@ -22,6 +22,15 @@ std::string NetworkOf(const ParsedJson& object) {
   return mode == "host" || networks.empty() ? mode : networks.begin().key();
 }
 
+bool ShareANetwork(const ParsedJson& one, const ParsedJson& other) {
+  const auto networks = At(one, "NetworkSettings/Networks").items();
+  const auto is_shared = [&](const auto& network) {
+    return At(other, "NetworkSettings/Networks").contains(network.key());
+  };
+  return NetworkOf(one) == NetworkOf(other) ||
+         std::any_of(networks.begin(), networks.end(), is_shared);
+}
+
 // A file outside of the volumes can be reached while the container runs.
 Files::Path FindPathOnHost(const ParsedJson& object, const Files::Path& path) {
   Files::Path inside = "/";
@@ -75,8 +84,10 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
   const bool has_image = image.substr(0, image.find_first_of(":@")) == "etcd";
   const bool is_helper = name.ends_with("-etcd-warden") || program.filename() == "etcd-warden";
   const bool is_of_kubelet = At(object, "Config/Labels").contains("io.kubernetes.pod.name");
-  if ((program.filename() != "etcd" && !has_image) || is_helper || is_of_kubelet ||
-      program.filename() == "etcdctl")
+  const bool is_tool =
+      program.filename() == "etcdctl" || program.filename() == "etcdutl" ||
+      FindString(At(object, "Config/Labels"), "com.docker.compose.oneoff") == "True";
+  if ((program.filename() != "etcd" && !has_image) || is_helper || is_of_kubelet || is_tool)
     return std::nullopt;
   const auto to_host = [&](const Files::Path& path) { return FindPathOnHost(object, path); };
   Result<machine::InstalledEtcd> etcd = machine::DescribeWorkloadEtcd(files, workload, to_host);
@@ -92,7 +103,7 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
 
 bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
   const std::vector<std::string_view> entries = Split(one.etcd.initial_cluster, ',');
-  return one.network == other.network &&
+  return ShareANetwork(one.object, other.object) &&
          std::ranges::any_of(other.etcd.peer_urls, [&](const std::string& url) {
            const bool is_unique = one.network == "host" || !machine::IsLoopbackUrl(url);
            return is_unique && std::ranges::count(entries, other.etcd.name + "=" + url) > 0;
@@ -158,7 +169,7 @@ std::vector<ContainerCluster> GroupContainers(Files& files, const std::string& e
       const Words arguments = FindStrings(object, "Args");
       const bool serves = Files::Path(TextAt(object, "Path")).filename() == "etcd-warden" &&
                           std::ranges::count(arguments, "serve") > 0;
-      if (serves && NetworkOf(object) == cluster.members.front().network)
+      if (serves && ShareANetwork(object, cluster.members.front().object))
         cluster.daemons.push_back(object);
     }
     clusters.push_back(std::move(cluster));

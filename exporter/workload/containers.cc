@@ -40,6 +40,17 @@ bool HasNames(const EtcdContainer& member) {
          member.network != "slirp4netns" && member.network != "pasta";
 }
 
+// Whether the containers in a network of the member reach it by this name or address.
+bool HasAddress(const EtcdContainer& member, const std::string& host) {
+  const auto is_in = [&](const ParsedJson& network) {
+    return std::ranges::count(FindStrings(network, "Aliases"), host) > 0 ||
+           TextAt(network, "IPAddress") == host ||
+           TextAt(network, "IPAMConfig/IPv4Address") == host;
+  };
+  return host == member.name ||
+         std::ranges::any_of(At(member.object, "NetworkSettings/Networks"), is_in);
+}
+
 class Containers final : public Workload {
  public:
   Containers(Files& files, ContainerCluster cluster)
@@ -71,15 +82,14 @@ class Containers final : public Workload {
   bool Serves(const std::string& url, bool is_from_daemon) const override {
     const Result<machine::HostAndPort> asked = machine::ParseHostAndPort(url);
     if (!asked.ok()) return false;
-    const std::string host = asked->host == "localhost" ? "127.0.0.1" : asked->host;
+    const bool is_local = asked->host == "localhost" || asked->host == "0.0.0.0";
+    const std::string host = is_local ? "127.0.0.1" : asked->host;
     const std::string address = host + ":" + std::to_string(asked->port);
     return std::ranges::any_of(cluster_.members, [&](const EtcdContainer& each) {
       const auto is_same = [&](const std::string& own) { return own.ends_with("//" + address); };
       if (each.network == "host") return std::ranges::any_of(each.etcd.client_urls, is_same);
       if (!is_from_daemon) return each.published == address;
-      const ParsedJson& networks = At(each.object, "NetworkSettings/Networks");
-      const Words aliases = networks.empty() ? Words() : FindStrings(networks.front(), "Aliases");
-      return host == each.name || std::ranges::count(aliases, host) > 0;
+      return HasAddress(each, host);
     });
   }
 
@@ -114,7 +124,7 @@ class Containers final : public Workload {
     words.push_back(TextAt(member.object, "Image"));
     Helper helper{.command = engine_.Line(words), .etcd = member.workload};
     if (member.network != "host")
-      helper.etcd.address = HasNames(member) ? member.name : member.published;
+      helper.etcd.address = HasNames(member) ? ChooseName(member) : member.published;
     helper.etcd.stop_command = engine_.Text({"stop", member.name});
     helper.etcd.start_command = engine_.Text({"start", member.name});
     helper.etcd.log_command = engine_.Text({"logs", member.name});
@@ -149,6 +159,16 @@ class Containers final : public Workload {
   const EtcdContainer& MemberAt(const std::string& place) const {
     return *std::ranges::find_if(
         cluster_.members, [&](const EtcdContainer& each) { return each.workload.source == place; });
+  }
+
+  // A certificate has the name of the service, and not the name that compose gives the container.
+  std::string ChooseName(const EtcdContainer& member) const {
+    const std::string service =
+        FindString(At(member.object, "Config/Labels"), "com.docker.compose.service").value_or("");
+    const auto has_it = [&](const EtcdContainer& each) { return HasAddress(each, service); };
+    const bool is_unique =
+        !service.empty() && has_it(member) && std::ranges::count_if(cluster_.members, has_it) == 1;
+    return is_unique ? service : member.name;
   }
 
   Status CheckCanBeStarted(const EtcdContainer& member) const {

@@ -51,8 +51,22 @@ TEST(ContainerList, PassesOverClientsHelpersAndPods) {
   helper["Path"] = "/etcd-warden";
   ParsedJson pod = member;
   pod["Config"]["Labels"]["io.kubernetes.pod.name"] = "etcd-node-1";
+  ParsedJson single_run = member;
+  single_run["Config"]["Labels"]["com.docker.compose.oneoff"] = "True";
   PosixFiles files;
-  EXPECT_TRUE(GroupContainers(files, "docker", ParsedJson::array({client, helper, pod})).empty());
+  EXPECT_TRUE(GroupContainers(files, "docker", ParsedJson::array({client, helper, pod, single_run}))
+                  .empty());
+}
+
+TEST(ContainerList, FindsTheDaemonInAnyNetworkOfTheMember) {
+  ParsedJson member = DockerContainer("prod", "a", "", "2379");
+  member["NetworkSettings"]["Networks"]["prod_storage"] = ParsedJson::object();
+  const ParsedJson daemon = *ParseJson(R"({"Path": "etcd-warden", "Args": ["serve"],
+    "NetworkSettings": {"Networks": {"prod_storage": {}}}})");
+  PosixFiles files;
+  const auto clusters = GroupContainers(files, "docker", ParsedJson::array({member, daemon}));
+  ASSERT_EQ(clusters.size(), 1U);
+  EXPECT_EQ(clusters[0].daemons.size(), 1U);
 }
 
 }  // namespace
