@@ -137,7 +137,14 @@ class StatefulSet final : public Workload {
     WARDEN_ASSIGN_OR_RETURN(const ParsedJson container, FindEtcdContainer(At(pod, "spec")));
     WARDEN_ASSIGN_OR_RETURN(const HelperImage image, FindImage());
     const std::string name = HelperNameOf(PodNameOf(place));
-    const Status started = StartHelperPod(MakeHelperPod(pod, container, image), stop);
+    ParsedJson helper_pod = MakeHelperPod(pod, container, image);
+    Status started = StartHelperPod(helper_pod, stop);
+    // A LimitRange that refuses the sizes of the helper has accepted those of the member.
+    if (!started.ok() && started.message().find(" per Container is ") != std::string::npos) {
+      for (ParsedJson& each : helper_pod["spec"]["containers"])
+        each["resources"] = At(container, "resources");
+      started = StartHelperPod(helper_pod, stop);
+    }
     if (!started.ok()) {
       if (started.code() != Code::kAlreadyExists) RemoveHelper(place).ok();
       return started.WithContext("start the pod " + name);
