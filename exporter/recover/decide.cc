@@ -288,10 +288,14 @@ class Decider {
     if (newest.size() > 1) {
       return AskForChoice(newest[0].name + " and " + newest[1].name + " have different histories");
     }
-    Say("A start or a replacement cannot help, because too few members have the data for a "
-        "quorum.");
+    const bool are_all_known = decision_.With({Condition::kUnknown, Condition::kGone}).empty();
+    Say(are_all_known
+            ? "A start or a replacement cannot help, because too few members have the data for a "
+              "quorum."
+            : "Too few members are known to have the data for a quorum.");
     if (!newest.empty()) {
-      Say("The newest data is that of " + newest.front().name + ".");
+      Say((are_all_known ? "The newest data is that of " : "The newest known data is that of ") +
+          newest.front().name + ".");
       return Use(newest.front());
     }
     if (!ChooseMembers({})) return;

@@ -81,7 +81,7 @@ void AddFindings(const Situation& situation, const Decision& decision, Proposal&
       add(name + ": " + decision.members[i].why);
     } else if (condition == Condition::kWorks && !member.machine) {
       add(name + " works, but its machine was not looked at: " + member.failure);
-    } else if (condition == Condition::kGone && decision.to_restore.empty()) {
+    } else if (condition == Condition::kGone && decision.way < Way::kRebuild) {
       add(name + " is gone and stays in the member list; `etcd-warden member remove` removes it");
     }
     if (!member.salvage.log_failure.empty()) {
@@ -288,6 +288,16 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
     AddRisks(situation, decision, *plan, proposal);
     proposal.losses = {DescribeKeptState(situation, decision, *plan)};
   }
+  const Indexes gone = decision.With({Condition::kGone});
+  const std::size_t listed = decision.members.size() - decision.With({Condition::kOutside}).size();
+  if (decision.way >= Way::kRebuild && 2 * gone.size() > listed) {
+    proposal.risks.push_back(situation.LabelsOf(gone) +
+                             " are a quorum of the old cluster. If they start with their old "
+                             "data, two clusters accept writes. " +
+                             (situation.has_workload
+                                  ? "Delete their claims or volumes before they come back."
+                                  : "Keep their etcd from starting."));
+  }
   for (const std::size_t i : plan ? decision.to_restore : decision.to_replace) {
     if (decision.members[i].is_learner) {
       proposal.risks.push_back("The learner " + situation.members[i].Label() + " becomes a voter.");
@@ -301,7 +311,13 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
   if (proposal.changes() && proposal.losses.empty()) proposal.losses = {"No write is lost."};
   const bool is_silent =
       proposal.obstacles.empty() && proposal.findings.empty() && proposal.losses.empty();
-  if (!proposal.changes() && is_silent) proposal.action = "Nothing is wrong.";
+  if (proposal.changes() || !is_silent) return proposal;
+  // Only the backups show that all members have lost data.
+  proposal.action =
+      situation.states.empty() && situation.empty_places.empty()
+          ? "Nothing is wrong with the members. Whether they have lost data is "
+            "unknown, because no backups are known; name them with --config.file or --destination."
+          : "Nothing is wrong.";
   return proposal;
 }
 

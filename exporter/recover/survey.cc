@@ -328,7 +328,8 @@ class Surveyor {
         ChooseHost(each);
       } else if (each.host.empty()) {
         each.failure =
-            "no pod or container of the workload has this member; create it again, or add --gone " +
+            "no pod or container of the workload has this member; scale the workload up or create "
+            "the member again, or add --gone " +
             ShellWord(each.Label()) + " if it stays away";
       }
       const bool is_wanted =

@@ -99,6 +99,18 @@ TEST_F(DecideTest, AnEarlierHistoryDoesNotWinByItsHigherRevision) {
   EXPECT_TRUE(Refuses("have different histories"));
 }
 
+TEST_F(DecideTest, APlanWarnsOfAGoneQuorumAndClaimsNothingAboutUnseenData) {
+  Work({0, 1, 2});
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Says("no backups are known"));
+  for (ModelMember& each : world_.members) each.works = false;
+  Harm({1, 2}, Damage::kOffline);
+  At(1).is_gone = At(2).is_gone = true;
+  EXPECT_EQ(Choose(), "rebuild");
+  EXPECT_TRUE(Says("b, c are a quorum of the old cluster"));
+  EXPECT_TRUE(Says("Too few members are known to have"));
+}
+
 TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
   Situation& facts = Look();
   facts.members[0].view.obstacles =
@@ -297,7 +309,7 @@ TEST_F(DecideTest, ALearnerIsNotAPartOfTheQuorum) {
 TEST_F(DecideTest, AMemberThatWouldNotStartAgainIsAFault) {
   Work({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
-  EXPECT_TRUE(Says("Nothing is wrong."));
+  EXPECT_TRUE(Says("Nothing is wrong"));
   Look().members[1].view.obstacles = {"the certificate has expired"};
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
