@@ -183,14 +183,19 @@ void CheckStorage(const Context& context) {
   CheckAlarms(context);
   std::vector<const Subject*> subjects;
   std::int64_t newest_revision = 0;
+  const bool has_majority = 2 * std::ssize(context.evidence.mismatched) < context.verdict.voters;
   for (const Subject& subject : context.subjects) {
     if (subject.member.listed &&
         std::ranges::count(context.evidence.mismatched, subject.member.id) > 0) {
-      context.Add(subject,
-                  {.cause = Cause::kDataDiffers,
-                   .severity = Severity::kError,
-                   .found = "had other data than the majority in the last consistency check",
-                   .alert = "EtcdHashMismatch"});
+      context.Add(
+          subject,
+          {.cause = Cause::kDataDiffers,
+           .severity = Severity::kError,
+           .found = has_majority
+                        ? "had other data than the majority in the last comparison of hashes"
+                        : "had other data than another member in the last comparison of hashes, "
+                          "and no majority shows which data is right",
+           .alert = "EtcdHashMismatch"});
     }
     if (!HasOwnStatus(subject)) continue;
     subjects.push_back(&subject);

@@ -71,6 +71,25 @@ std::optional<drill::DrillPlan> PlanOfDrills(const Sources& sources) {
   return plan;
 }
 
+// Each backup compares the hashes of voters, too. A later consistency check replaces its result.
+std::vector<std::uint64_t> FindMismatched(const Sources& sources, const EtcdFacts& facts) {
+  std::vector<std::uint64_t> ids = facts.check.mismatched_ids;
+  const backup::SummaryPtr backups = sources.last_backups ? sources.last_backups() : nullptr;
+  if (backups == nullptr || !backups->newest_good || !facts.subject.known) return ids;
+  const backup::Manifest& newest = *backups->newest_good;
+  if (newest.attestation.verdict != snapshot::Verdict::kAttested ||
+      facts.check.finished > newest.created) {
+    return ids;
+  }
+  for (const etcd::Member& member : facts.subject.known->members) {
+    if (std::ranges::count(newest.attestation.differing, etcd::Describe(member)) > 0 &&
+        std::ranges::count(ids, member.id) == 0) {
+      ids.push_back(member.id);
+    }
+  }
+  return ids;
+}
+
 }  // namespace
 
 EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
@@ -96,7 +115,7 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
   };
   evidence.limits = config.limits;
   if (sources.data_watch != nullptr) evidence.remembered = sources.data_watch->findings();
-  evidence.mismatched = facts.check.mismatched_ids;
+  evidence.mismatched = FindMismatched(sources, facts);
   facts.subject.verdict = sources.monitor != nullptr ? sources.monitor->Diagnose(evidence)
                                                      : diagnosis::Diagnose(evidence);
   if (sources.monitor != nullptr) facts.subject.incidents = sources.monitor->incidents();

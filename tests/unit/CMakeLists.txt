@@ -226,7 +226,7 @@ warden_test(recover_test
   DEPENDS warden_recover)
 
 warden_test(health_test
-  SOURCES health/assess_backups_test.cc health/data_watch_test.cc health/disk_reader_test.cc health/assess_test.cc
+  SOURCES health/assess_backups_test.cc health/data_watch_test.cc health/disk_reader_test.cc health/facts_test.cc health/assess_test.cc
           health/thresholds_test.cc
   DEPENDS warden_health warden_test_databases)
 
