@@ -1,5 +1,6 @@
 // The databases: alarms, the quota and what fills it, lag, and differences between the members.
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "exporter/base/text.h"
@@ -162,6 +163,16 @@ void CheckData(const Context& context, const Subject& subject, std::int64_t newe
   }
 }
 
+// The bytes in use also count half-empty pages, which the defragmentation of one member packs.
+bool HaveSameKeys(const Subject& one, const Subject& other) {
+  constexpr double kDriftMax = 0.01;  // the pages are read at different times
+  const etcd::MemberMetrics* first = one.metrics();
+  const etcd::MemberMetrics* second = other.metrics();
+  return first != nullptr && second != nullptr &&
+         first->compact_revision == second->compact_revision &&
+         std::abs(first->keys - second->keys) <= kDriftMax * first->keys;
+}
+
 void CheckSizes(const Context& context, const std::vector<const Subject*>& subjects) {
   const auto in_use = [](const Subject* each) {
     return static_cast<double>(each->member.status->db_in_use_bytes);
@@ -169,6 +180,7 @@ void CheckSizes(const Context& context, const std::vector<const Subject*>& subje
   const auto [smallest, largest] = std::ranges::minmax(subjects, {}, in_use);
   if (in_use(largest) <= kSizeSkewBytes || in_use(largest) <= kSizeSkewRatio * in_use(smallest))
     return;
+  if (HaveSameKeys(*smallest, *largest)) return;
   context.Add(*largest,
               {.cause = Cause::kSizeSkew,
                .found = "uses " + FormatSize(in_use(largest)) + " of its database, but " +

@@ -493,6 +493,19 @@ TEST_F(Causes, MembersThatCannotBeAskedTakePartInARollingRestart) {
   EXPECT_TRUE(verdict.Has(Cause::kElections)) << Summary();
 }
 
+TEST_F(Causes, AMemberWithTheSameKeysInMorePagesIsNoFault) {
+  for (std::size_t i = 0; i < 3; ++i) {
+    StatusOf(i).db_bytes = StatusOf(i).db_in_use_bytes = i == 1 ? 110'000'000 : 54'000'000;
+    pages.at(i).keys = 52'000;
+    pages.at(i).compact_revision = 9;
+  }
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "");
+  pages[1].keys = 104'000;
+  Pass(kOneReading);
+  EXPECT_EQ(Summary(), "size_skew m2");
+}
+
 TEST_F(Causes, TheLimitsCanBeChanged) {
   sync_seconds[2] = 0.15;
   Pass(kTwoReadings);
