@@ -106,11 +106,11 @@ const Finding& ChooseTop(const std::vector<const Finding*>& findings, bool is_cr
 }
 
 // Whether the finding keeps the alert true. An alert about a member that is back must end.
-bool Supports(const Finding& finding, const Announcement& announcement) {
+bool Supports(const Finding& finding, const Announcement& announcement, bool counts_symptoms) {
   const AlertKind* kind = FindAlertKind(announcement.alert);
   if (kind == nullptr || KindOf(finding).stage < kind->stage) return false;
-  return !kind->names_member || finding.member == announcement.member || IsSymptom(finding) ||
-         KindOf(finding).stage == Stage::kClusterFails;
+  return !kind->names_member || finding.member == announcement.member ||
+         (counts_symptoms && IsSymptom(finding)) || KindOf(finding).stage == Stage::kClusterFails;
 }
 
 // Returns nullptr if no finding is about the member and the stage of the alert.
@@ -126,9 +126,23 @@ const Finding* FindSubject(const Announcement& announcement, const Finding& top,
   return found == findings.end() ? nullptr : *found;
 }
 
+// Symptoms are judged over five minutes, so they outlast their cause by no more than that.
+bool CanStillHaveSymptoms(const Incident& incident, const Announcement& announcement,
+                          WallTime now) {
+  constexpr Seconds kAfterEffectMax{7 * 60};
+  return std::ranges::any_of(incident.events, [&](const Event& each) {
+    return each.finding.member == announcement.member &&
+           now - each.ended.value_or(now) < kAfterEffectMax;
+  });
+}
+
 void UpdateAnnouncement(Announcement& announcement, const Announcement& current,
-                        const std::vector<const Finding*>& findings, WallTime now) {
-  const auto supports = [&](const Finding* each) { return Supports(*each, announcement); };
+                        const Incident& incident, const std::vector<const Finding*>& findings,
+                        WallTime now) {
+  const bool counts_symptoms = CanStillHaveSymptoms(incident, announcement, now);
+  const auto supports = [&](const Finding* each) {
+    return Supports(*each, announcement, counts_symptoms);
+  };
   if (std::ranges::any_of(findings, supports)) announcement.held = now;
   // The rule of EtcdMemberNotWorking waits only half a minute, less than a restart may take.
   const bool stays_due = announcement.is_due && announcement.held == now &&
@@ -162,7 +176,7 @@ void Announce(Incident& incident, const std::vector<const Finding*>& findings,
   });
   if (!is_covered) all.push_back(current);
   for (Announcement& each : all) {
-    UpdateAnnouncement(each, current, findings, now);
+    UpdateAnnouncement(each, current, incident, findings, now);
     const Finding* subject = FindSubject(each, top, findings);
     if (subject == nullptr) continue;
     const Nanoseconds age_max = std::max<Nanoseconds>(kWordingAgeMin, (now - incident.began) / 3);

@@ -77,6 +77,18 @@ TEST_F(IncidentLogTest, TheConsequencesOfASlowDiskAreNeverDue) {
   EXPECT_TRUE(All()[0].announcements.empty());
 }
 
+TEST_F(IncidentLogTest, ASymptomThatOutlastsARepairedFaultGetsItsOwnAlert) {
+  sync_seconds[1] = 0.7;
+  etcd::CallMetrics& calls = pages[0].calls["Txn"];
+  const auto fail = [&] { calls = {.all = calls.all + 100, .failed = calls.failed + 2}; };
+  Pass(10 * kMinute, fail);
+  sync_seconds[1] = sync_seconds[0];
+  Pass(20 * kMinute, fail);
+  ASSERT_EQ(All().size(), 1U);
+  ASSERT_EQ(All()[0].announcements.size(), 1U);
+  EXPECT_EQ(All()[0].announcements[0].member, "m1");
+}
+
 TEST_F(IncidentLogTest, ALostQuorumMakesTheSameIncidentWorse) {
   Stop(2);
   Pass(10 * kMinute);
