@@ -57,6 +57,17 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
                   .found = "is unreachable: " + error.message,
                   .advice = error.remedy,
                   .alert = subject.member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
+  const auto is_listed = [](const Subject& each) { return each.member.listed.has_value(); };
+  const auto is_missed = [&](const Subject& each) {
+    return is_listed(each) && !each.member.works();
+  };
+  if (error.reason == etcd::Reason::kConnect && !is_listed(subject) &&
+      std::ranges::any_of(context.subjects, is_listed) &&
+      std::ranges::none_of(context.subjects, is_missed)) {
+    finding.advice =
+        "all members answer at other addresses; if its member was removed, take this address out "
+        "of the endpoints";
+  }
   if (error.reason == etcd::Reason::kTls) {
     finding.cause = Cause::kHandshakeRefused;
   } else if (etcd::SaysNoAnswer(error) && RefusesHandshake(context, subject)) {

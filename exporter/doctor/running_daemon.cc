@@ -147,7 +147,7 @@ Result<std::string> FetchFromDaemon(const DaemonFlags& daemon, const std::string
 
 Result<Findings> AskDaemon(const std::optional<DaemonFlags>& daemon, const std::string& cluster,
                            const Deadline& deadline) {
-  const std::string unseen = "restarts, leaks, growth and slow trends are not checked, because ";
+  const std::string unseen = "hashes, restarts, leaks and slow trends are not checked, because ";
   if (!daemon)
     return Status(Code::kNotFound, unseen + "no daemon with this configuration was found here");
   const Result<std::string> body =
