@@ -248,7 +248,7 @@ warden_module(recover
   SOURCES agent.cc assess.cc assignment.cc copies.cc daemon_agent.cc daemon_request.cc daemon_store.cc
           database.cc decide.cc facts.cc fleet.cc guard.cc inspector.cc link_ends.cc
           look.cc member_data.cc member_steps.cc planning.cc proposal.cc readiness.cc
-          recovery.cc rehearsal.cc repair.cc request.cc salvage.cc sampler.cc situation.cc stages.cc
+          recovery.cc progress_of_restore.cc rehearsal.cc repair.cc request.cc salvage.cc sampler.cc situation.cc stages.cc
           stored.cc survey.cc
           distribution_steps.cc handover.cc local_backups.cc
   LIBRARIES PkgConfig::CRYPT)

@@ -7,6 +7,7 @@
 #include "exporter/base/wording.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/handover.h"
+#include "exporter/recover/progress_of_restore.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recover/repair.h"
 #include "exporter/recover/stages.h"
@@ -37,21 +38,6 @@ std::string DescribeChoice(const Options& options) {
   return Join(flags, " ");
 }
 
-std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan) {
-  std::optional<std::int64_t> newest;
-  for (const Copy& copy : ListCopies(situation)) {
-    if (copy.history.cluster_id == plan.cluster.id) {
-      newest = std::max(newest, std::optional(copy.history.reach()));
-    }
-  }
-  const std::string count =
-      newest > plan.new_revision()
-          ? " (at least " + std::to_string(*newest - plan.new_revision()) + ")"
-          : "";
-  return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
-         situation.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
-}
-
 // The stages stop only the members of the plan, and swap no data while an old member listens.
 Status CheckNoOldMemberStays(const Situation& situation, const restore::Plan& plan) {
   const Members planned = ParseMembers(plan.InitialCluster());
@@ -66,72 +52,6 @@ Status CheckNoOldMemberStays(const Situation& situation, const restore::Plan& pl
                 "--ignore peers-down if it belongs to another cluster"};
   }
   return {};
-}
-
-// A member that has joined since the restore has no old data, and would keep the restored cluster.
-Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
-                         std::uint64_t cluster_id) {
-  Indexes later;
-  for (const Copy& copy : ListCopies(situation)) {
-    if (copy.member && copy.history.cluster_id == cluster_id &&
-        std::ranges::count(undone, copy.member) == 0) {
-      later.push_back(*copy.member);
-    }
-  }
-  return later;
-}
-
-// Names the old members that are ahead of the plan. The old cluster can have worked since the
-// interruption, also if it is stopped again.
-std::vector<std::string> DescribeWritesAhead(const Situation& situation,
-                                             const restore::Plan& plan) {
-  std::vector<std::string> losses;
-  for (const Copy& copy : ListCopies(situation)) {
-    const std::int64_t ahead = copy.history.revision.value_or(0) - plan.RestoredFacts().revision;
-    if (!copy.member || copy.history.cluster_id != plan.snapshot.cluster_id || ahead <= 0) continue;
-    losses.push_back("The restore gives up " + Count(static_cast<std::uint64_t>(ahead), "write") +
-                     " of " + copy.name + ". This copy has " + copy.DescribeState(situation) + ".");
-  }
-  return losses;
-}
-
-// An operator can have started the new cluster by hand, before the journal has come so far.
-bool IsSwapped(const Situation& situation, const Journal& journal) {
-  return journal.stage >= Stage::kStarting ||
-         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
-           return copy.member && copy.history.cluster_id == journal.cluster_id;
-         });
-}
-
-// The choice of the first run has given up the writes until all old members were stopped.
-bool HasWorkedSinceStop(const Situation& situation, const Journal& journal) {
-  constexpr Seconds kClockDoubt{5};
-  return journal.stage < Stage::kSwapping ||
-         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
-           return copy.member && copy.history.cluster_id == journal.old_cluster_id &&
-                  copy.changed > journal.updated + kClockDoubt;
-         });
-}
-
-std::string DescribeWaysOn(const Journal& journal) {
-  std::string command =
-      "`etcd-warden recover" + (journal.choice.empty() ? "" : " " + journal.choice) + "`";
-  if (journal.choice.starts_with("--plan")) command = "the `restore run` that began it";
-  return "continue it with " + command + ", or go back with `etcd-warden recover --undo`";
-}
-
-// Whether a member has lost the data that the restore had put in place. Another start cannot help.
-bool HasLostRestoredData(const Situation& situation, const Journal& journal) {
-  return journal.stage >= Stage::kStarting && journal.stage != Stage::kUndoing &&
-         std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
-           if (!each.machine || !each.machine->journal || each.machine->journal->id != journal.id) {
-             return false;
-           }
-           const MemberData& data = each.machine->data;
-           return data.state != DataState::kUnknown &&
-                  (data.state != DataState::kWhole ||
-                   data.history.cluster_id != journal.cluster_id);
-         });
 }
 
 Status WithWaysOn(const Status& status) {

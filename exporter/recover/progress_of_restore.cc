@@ -1,0 +1,87 @@
+#include "exporter/recover/progress_of_restore.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/recover/copies.h"
+
+namespace warden::recover {
+
+std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan) {
+  std::optional<std::int64_t> newest;
+  for (const Copy& copy : ListCopies(situation)) {
+    if (copy.history.cluster_id == plan.cluster.id) {
+      newest = std::max(newest, std::optional(copy.history.reach()));
+    }
+  }
+  const std::string count =
+      newest > plan.new_revision()
+          ? " (at least " + std::to_string(*newest - plan.new_revision()) + ")"
+          : "";
+  return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
+         situation.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
+}
+
+Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
+                         std::uint64_t cluster_id) {
+  Indexes later;
+  for (const Copy& copy : ListCopies(situation)) {
+    if (copy.member && copy.history.cluster_id == cluster_id &&
+        std::ranges::count(undone, copy.member) == 0) {
+      later.push_back(*copy.member);
+    }
+  }
+  return later;
+}
+
+std::vector<std::string> DescribeWritesAhead(const Situation& situation,
+                                             const restore::Plan& plan) {
+  std::vector<std::string> losses;
+  for (const Copy& copy : ListCopies(situation)) {
+    const std::int64_t ahead = copy.history.revision.value_or(0) - plan.RestoredFacts().revision;
+    if (!copy.member || copy.history.cluster_id != plan.snapshot.cluster_id || ahead <= 0) continue;
+    losses.push_back("The restore gives up " + Count(static_cast<std::uint64_t>(ahead), "write") +
+                     " of " + copy.name + ". This copy has " + copy.DescribeState(situation) + ".");
+  }
+  return losses;
+}
+
+bool IsSwapped(const Situation& situation, const Journal& journal) {
+  return journal.stage >= Stage::kStarting ||
+         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
+           return copy.member && copy.history.cluster_id == journal.cluster_id;
+         });
+}
+
+bool HasWorkedSinceStop(const Situation& situation, const Journal& journal) {
+  constexpr Seconds kClockDoubt{5};
+  return journal.stage < Stage::kSwapping ||
+         std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
+           return copy.member && copy.history.cluster_id == journal.old_cluster_id &&
+                  copy.changed > journal.updated + kClockDoubt;
+         });
+}
+
+std::string DescribeWaysOn(const Journal& journal) {
+  std::string command =
+      "`etcd-warden recover" + (journal.choice.empty() ? "" : " " + journal.choice) + "`";
+  if (journal.choice.starts_with("--plan")) command = "the `restore run` that began it";
+  return "continue it with " + command + ", or go back with `etcd-warden recover --undo`";
+}
+
+bool HasLostRestoredData(const Situation& situation, const Journal& journal) {
+  return journal.stage >= Stage::kStarting && journal.stage != Stage::kUndoing &&
+         std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
+           if (!each.machine || !each.machine->journal || each.machine->journal->id != journal.id) {
+             return false;
+           }
+           const MemberData& data = each.machine->data;
+           return data.state != DataState::kUnknown &&
+                  (data.state != DataState::kWhole ||
+                   data.history.cluster_id != journal.cluster_id);
+         });
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,35 @@
+// Compares the journal of a restore with the data that the machines have now. Anything can have
+// happened to them since its last stage. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "exporter/recover/situation.h"
+#include "exporter/restore/run/plan.h"
+
+namespace warden::recover {
+
+std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan);
+
+// A member that has joined since the restore has no old data, and would keep the restored cluster.
+Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
+                         std::uint64_t cluster_id);
+
+// Names the old members that are ahead of the plan. The old cluster can have worked since the
+// interruption, also if it is stopped again.
+std::vector<std::string> DescribeWritesAhead(const Situation& situation, const restore::Plan& plan);
+
+// An operator can have started the new cluster by hand, before the journal has come so far.
+bool IsSwapped(const Situation& situation, const Journal& journal);
+
+// The choice of the first run has given up the writes until all old members were stopped.
+bool HasWorkedSinceStop(const Situation& situation, const Journal& journal);
+
+std::string DescribeWaysOn(const Journal& journal);
+
+// Whether a member has lost the data that the restore had put in place. Another start cannot help.
+bool HasLostRestoredData(const Situation& situation, const Journal& journal);
+
+}  // namespace warden::recover
