@@ -79,7 +79,7 @@ warden_test(etcd_test
   DEPENDS warden_diagnosis)
 
 warden_test(diagnosis_test
-  SOURCES diagnosis/alert_table_test.cc diagnosis/causes_test.cc diagnosis/history_test.cc
+  SOURCES diagnosis/alert_table_test.cc diagnosis/causes_test.cc diagnosis/rolling_restart_test.cc diagnosis/history_test.cc
           diagnosis/incident_log_test.cc diagnosis/states_test.cc
   DEPENDS warden_diagnosis yaml-cpp::yaml-cpp)
 

@@ -252,19 +252,6 @@ TEST_F(Causes, ElectionsNameTheMemberThatLosesThem) {
   EXPECT_EQ(Summary(), "");
 }
 
-TEST_F(Causes, RollingRestartsExplainTheirElections) {
-  for (const std::size_t restarted : {0U, 1U, 2U, 0U, 1U, 2U}) {
-    for (std::size_t i = 0; i < 3; ++i) {
-      StatusOf(i).leader_id = kMemberIds.at((restarted + 1) % 3);
-      ++StatusOf(i).raft_term;
-    }
-    Pass(kOneReading);
-    pages.at(restarted).started = ToUnixSeconds(view.started);
-    Pass(kOneReading);
-  }
-  EXPECT_FALSE(verdict.Has(Cause::kElections)) << Summary();
-}
-
 TEST_F(Causes, TheQuotaComesFromThePageAndHasThreeCauses) {
   pages[0].quota_bytes = 21'300'000;
   StatusOf(0).db_bytes = 20'480'000;
@@ -469,28 +456,6 @@ TEST_F(Causes, AMemberThatServesOnlyLoopbackIsJudgedByItsPeers) {
   history = {};
   EXPECT_EQ(state(), MemberState::kUnknown);
   EXPECT_FALSE(DiagnoseNow().IsToleranceKnown());
-}
-
-TEST_F(Causes, MembersThatCannotBeAskedTakePartInARollingRestart) {
-  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
-  view.endpoints.resize(1);
-  testing::SetList(view, members);
-  history = {};
-  const auto elect = [&](std::size_t leader) {
-    StatusOf(0).leader_id = kMemberIds.at(leader + 1);
-    ++StatusOf(0).raft_term;
-    Pass(kOneReading);
-  };
-  Pass(kOneReading);
-  for (const std::size_t restarted : {0U, 1U, 2U, 0U, 1U, 2U}) {
-    elect((restarted + 1) % 3);
-    pages.at(restarted).started = ToUnixSeconds(view.started);
-    Pass(kOneReading);
-    EXPECT_FALSE(verdict.Has(Cause::kElections)) << Summary();
-  }
-  for (const std::size_t leader : {1U, 2U, 1U, 2U}) elect(leader);
-  Pass(kOneReading);
-  EXPECT_TRUE(verdict.Has(Cause::kElections)) << Summary();
 }
 
 TEST_F(Causes, AMemberWithTheSameKeysInMorePagesIsNoFault) {
