@@ -49,6 +49,24 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
   return StateBefore{std::move(request), std::move(deleted)};
 }
 
+// Says which changes after this revision the log lacks; empty if it has all of them.
+std::string DescribeUnknownChanges(const ChangeLog& log, std::int64_t since,
+                                   std::int64_t living_revision) {
+  const std::string name = log.is_archive() ? "the archive" : "the newest backup";
+  if (log.LastRevision() < living_revision) {
+    return name + " ends at revision " + std::to_string(log.LastRevision()) +
+           " and the cluster is at revision " + std::to_string(living_revision);
+  }
+  const std::vector<Revisions>& parts = log.parts();
+  for (std::size_t i = 1; i < parts.size() && living_revision > 0; ++i) {
+    const Revisions gap{parts[i - 1].last + 1, parts[i].first - 1};
+    if (gap.first > gap.last || gap.last <= since) continue;
+    return name + " lacks the revisions " + std::to_string(gap.first) + " to " +
+           std::to_string(gap.last);
+  }
+  return "";
+}
+
 }  // namespace
 
 Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
@@ -63,17 +81,26 @@ Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
                            : Status();
   for (const std::string& remark : log->remarks()) env.progress.Note(remark);
   WARDEN_RETURN_IF_ERROR(log->damage());
-  if (log->is_archive() && log->LastRevision() < search.living_revision) {
-    const std::string ends = "the archive ends at revision " + std::to_string(log->LastRevision()) +
-                             " and the cluster is at revision " +
-                             std::to_string(search.living_revision);
+  const std::int64_t since =
+      found.ok() ? found->request.target.revision.value_or(0) : log->LastRevision();
+  const std::string unknown = DescribeUnknownChanges(*log, since, search.living_revision);
+  // A snapshot that the user has named is meant to be the whole history.
+  if (!unknown.empty() && request.source == recovery_point::kLatest) {
     if (search.incident.empty()) {
-      return Status(Code::kFailedPrecondition,
-                    std::string("the last ") + (search.is_for_change ? "change" : "deletion") +
-                        " is unknown, because " + ends +
-                        "; start the daemon, or use --incident, or --from latest with --at-time");
+      return Status(
+          Code::kFailedPrecondition,
+          std::string("the last ") + (search.is_for_change ? "change" : "deletion") +
+              " is unknown, because " + unknown +
+              (log->is_archive()
+                   ? "; start the daemon, or use --incident, or --from latest with --at-time"
+                   : "; for the last one in a backup, add --from ID. For the values of a backup, "
+                     "give --from ID alone"));
     }
-    remarks.push_back(ends + ", so the incident can have more keys than are known");
+    if (log->is_archive())
+      remarks.push_back(unknown + ", so the incident can have more keys than are known");
+  } else if (found.ok() && search.incident.empty() && search.living_revision == 0) {
+    remarks.push_back("changes after revision " + std::to_string(log->LastRevision()) +
+                      " are not known here");
   }
   WARDEN_RETURN_IF_ERROR(named);
   for (const std::string& remark : remarks) env.progress.Note(remark);

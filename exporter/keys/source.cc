@@ -12,7 +12,10 @@ namespace {
 
 // A user without the right to read this key gets 0, and so no comparison with the archive.
 std::int64_t AskForRevision(const Context& living, const kubernetes::Selector& selector) {
-  const std::string key = selector.prefixes.empty() ? "/registry/" : selector.prefixes.front();
+  std::string key = "/registry/";
+  if (!selector.names.empty() && selector.names.begin()->starts_with('/'))
+    key = *selector.names.begin();
+  if (!selector.prefixes.empty()) key = selector.prefixes.front();
   const auto page =
       living.edits.Read({.from = key, .end = {}}, living.env.After(living.call_timeout));
   return page.ok() ? page->revision : 0;

@@ -151,6 +151,15 @@ class History(ArchiveTest):
         self.write("del", "--prefix", "/app/")
         with self.assertRaisesRegex(LabError, "the last deletion is unknown"):
             self.keys("restore", "--before-deletion", "--prefix=/app/")
+        # The daemon comes back after a compaction, so the archive has a gap.
+        self.write("put", "/later", "1")
+        self.etcd.etcdctl("compact", str(self.write("put", "/later", "2")))
+        self.warden = self.serve(self.config)
+        wait_until(
+            lambda: self.write("put", "/new", "1") and self.rows("history", "/new"), 60, "a chain"
+        )
+        with self.assertRaisesRegex(LabError, "the archive lacks the revisions"):
+            self.keys("restore", "--before-deletion", "--prefix=/app/")
 
     def test_an_overwritten_object_goes_back_one_change(self) -> None:
         self.write("put", WEB, deployment(1, "helm"))
