@@ -128,7 +128,7 @@ Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
   return collector.is_waiting() ? log.VisitBase(base, waits, precede) : Status();
 }
 
-// Controllers write the status, and with it or alone some of the metadata.
+// Controllers write the status, some of the metadata, and the replicas for an autoscaler.
 bool MayBeOfUser(const Event& event) {
   if (event.is_unchanged) return false;
   if (!event.is_object || !event.fields) return true;
@@ -137,7 +137,8 @@ bool MayBeOfUser(const Event& event) {
   };
   const auto is_status = [&](const std::string& field) { return is_in(field, "status"); };
   const auto is_content = [&](const std::string& field) {
-    return !is_status(field) && !is_in(field, "metadata");
+    const bool is_scaling = field == "spec.replicas" && event.manager == "kube-controller-manager";
+    return !is_status(field) && !is_in(field, "metadata") && !is_scaling;
   };
   const auto is_label = [](const std::string& field) {
     return (field.starts_with("metadata.labels") || field.starts_with("metadata.annotations")) &&

@@ -139,7 +139,7 @@ class Needs {
     for (auto each = first; each != last; ++each) {
       const std::string_view data = each->second;
       if (is_unread || user.texts.contains(data.substr(data.rfind('/') + 1)))
-        Keep(each->second, reason);
+        Keep(each->second, mvcc::PrintableKey(name) + " stays, and may use this object");
     }
   }
 
@@ -227,10 +227,14 @@ bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
   }
   const auto parsed = kubernetes::ParseKey(key.key);
   std::string buffer;
-  const auto now = IdentifyObject(key.key, encryption.Open(key.key, living.value, buffer));
+  const std::string_view value = encryption.Open(key.key, living.value, buffer);
+  const auto now = IdentifyObject(key.key, value);
   if (!parsed || !key.object || !now || now->uid != key.object->uid) return false;
+  // The controller labels or annotates its Endpoints. People write those of an external service.
+  const bool is_of_person =
+      parsed->Is("endpoints") && value.find("endpoints.kubernetes.io/") == std::string_view::npos;
   return now->content_crc32c == key.object->content_crc32c ||
-         (parsed->is_derived() && !parsed->is_data());
+         (parsed->is_derived() && !parsed->is_data() && !is_of_person);
 }
 
 Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context) {

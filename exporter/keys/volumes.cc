@@ -117,6 +117,13 @@ class VolumeGuard {
                     "the old value has the old status, so finished work would start again",
                     "take the old content from `keys show --clean`, and write it with kubectl");
     }
+    if (write.is_other && key->Is("serviceaccounts") && kubernetes::ReadContent(now) &&
+        kubernetes::ReadContent(now) == kubernetes::ReadContent(write.old)) {
+      losses_.push_back({write.key,
+                         "the newer account has the same content, and its tokens need its uid",
+                         false});
+      return;
+    }
     if (key->is_claim()) restored_claims_.insert(write.key);
     if (key->IsIn(kubernetes::kVolumes)) volumes_.push_back(&write);
     if (write.is_other) displaced_[write.key] = &write;

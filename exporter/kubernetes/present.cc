@@ -114,6 +114,9 @@ void Clean(ParsedJson& object) {
                   {"controller-uid", "batch.kubernetes.io/controller-uid"});
     }
   }
+  // A volume whose claim has another uid is released, and perhaps deleted.
+  if (TextAt(object, "kind") == "PersistentVolume")
+    EraseFields(FindPart(FindPart(&object, "spec"), "claimRef"), {"uid", "resourceVersion"});
   ParsedJson* annotations = FindPart(metadata, "annotations");
   // A new claim that says it is bound becomes Lost.
   EraseFields(annotations, {kLastApplied, "pv.kubernetes.io/bind-completed",

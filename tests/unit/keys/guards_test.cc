@@ -174,6 +174,24 @@ TEST_F(GuardsTest, AnUndoTakesNoOwnerFromAPodThatIsOlderThanTheRestore) {
   }
 }
 
+TEST_F(GuardsTest, ANewerAccountWithTheSameContentKeepsItsTokens) {
+  const std::string account = "/a/serviceaccounts/pay/app";
+  SetSnapshot({{account, Make("old")}});
+  edits_.Put(account, Make("new"));
+  options_.with_changed = true;
+  EXPECT_TRUE(Restore({account}).ok());
+  EXPECT_EQ(edits_.ValueOf(account), Make("new"));
+}
+
+TEST_F(GuardsTest, AnUndoLeavesEndpointsThatAPersonHasChanged) {
+  const std::string endpoints = "/a/services/endpoints/pay/db";
+  SetSnapshot({{endpoints, Make("e", R"("subsets":["old"])")}});
+  ASSERT_TRUE(Restore().ok());
+  edits_.Put(endpoints, Make("e", R"("subsets":["new"])"));
+  EXPECT_FALSE(UndoRestore(options_.receipt, 0, context_)->status.ok());
+  EXPECT_TRUE(edits_.ValueOf(endpoints));
+}
+
 TEST_F(GuardsTest, AnUndoLeavesAVolumeRetained) {
   SetSnapshot({{volumes_ + "v", Volume("c", "Retain")}});
   edits_.Put(volumes_ + "v", Volume("c", "Delete"));
