@@ -53,11 +53,11 @@ QUIET = {
     "Clusters without tolerance", "Elections", "Failed calls", "Failures by stage",
     "Alerts that asked for a backup", "Refused and shared scrapes", "Logins to etcd", "Alarms",
     "Destinations that fail", "Failed drills over time", "Alerts", "Results", "Duration of the stages, p90",
-    "Messages that could not be sent", "Slow applies", "Findings", "Sync of the disks",
+    "Messages that could not be sent", "Slow applies", "Findings", "Sync of the disks", "Incidents",
 }  # fmt: skip
 BUSY = {
     "fleet": {"Alerts", "Clusters without tolerance"},
-    "cluster": {"Failed calls", "Findings"},
+    "cluster": {"Failed calls", "Findings", "Incidents"},
     "backups": {"Failed drills over time"},
     "exporter": {"Failed calls"},
 }
