@@ -220,11 +220,18 @@ Status SegmentCopier::CopyNew(const ArchiveDestination& there,
     if (chain.is_fetched() || !chain.is_open() || !state.until.contains(chain.id)) continue;
     const std::optional<Chain>& uploaded = chains_[chain.id].uploaded;
     const bool had_base = based_ == chain.id;
+    const std::weak_ptr<const backup::Summary> earlier = based_on_;
     if (uploaded && HasBase(*uploaded, state)) {
       state.covered = uploaded->covered;
     } else if (had_base && based_.empty()) {
       state.covered.reset();
     }
+    // Copies are also made again after the destination was emptied, and then segments are missing.
+    const bool has_other_copies =
+        earlier.owner_before(based_on_) || based_on_.owner_before(earlier);
+    if (!has_other_copies || !holes_.empty()) continue;
+    CheckListing(there, state, {context_.env.clock.Steady() + kCopyTime, stop}).ok();
+    if (!holes_.empty()) next_check_ = {};
   }
   return {};
 }
