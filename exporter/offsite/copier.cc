@@ -170,6 +170,7 @@ std::vector<backup::RetentionDecision> DestinationCopier::Decide(
     if (ledger.lost.contains(copy.id)) copy.quarantined = "the copy is damaged";
     candidates.push_back(backup::ToCandidate(copy, now));
     candidates.back().pinned = IsHeld(copy, local, now);
+    candidates.back().size_bytes = copy.stored_bytes.value_or(copy.size_bytes);
   }
   for (const backup::Brief* each : more) candidates.push_back(backup::ToCandidate(*each, now));
   return backup::DecideRetention(std::move(candidates), *destination_.retention, now);

@@ -77,6 +77,18 @@ TEST_F(CopierTest, RecordsAnIntactCopyAndReplacesADamagedOne) {
   EXPECT_NE(TheStore().Find(manifest.id)->stored->sha256, first.sha256);
 }
 
+TEST_F(CopierTest, ALimitOfBytesCountsTheCompressedFiles) {
+  for (const int n : {1, 2, 3}) Store(n);
+  ASSERT_TRUE(Copy().ok());
+  KeepLast(10);
+  std::uint64_t stored = 0;
+  for (const std::string& id : Known()) stored += TheStore().Find(id)->stored->size_bytes;
+  ASSERT_LT(stored, 3 * TheStore().List()->front().size_bytes);
+  destination_.retention->rules[0].max_bytes = stored;
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(WholeCopies().size(), 3U);
+}
+
 TEST_F(CopierTest, SendsNothingTwice) {
   const backup::Manifest manifest = Store(1);
   ASSERT_TRUE(Copy().ok());
