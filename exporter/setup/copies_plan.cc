@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <memory>
+#include <system_error>
 
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/scratch_file.h"
@@ -37,9 +39,9 @@ bool IsRemote(const std::string& destination) {
 Path DirectoryOfCopies(Files& files, const InitOptions& options) {
   const Path given = options.destination;
   const bool has_copies =
-      files.Stat(given / offsite::kMetaName).ok() || files.Stat(given / backup::kArchiveName).ok();
-  return datadir::Shortest(has_copies && !options.key_file.empty() ? given
-                                                                   : given / options.cluster.name);
+      files.Stat(given / offsite::kMetaName).ok() ||
+      (!options.key_file.empty() && files.Stat(given / backup::kArchiveName).ok());
+  return datadir::Shortest(has_copies ? given : given / options.cluster.name);
 }
 
 Result<std::string> PlanDirectory(Files& files, const InitOptions& options, Installation& plan) {
@@ -270,6 +272,15 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
 
 Status CheckDestinationOwner(Files& files, const InitOptions& options, const Installation& plan,
                              const Deadline& deadline) {
+  std::error_code ignored;
+  const auto resolve = [&](const Path& path) {
+    return std::filesystem::weakly_canonical(path, ignored);
+  };
+  if (plan.remote.starts_with('/') &&
+      datadir::IsWithin(resolve(plan.remote), resolve(plan.catalogue))) {
+    return {Code::kInvalidArgument,
+            plan.remote + " leads into the backup directory; choose a destination on another disk"};
+  }
   if (plan.remote.empty() || !options.cluster_id) return {};
   WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
                           OpenPlanned(files, options, plan.remote));
