@@ -32,7 +32,7 @@ Status ForgedFile(const std::string& description) {
 Status CheckOrigin(const StoredFile& file, const config::DestinationConfig& destination,
                    Unproven unproven) {
   if (file.proof == backup::ManifestProof::kForged) return ForgedFile(file.description);
-  if (unproven == Unproven::kAccept) return {};
+  if (unproven == Unproven::kAccept || file.proof == backup::ManifestProof::kProven) return {};
   if (destination.encrypts() && file.lacks_encryption) {
     return {Code::kFailedPrecondition,
             file.description + " is not encrypted, but copies to " + destination.name +
