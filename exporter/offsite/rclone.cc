@@ -85,6 +85,9 @@ Result<Ended> RunRclone(const std::string& program, const RemoteOptions& options
   }
   // With a value, the S3 library of rclone 1.60 refuses to work.
   command.environment.push_back("AWS_CA_BUNDLE=");
+  // The output must be the same whatever the user has set.
+  command.environment.insert(command.environment.end(),
+                             {"RCLONE_PROGRESS=false", "RCLONE_VERBOSE=0"});
   // No table for its terminal interface, which is nearly half of a short call.
   command.environment.push_back("TCELL_MINIMIZE=1");
   // Spares looks at the bucket, and at an object after it was written: so PutObject is enough.
