@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
+#include "exporter/base/text_file.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/age.h"
 #include "exporter/offsite/copier.h"
@@ -13,6 +15,7 @@
 namespace warden::recovery_point {
 namespace {
 
+constexpr std::size_t kKeyFileBytesMax = std::size_t{64} << 10;
 constexpr std::uint64_t kReadBytesMax = std::uint64_t{256} << 20;
 
 Status ReadSegments(const archive::ArchiveReader& reader, VerifiedArchive& verified,
@@ -90,6 +93,19 @@ Status CheckKeys(const offsite::DestinationStore& store, const Files::Path& iden
   std::map<std::vector<std::string>, std::size_t> counts;  // by the recipients
   for (const backup::Manifest& copy : copies) {
     if (copy.stored && !copy.stored->recipients.empty()) ++counts[copy.stored->recipients];
+  }
+  WARDEN_ASSIGN_OR_RETURN(const std::string text,
+                          ReadTextFile(env.files, identity_file, kKeyFileBytesMax));
+  if (text.find(kKeyLabel) != std::string::npos) {
+    WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(identity_file));
+    const auto count = std::ranges::count_if(copies, [&](const backup::Manifest& copy) {
+      return backup::IsForged(env.files, store.directory(), copy.id, keys);
+    });
+    if (count > 0) {
+      findings.push_back(identity_file.string() + " lacks the manifest key of " +
+                         offsite::CountCopies(static_cast<std::size_t>(count)) + "; add a line `" +
+                         std::string(kKeyLabel) + " KEY`");
+    }
   }
   const Deadline deadline{.at = env.clock.Steady() + Seconds(60), .stop = env.stop};
   for (const auto& [recipients, count] : counts) {
