@@ -85,7 +85,11 @@ std::string RepeatTarget(const recover::Options& options, const ConnectionFlags:
   if (!target.config_file.empty() && target.config_file != setup::kInstalledConfig) {
     flags += " --config.file " + ShellWord(target.config_file) + " --cluster " +
              ShellWord(target.cluster.name);
-  } else if (target.config_file.empty() && target.is_named && flags.empty() && !options.workload) {
+  } else if (!target.config_file.empty()) {
+    const Result<config::ValidConfig> installed = config::Load(target.config_file);
+    if (installed.ok() && (*installed)->clusters.size() > 1)
+      flags += " --cluster " + ShellWord(target.cluster.name);
+  } else if (target.is_named && flags.empty() && !options.workload) {
     std::vector<std::string> urls;
     for (const config::Endpoint& each : target.cluster.endpoints) urls.push_back(each.url);
     flags += " --endpoints " + ShellWord(Join(urls, ","));

@@ -155,7 +155,7 @@ class Agent {
         return steps.PreviewUndo(request);
       case Step::kUndo:
         inspector_->NoteStart();
-        return steps.Undo(request, journal_.was_running);
+        return steps.Undo(request, journal_.was_running && !request.stays_stopped);
       default:
         return steps.Advance(request);
     }

@@ -41,7 +41,8 @@ std::vector<std::string> DescribeWritesAhead(const Situation& situation,
   std::vector<std::string> losses;
   for (const Copy& copy : ListCopies(situation)) {
     const std::int64_t ahead = copy.history.revision.value_or(0) - plan.RestoredFacts().revision;
-    if (!copy.member || copy.history.cluster_id != plan.snapshot.cluster_id || ahead <= 0) continue;
+    const bool is_new = copy.member || copy.changed > plan.created;
+    if (!is_new || copy.history.cluster_id != plan.snapshot.cluster_id || ahead <= 0) continue;
     losses.push_back("The restore gives up " + Count(static_cast<std::uint64_t>(ahead), "write") +
                      " of " + copy.name + ". This copy has " + copy.DescribeState(situation) + ".");
   }
@@ -59,9 +60,17 @@ bool HasWorkedSinceStop(const Situation& situation, const Journal& journal) {
   constexpr Seconds kClockDoubt{5};
   return journal.stage < Stage::kSwapping ||
          std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
-           return copy.member && copy.history.cluster_id == journal.old_cluster_id &&
+           return copy.history.cluster_id == journal.old_cluster_id &&
                   copy.changed > journal.updated + kClockDoubt;
          });
+}
+
+bool IsUndoGivenUp(const Situation& situation, const Journal& journal) {
+  const std::vector<Copy> copies = ListCopies(situation);
+  const auto is_restored = [&](const Copy& copy) {
+    return !copy.member || copy.history.cluster_id == journal.cluster_id;
+  };
+  return std::ranges::all_of(copies, is_restored) && std::ranges::any_of(copies, &Copy::works);
 }
 
 std::string DescribeWaysOn(const Journal& journal) {

@@ -17,8 +17,8 @@ std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan
 Indexes FindLaterMembers(const Situation& situation, const Indexes& undone,
                          std::uint64_t cluster_id);
 
-// Names the old members that are ahead of the plan. The old cluster can have worked since the
-// interruption, also if it is stopped again.
+// Names the old members and the new backups that are ahead of the plan. The old cluster can have
+// worked since the interruption, also if it is stopped again.
 std::vector<std::string> DescribeWritesAhead(const Situation& situation, const restore::Plan& plan);
 
 // An operator can have started the new cluster by hand, before the journal has come so far.
@@ -27,6 +27,11 @@ bool IsSwapped(const Situation& situation, const Journal& journal);
 // The choice of the first run has given up the writes until all old members were stopped.
 bool HasWorkedSinceStop(const Situation& situation, const Journal& journal);
 
+// Whether an undo has put no old data back, and the operator has started the restored cluster
+// again.
+bool IsUndoGivenUp(const Situation& situation, const Journal& journal);
+
+// The commands that continue and that undo the restore.
 std::string DescribeWaysOn(const Journal& journal);
 
 // Whether a member has lost the data that the restore had put in place. Another start cannot help.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/daemon_store.h"
@@ -29,7 +30,7 @@ std::string DescribeChoice(const Options& options) {
   if (options.plan) return "--plan " + options.plan->id;
   const recovery_point::Request& source = options.source;
   std::vector<std::string> flags;
-  if (!source.source.empty()) flags.push_back("--from " + source.source);
+  if (!source.source.empty()) flags.push_back("--from " + ShellWord(source.source));
   if (source.target.by_time()) flags.push_back("--at-time " + source.target.time);
   if (const auto revision = source.target.revision) {
     flags.push_back("--at-revision " + std::to_string(*revision));
@@ -158,7 +159,15 @@ Status Recovery::ProposeContinuation() {
   const bool old_works = std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
     return situation.Works(each) && situation.ViewOf(each)->cluster_id != plan_->cluster.id;
   });
-  if (old_works && situation.now - journal_.updated > kInterruptionMax) {
+  const bool is_old = situation.now - journal_.updated > kInterruptionMax;
+  const bool is_swapped = IsSwapped(situation, journal_);
+  if (is_old && is_swapped && !old_works && !choice.empty()) {
+    return {Code::kFailedPrecondition, restore + " was interrupted at " +
+                                           Absolute(journal_.updated) +
+                                           " UTC, and is not finished; finish it with `etcd-warden "
+                                           "recover`, and then run this command again"};
+  }
+  if (is_old && old_works) {
     return {Code::kFailedPrecondition,
             restore + " was interrupted at " + Absolute(journal_.updated) +
                 " UTC, and the members work with other data now; end this restore with " + undo};
@@ -168,7 +177,6 @@ Status Recovery::ProposeContinuation() {
                        std::string(StageName(journal_.stage)) + "\"."};
   proposal_.action = "Continue " + restore + ".";
   AddPlan(*plan_, proposal_);
-  const bool is_swapped = IsSwapped(situation, journal_);
   proposal_.losses = {
       (is_swapped ? "The restore has begun with revision " : "The cluster goes back to revision ") +
       std::to_string(plan_->RestoredFacts().revision) + ", as the first run has said."};
@@ -239,7 +247,9 @@ void Recovery::AddWorkloadRemarks() {
 void Recovery::ProposeRecovery() {
   const bool is_stuck = IsUndoStuck();
   const std::string last_id = journal_.id;
-  const bool is_open = (journal_.is_unfinished() && !is_stuck) ||
+  const bool is_given_up =
+      journal_.stage == Stage::kUndoing && IsUndoGivenUp(fleet_->situation(), journal_);
+  const bool is_open = (journal_.is_unfinished() && !is_stuck && !is_given_up) ||
                        (journal_.stage == Stage::kDone && is_journal_behind_);
   const bool continues = is_open && !HasLostRestoredData(fleet_->situation(), journal_);
   proposal_ = ListFacts(fleet_->situation(), decision_);
@@ -281,7 +291,7 @@ void Recovery::ProposeUndo() {
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
   if (journal_.stage < Stage::kSwapping) {
-    proposal_.action = "End restore " + journal_.id + ": each member still has its old data.";
+    proposal_.action = "End restore " + journal_.id + ", which has replaced no data.";
     return AddWorkloadRemarks();
   }
   if (IsSwapped(situation, journal_)) {
@@ -366,8 +376,9 @@ Status Recovery::Undo() {
   Indexes started = participants_;
   std::erase_if(started, [&](std::size_t i) {
     const MachineFacts& machine = fleet_->member(i).machine.value();
-    const bool has_gone_on = journal_.stage < Stage::kSwapping && machine.is_running;
-    return !machine.journal.value().was_running && !has_gone_on;
+    const bool was_running = machine.journal.value().was_running;
+    if (journal_.stage >= Stage::kSwapping) return !was_running;
+    return !machine.is_running && (!was_running || machine.data.state != DataState::kWhole);
   });
   const Milliseconds limit = std::min<Milliseconds>(options_.timeout, kWaitAfterUndo);
   const bool works =
@@ -376,6 +387,12 @@ Status Recovery::Undo() {
     proposal_.next_steps.insert(
         proposal_.next_steps.begin(),
         "Not all members work on the old data; `etcd-warden recover` finds the way on.");
+  }
+  // Otherwise the newest backup would be that of the undone restore.
+  if (journal_.stage < Stage::kStarting || !options_.take_backup) return {};
+  if (!works || !options_.take_backup().ok()) {
+    proposal_.next_steps.emplace_back(
+        "Take a backup when the cluster works. Until then, \"latest\" can be the undone restore.");
   }
   return {};
 }

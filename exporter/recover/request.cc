@@ -91,6 +91,7 @@ void Request::ListFields(RecordFields& fields) {
   fields("ignored", ignored);
   fields("sample", sample);
   fields("replace", replace);
+  fields("stays_stopped", stays_stopped);
   fields("has_restored_data", has_restored_data);
 }
 

@@ -90,6 +90,7 @@ struct Request {
   std::optional<SampleOrder> sample = {};
   ReplaceOrder replace = {};
   bool has_restored_data = false;  // kPreviewUndo
+  bool stays_stopped = false;      // kUndo: etcd would start without its data
 
   void ListFields(RecordFields& fields);
 };

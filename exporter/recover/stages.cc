@@ -75,12 +75,14 @@ Status Stages::Compare(const Indexes& members, const Journal& journal) {
   }
   for (const std::size_t i : members) {
     const MemberData& data = fleet_.member(i).machine.value().data;
-    if (data.history.cluster_id != journal.cluster_id || !data.member_id ||
-        std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0) {
-      continue;
-    }
-    fleet_.Say("RISK the cluster is not compared with the plan, because " +
-               fleet_.member(i).Label() + " has been replaced since the restore");
+    if (data.history.cluster_id != journal.cluster_id || !data.member_id) continue;
+    const bool is_planned =
+        std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0;
+    if (is_planned && data.members.size() <= members.size()) continue;
+    fleet_.Say(
+        "RISK the cluster is not compared with the plan, because " +
+        (is_planned ? "a member has been added" : fleet_.member(i).Label() + " has been replaced") +
+        " since the restore");
     return {};
   }
   return fleet_.RunOnAll(
@@ -185,8 +187,15 @@ Status Stages::Undo(const Indexes& members, Journal journal) {
     back = RunUndoStage("Put the old data back", UndoStage::kPutBack, members, journal);
   }
   if (back.ok()) {
-    WARDEN_RETURN_IF_ERROR(
-        RunUndoStage("Start the members that ran before", UndoStage::kStart, members, journal));
+    const auto start = [&](std::size_t i) {
+      const MachineFacts& machine = fleet_.member(i).machine.value();
+      const bool has_lost_data = before.stage < Stage::kSwapping && !machine.is_running &&
+                                 machine.data.state != DataState::kWhole;
+      Request request{.step = Step::kUndo, .journal = journal, .undo_stage = UndoStage::kStart};
+      request.stays_stopped = has_lost_data && !options_.workload;
+      return fleet_.Ask(i, request).status();
+    };
+    WARDEN_RETURN_IF_ERROR(fleet_.RunOnAll("Start the members that ran before", members, start));
     return Record(members, Stage::kUndone, journal);
   }
   const std::string again = "; correct this, and run `etcd-warden recover --undo` again";

@@ -72,6 +72,8 @@ class FailingUndo(Scenario):
         machine.must("umount", kept)
         check(recover("--undo"), 0, "The restore is undone", {BEFORE, LOST})
         check(recover("--undo"), 1, "that can be undone", {BEFORE, LOST})
+        newest = warden.run("snapshot", "keys", "latest").out
+        report.judge("undo", None if LOST.decode() in newest else f"latest has {newest}")
 
 
 @dataclass(frozen=True)
@@ -98,12 +100,18 @@ class AbandonedRestore(Scenario):
         for member in members[1:]:
             member.start()
         put(members[0], SINCE)
+        warden.run("backup", "take")
         expect(report, warden.run("recover", "--yes"), 1, "would give up writes")
         for member in members:
             member.kill()
         expect(report, warden.run("recover", "--yes"), 1, "recover --from latest")
-        expect(report, warden.run("recover", "--yes", "--undo"), 0, "still has its old data")
-        expect(report, warden.run("recover", "--yes"), 0, "")
+        for member in members:
+            member.erase()
+        expect(report, warden.run("recover", "--yes"), 1, "would give up writes")
+        expect(report, warden.run("recover", "--yes", "--undo"), 0, "has replaced no data")
+        started = [each for each in members if (each.data / "member").exists()]
+        report.judge("no-harm", f"{started} have started empty" if started else None)
+        expect(report, warden.run("recover", "--yes"), 0, "The cluster works")
         found = [read_keys(each) for each in members]
         report.judge("undo", None if found == [{BEFORE, SINCE}] * len(members) else f"{found}")
 
