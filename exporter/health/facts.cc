@@ -71,19 +71,36 @@ std::optional<drill::DrillPlan> PlanOfDrills(const Sources& sources) {
   return plan;
 }
 
-// Each backup compares the hashes of voters, too. A later consistency check replaces its result.
+// Each backup compares the hashes of the followers, too. A member keeps its result while later
+// backups leave it out: those without a quorum, and all while it leads.
+bool DiffersFromBackups(const std::string& member, bool is_leader, const backup::Summary& backups,
+                        WallTime since) {
+  constexpr int kConfirmedByQuorum = 3;
+  for (const backup::Brief& each : backups.backups) {
+    if (each.created < since) break;
+    if (each.verification_level < kConfirmedByQuorum) continue;
+    const std::size_t list = each.attestation.find("other data on ");
+    if (list != std::string::npos &&
+        each.attestation.find(member, list) < each.attestation.find(';', list))
+      return true;
+    if (!is_leader) break;
+  }
+  return false;
+}
+
 std::vector<std::uint64_t> FindMismatched(const Sources& sources, const EtcdFacts& facts) {
   std::vector<std::uint64_t> ids = facts.check.mismatched_ids;
   const backup::SummaryPtr backups = sources.last_backups ? sources.last_backups() : nullptr;
-  if (backups == nullptr || !backups->newest_good || !facts.subject.known) return ids;
-  const backup::Manifest& newest = *backups->newest_good;
-  if (newest.attestation.verdict != snapshot::Verdict::kAttested ||
-      facts.check.finished > newest.created) {
-    return ids;
-  }
+  if (backups == nullptr || !facts.subject.known) return ids;
+  // A later consistency check replaces the result of a backup.
+  const WallTime since =
+      std::max(facts.check.finished.value_or(WallTime()), facts.now - std::chrono::hours(24));
+  const auto answers = etcd::StatusByMember(facts.subject.view);
   for (const etcd::Member& member : facts.subject.known->members) {
-    if (std::ranges::count(newest.attestation.differing, etcd::Describe(member)) > 0 &&
-        std::ranges::count(ids, member.id) == 0) {
+    const auto own = answers.find(member.id);
+    const bool may_lead = own == answers.end() || own->second->status.value->leader_id == member.id;
+    if (std::ranges::count(ids, member.id) == 0 &&
+        DiffersFromBackups(etcd::Describe(member), may_lead, *backups, since)) {
       ids.push_back(member.id);
     }
   }

@@ -12,16 +12,20 @@
 namespace warden::health {
 namespace {
 
-TEST(GatherEtcd, NamesTheMemberThatHasDifferedFromTheNewestBackup) {
+TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
   const etcd::ClusterView view = warden::testing::MakeView(3, "3.5.21");
   const config::ClusterConfig config;
   PosixFiles files;
   const warden::testing::FakeClock clock;
   warden::testing::RecordingLogger log;
   collector::CertificateFiles certificates(config.tls);
-  const auto backups = std::make_shared<backup::Summary>();
-  snapshot::Attestation& attestation = backups->newest_good.emplace().attestation;
-  attestation.verdict = snapshot::Verdict::kAttested;
+  auto backups = std::make_shared<backup::Summary>();
+  const auto add_backup = [&](int level, const std::string& attestation) {
+    backups->backups.insert(backups->backups.begin(), {.id = "",
+                                                       .created = clock.Now(),
+                                                       .verification_level = level,
+                                                       .attestation = attestation});
+  };
   const Sources sources{.config = config,
                         .files = files,
                         .clock = clock,
@@ -29,10 +33,17 @@ TEST(GatherEtcd, NamesTheMemberThatHasDifferedFromTheNewestBackup) {
                         .certificates = certificates,
                         .last_backups = [&] { return backups; }};
   const auto judge = [&] { return GatherEtcd(sources, view, {}).subject.verdict; };
+  const std::uint64_t leader = warden::testing::kMemberIds[1];
+  const std::uint64_t follower = warden::testing::kMemberIds[2];
+  add_backup(3, "attested (2 of 3)");
   EXPECT_FALSE(judge().Has(Cause::kDataDiffers));
-  attestation.differing = {"m2 (" + FormatId(warden::testing::kMemberIds[2]) + ")"};
-  EXPECT_TRUE(judge().Has(Cause::kDataDiffers));
-  EXPECT_FALSE(judge().Find(warden::testing::kMemberIds[2])->is_healthy());
+  add_backup(3, "attested (2 of 3): other data on m2 (" + FormatId(follower) + ")");
+  add_backup(2, "unattested");
+  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  add_backup(3, "attested (2 of 3): other data on m1 (" + FormatId(leader) + ")");
+  add_backup(3, "attested (2 of 3)");
+  EXPECT_TRUE(judge().Find(follower)->is_healthy());
+  EXPECT_FALSE(judge().Find(leader)->is_healthy());
 }
 
 }  // namespace
