@@ -25,6 +25,16 @@ std::string NameAbsentVoters(const Verdict& verdict) {
   return "; " + Join(names, " and ") + (names.size() == 1 ? " does not work" : " do not work");
 }
 
+// A machine that refuses the connection has shown that its etcd does not run.
+bool MayWorkUnseen(const Subject& subject) {
+  if (!subject.member.is_voter() || subject.answer == nullptr || subject.member.answers)
+    return false;
+  const std::optional<etcd::RpcError>& error = subject.answer->status.error;
+  return error && !subject.answer->is_connected &&
+         (error->reason == etcd::Reason::kTimeout ||
+          error->message.find("no route") != std::string::npos);
+}
+
 void CheckQuorum(const Context& context) {
   const Verdict& verdict = context.verdict;
   const auto unknown = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
@@ -48,9 +58,17 @@ void CheckQuorum(const Context& context) {
       text += ", and etcd-warden reaches " + std::to_string(verdict.voters_answering) + " of " +
               Count(static_cast<std::uint64_t>(verdict.voters), "voter");
     }
+    const bool may_be_cut_off =
+        2 * std::ranges::count_if(context.subjects, MayWorkUnseen) > verdict.voters;
+    if (may_be_cut_off)
+      text += "; the others can still have a quorum if only this machine is cut off";
     context.AddForCluster({.cause = Cause::kNoQuorum,
                            .severity = Severity::kError,
                            .found = std::move(text),
+                           .advice = may_be_cut_off
+                                         ? "run `etcd-warden status` on another machine; if it "
+                                           "finds no quorum either, start the members that are down"
+                                         : "",
                            .alert = "EtcdQuorumLost"});
   } else if (verdict.voters > 2 && tolerance <= 0) {
     context.AddForCluster(

@@ -72,15 +72,16 @@ std::optional<Finding> FindBadCalls(const Context& context, const Interval& wind
   std::optional<Finding> found;
   for (const auto& [method, unused] : window.now.calls) {
     const etcd::CallMetrics calls = CallsWithin(window, method);
-    // Clients with a user name call Authenticate also where authentication is off.
-    if (calls.all / ToSeconds(window.span) <= kCallsPerSecondMin || method == "Authenticate")
-      continue;
+    // Clients with a user name call Authenticate also where authentication is off. A client that
+    // waits for a lock or an election gives its call up by design.
+    const bool fails_by_design =
+        method == "Authenticate" || method == "Lock" || method == "Campaign";
+    if (calls.all / ToSeconds(window.span) <= kCallsPerSecondMin || fails_by_design) continue;
     const std::string of_all =
         " of " + FormatCount(calls.all) + " " + method + " calls in " + Span(window.span);
     const double allowed = context.limits().failed_calls_percent * calls.all / 100;
-    const bool is_always_slow = method == "Defragment" || method == "Compact" || method == "Lock" ||
-                                method == "Campaign" || method == "Status" ||
-                                method.starts_with("Hash");
+    const bool is_always_slow = method == "Defragment" || method == "Compact" ||
+                                method == "Status" || method.starts_with("Hash");
     if (calls.failed > allowed) {
       found = Finding{.cause = Cause::kFailingRequests,
                       .found = "has failed " + FormatCount(calls.failed) + of_all,

@@ -185,6 +185,8 @@ void CheckSizes(const Context& context, const std::vector<const Subject*>& subje
               {.cause = Cause::kSizeSkew,
                .found = "uses " + FormatSize(in_use(largest)) + " of its database, but " +
                         smallest->member.Label() + " only " + FormatSize(in_use(smallest)),
+               .advice = "compare the members with `etcd-warden endpoint hashkv --cluster`; if "
+                         "they agree, defragment the large one",
                .alert = "EtcdDatabaseSizeSkew",
                .peer = smallest->member.Label()});
 }

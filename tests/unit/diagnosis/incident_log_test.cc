@@ -89,6 +89,24 @@ TEST_F(IncidentLogTest, ASymptomThatOutlastsARepairedFaultGetsItsOwnAlert) {
   EXPECT_EQ(All()[0].announcements[0].member, "m1");
 }
 
+TEST_F(IncidentLogTest, ClientsThatGiveUpALockAreNoIncident) {
+  etcd::CallMetrics& calls = pages[0].calls["Lock"];
+  Pass(10 * kMinute, [&] { calls = {.all = calls.all + 15, .failed = calls.failed + 15}; });
+  EXPECT_TRUE(All().empty());
+}
+
+TEST_F(IncidentLogTest, AQuorumThatIsOutOfReachMayStillWork) {
+  for (const std::size_t index : {1U, 2U}) {
+    Stop(index);
+    testing::FailStatus(view.endpoints.at(index), etcd::Reason::kTimeout);
+    view.endpoints.at(index).is_connected = false;
+  }
+  testing::FailRead(view.endpoints[0], etcd::Reason::kNoLeader);
+  Pass(kMinute);
+  ASSERT_EQ(DueAlerts(), "EtcdQuorumLost!");
+  EXPECT_NE(All()[0].announcements[0].message.summary.find("cut off"), std::string::npos);
+}
+
 TEST_F(IncidentLogTest, ALostQuorumMakesTheSameIncidentWorse) {
   Stop(2);
   Pass(10 * kMinute);
