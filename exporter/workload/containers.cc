@@ -264,6 +264,10 @@ Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector
   for (const ContainerCluster& cluster : listing.clusters) {
     names.push_back("container/" + cluster.members.front().name);
   }
+  const Status ambiguous(
+      Code::kInvalidArgument,
+      "the containers of this machine have several clusters; name one: " + Join(names, ", "));
+  if (are_default && managed.empty() && names.size() > 1) return ambiguous;
   for (ContainerCluster& cluster : listing.clusters) {
     // systemd would start a container again that the engine has stopped.
     const auto is_member = [&](const machine::InstalledEtcd& service) {
@@ -274,19 +278,16 @@ Result<std::unique_ptr<Workload>> FindContainers(Files& files, const std::vector
     if (std::ranges::any_of(managed, is_member)) continue;
     auto found = std::make_unique<Containers>(files, std::move(cluster));
     const auto is_served = [&](const std::string& url) { return found->Serves(url, false); };
-    const bool is_only = are_default && managed.empty() && listing.clusters.size() == 1;
+    const bool is_only = are_default && managed.empty();
     // A destination has the endpoints of a daemon in the network of the containers.
     const auto is_served_inside = [&](const std::string& url) {
       return found->Serves(url, true) && !HasAddressHere(url);
     };
     const bool is_named_inside = !urls.empty() && std::ranges::all_of(urls, is_served_inside);
-    if (!is_only && !is_named_inside && std::ranges::none_of(urls, is_served)) continue;
-    if (are_default && managed.empty() && !is_only) {
-      return Status(Code::kInvalidArgument,
-                    "the containers of this machine have several clusters; "
-                    "name one: " +
-                        Join(names, ", "));
-    }
+    const bool has_port = std::ranges::any_of(urls, is_served);
+    if (!is_only && !is_named_inside && !has_port) continue;
+    // Each project of compose can have a service with this name.
+    if (!has_port && names.size() > 1) return ambiguous;
     return std::unique_ptr<Workload>(std::move(found));
   }
   if (listing.failures.empty() || !managed.empty()) return std::unique_ptr<Workload>();
