@@ -94,8 +94,15 @@ std::string FindOwnClientUrl(const InstalledEtcd& etcd, const std::string& addre
   const bool is_published = address.find(':') != std::string::npos;
   const bool is_unique = own.ok() && !IsLoopbackUrl(url) && own->host != "0.0.0.0";
   if (!own.ok() || address.empty() || (is_unique && !is_published)) return url;
+  // The advertised port can be the one that the host publishes.
+  const auto has_port = [&](const std::string& listening) {
+    return listening.ends_with(":" + std::to_string(own->port));
+  };
+  const std::vector<std::string>& listens = etcd.listen_client_urls;
+  const bool is_other = !listens.empty() && std::ranges::none_of(listens, has_port);
+  const Result<HostAndPort> inside = is_other ? ParseHostAndPort(listens.front()) : own;
   return url.substr(0, url.find("//") + 2) + address +
-         (is_published ? "" : ":" + std::to_string(own->port));
+         (is_published ? "" : ":" + std::to_string(inside.ok() ? inside->port : own->port));
 }
 
 }  // namespace

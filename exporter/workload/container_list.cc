@@ -110,6 +110,19 @@ bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
          });
 }
 
+// A helper joins one network, and must reach all members from there.
+void ChooseSharedNetwork(std::vector<EtcdContainer>& members) {
+  if (members.front().network == "host") return;
+  for (const auto& network : At(members.front().object, "NetworkSettings/Networks").items()) {
+    const auto is_in = [&](const EtcdContainer& each) {
+      return At(each.object, "NetworkSettings/Networks").contains(network.key());
+    };
+    if (!std::ranges::all_of(members, is_in)) continue;
+    for (EtcdContainer& each : members) each.network = network.key();
+    return;
+  }
+}
+
 // Takes the first container and all that are connected with it out of the list.
 std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left) {
   std::vector<EtcdContainer> members = {left.front()};
@@ -123,6 +136,7 @@ std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left) {
     });
   }
   std::ranges::sort(members, {}, &EtcdContainer::name);
+  ChooseSharedNetwork(members);
   return members;
 }
 

@@ -16,7 +16,7 @@ struct EtcdContainer {
   ParsedJson object;  // as `inspect` prints it
   machine::WorkloadEtcd workload = {};
   machine::InstalledEtcd etcd = {};  // with the paths of this machine; `unknown` can be set
-  std::string network = {};          // "host", or the first network of the container
+  std::string network = {};          // "host", or a network that the members share
   std::string published = {};        // "127.0.0.1:12379"; empty: the client port is not published
 };
 

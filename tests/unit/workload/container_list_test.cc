@@ -58,6 +58,17 @@ TEST(ContainerList, PassesOverClientsHelpersAndPods) {
                   .empty());
 }
 
+TEST(ContainerList, ChoosesTheNetworkOfAllMembers) {
+  const std::string both = "a=http://a:2380,b=http://b:2380";
+  ParsedJson first = DockerContainer("prod", "a", both, "12379");
+  first["NetworkSettings"]["Networks"]["application"] = ParsedJson::object();
+  PosixFiles files;
+  const auto clusters = GroupContainers(
+      files, "docker", ParsedJson::array({first, DockerContainer("prod", "b", both, "22379")}));
+  ASSERT_EQ(clusters.size(), 1U);
+  EXPECT_EQ(clusters[0].members[0].network, "prod_default");
+}
+
 TEST(ContainerList, FindsTheDaemonInAnyNetworkOfTheMember) {
   ParsedJson member = DockerContainer("prod", "a", "", "2379");
   member["NetworkSettings"]["Networks"]["prod_storage"] = ParsedJson::object();
