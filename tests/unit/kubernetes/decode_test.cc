@@ -83,5 +83,16 @@ TEST(Encryption, ErrorsNameTheKeyAndNeverItsSecret) {
   EXPECT_TRUE(keys.CanRead("/registry/configmaps/a/b", "{}"));
 }
 
+TEST(Clean, LeavesNoTraceOfTheOldBinding) {
+  ParsedJson volume =
+      *ParseJson(R"({"kind":"PersistentVolume","spec":{"claimRef":{"name":"data","uid":"old"}}})");
+  Clean(volume);
+  EXPECT_EQ(volume["spec"]["claimRef"], *ParseJson(R"({"name":"data"})"));
+  ParsedJson claim =
+      *ParseJson(R"({"metadata":{"annotations":{"pv.kubernetes.io/bind-completed":"yes"}}})");
+  Clean(claim);
+  EXPECT_TRUE(claim["metadata"].empty());
+}
+
 }  // namespace
 }  // namespace warden::kubernetes
