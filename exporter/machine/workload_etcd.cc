@@ -94,7 +94,7 @@ std::string FindOwnClientUrl(const InstalledEtcd& etcd, const std::string& addre
   const bool is_published = address.find(':') != std::string::npos;
   const bool is_unique = own.ok() && !IsLoopbackUrl(url) && own->host != "0.0.0.0";
   if (!own.ok() || address.empty() || (is_unique && !is_published)) return url;
-  // The advertised port can be the one that the host publishes.
+  // A member can advertise the port that its host publishes.
   const auto has_port = [&](const std::string& listening) {
     return listening.ends_with(":" + std::to_string(own->port));
   };

@@ -20,7 +20,7 @@ Chain MakeFetchedChain(const std::string& id, std::int64_t after) {
 
 TEST(HasOtherHistory, FindsAClusterThatHasComeBackBelowTheArchiveAtADestination) {
   const auto read = [](const SegmentFile&) -> Result<Segment> {
-    return Status(Code::kNotFound, "there is no segment");
+    return Status(Code::kNotFound, "the chains have no segments");
   };
   const Chain earlier = MakeFetchedChain("20260101T100000000Z-00000001", 231);
   const auto differs = [&](const Chain& later) {

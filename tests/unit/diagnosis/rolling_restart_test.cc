@@ -1,4 +1,4 @@
-// The elections of a rolling restart are no fault.
+// The elections of a rolling restart cause no finding.
 #include <gtest/gtest.h>
 
 #include "tests/unit/support/incident.h"
