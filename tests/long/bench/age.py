@@ -141,7 +141,7 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
     time.sleep(window)
     idle = [(processor_seconds(w.pid) - b) / window for w, b in zip(wardens, before, strict=True)]
     scrapes = interleave(200, *(warden.time_scrape for warden in wardens))
-    pages = interleave(1 if lab.short else 15, *(partial(_time_page, each) for each in wardens))
+    pages = interleave(1 if lab.short else 41, *(partial(_time_page, each) for each in wardens))
     with ThreadPoolExecutor(4) as pool:
         for warden in wardens:
             list(pool.map(warden.time_scrape, ["/metrics"] * 40))
