@@ -41,15 +41,6 @@ bool IsYoung(WallTime now, const KeyFacts& facts) {
   return AgeAt(now, facts).value_or(kShortLife) < kShortLife;
 }
 
-// The key of a lock or an election of etcd ends with its lease. Its holder may have released it
-// since the deletion.
-bool IsLock(std::string_view key) {
-  constexpr std::size_t kLeaseDigitsMin = 12;
-  const std::string_view last = key.substr(key.rfind('/') + 1);
-  return last.size() >= kLeaseDigitsMin &&
-         last.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
 // The deletion of a claim or a volume waits for its pods, and a restore can still end it.
 bool IsStorage(const kubernetes::ObjectKey& key) {
   return key.is_claim() || key.IsIn(kubernetes::kVolumes);
@@ -169,9 +160,7 @@ void IncidentTracker::FinishRevision() {
       Join(number, *each);
     }
     // The end of a lease deletes no other keys, so a request has deleted these keys.
-    for (const Pending& each : with_lease) {
-      if (!IsLock(each.deletion.key)) Join(number, each);
-    }
+    for (const Pending& each : with_lease) Join(number, each);
   } else if (!uncaused.empty()) {
     const std::uint64_t number = FindRoutine(*uncaused.front());
     for (const Pending* each : uncaused) Join(number, *each);

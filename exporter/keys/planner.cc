@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/text.h"
 #include "exporter/keys/effects.h"
 #include "exporter/keys/forecast.h"
 #include "exporter/keys/volumes.h"
@@ -30,6 +31,21 @@ bool LeaveOut(const std::vector<Loss>& losses, KeyPlan& planned) {
     return true;
   };
   return std::erase_if(planned.plan.differences, is_left_out) > 0;
+}
+
+// The key of a lock or an election of etcd ends with its own lease. Its holder may have released
+// it, and would not do that again.
+std::vector<Loss> FindLocks(const std::vector<Difference>& differences) {
+  std::vector<Loss> losses;
+  for (const Difference& each : differences) {
+    const std::string lease = FormatId(static_cast<std::uint64_t>(each.lease));
+    if (each.lease == 0 || !each.key.ends_with("/" + lease)) continue;
+    losses.push_back({.key = each.key,
+                      .reason = "the key is a lock or a candidacy, which its holder may have "
+                                "released; the holder must take it again",
+                      .is_failure = false});
+  }
+  return losses;
 }
 
 Result<std::vector<Loss>> FindEndedLeases(const std::vector<Difference>& differences,
@@ -87,6 +103,7 @@ Result<KeyPlan> PlanKeys(const Past& past, const Selection& selection, const Pla
   planned.plan.revision = planned.comparison.revision;
   WARDEN_ASSIGN_OR_RETURN(planned.losses, FindReplaced(past, planned.comparison.recreated,
                                                        options.is_incident, context));
+  LeaveOut(FindLocks(differences), planned);
   if (options.keep_leases) {
     WARDEN_ASSIGN_OR_RETURN(const auto ended, FindEndedLeases(differences, context));
     LeaveOut(ended, planned);

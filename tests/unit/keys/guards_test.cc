@@ -303,6 +303,14 @@ TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
   EXPECT_TRUE(Has(report_.remarks.back(), "may run 1 Job again"));
 }
 
+TEST_F(GuardsTest, ALockStaysAwayAlthoughItsLeaseLives) {
+  SetSnapshot({{"/hosts/3f2a9c1b7d4e", "x", 0x2a}, {"/lock/2a", "", 0x2a}});
+  edits_.leases = {0x2a};
+  ASSERT_TRUE(Restore().ok());
+  EXPECT_EQ(edits_.transactions, std::vector<Names>{{"/hosts/3f2a9c1b7d4e"}});
+  EXPECT_TRUE(Has(ReasonFor("/lock/2a"), "is a lock"));
+}
+
 TEST_F(GuardsTest, ValuesThatNoGuardCanJudgeNeedAFlag) {
   SetSnapshot({{"/odd", std::string("k8s\0x", 5)},
                {"/a/example.com/ws/pay/w", "\xD9\xD9\xF7"},
