@@ -230,11 +230,13 @@ bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
   const std::string_view value = encryption.Open(key.key, living.value, buffer);
   const auto now = IdentifyObject(key.key, value);
   if (!parsed || !key.object || !now || now->uid != key.object->uid) return false;
-  // The controller labels or annotates its Endpoints. People write those of an external service.
-  const bool is_of_person =
-      parsed->Is("endpoints") && value.find("endpoints.kubernetes.io/") == std::string_view::npos;
+  // People also write objects of these kinds. A controller owns its objects, or marks its
+  // Endpoints.
+  const bool is_of_controller =
+      parsed->Is("endpoints") ? value.find("endpoints.kubernetes.io/") != std::string_view::npos
+                              : !kubernetes::ParseObject(value).value_or(Object()).owners.empty();
   return now->content_crc32c == key.object->content_crc32c ||
-         (parsed->is_derived() && !parsed->is_data() && !is_of_person);
+         (parsed->is_derived() && !parsed->is_data() && is_of_controller);
 }
 
 Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context) {

@@ -185,11 +185,15 @@ TEST_F(GuardsTest, ANewerAccountWithTheSameContentKeepsItsTokens) {
 
 TEST_F(GuardsTest, AnUndoLeavesEndpointsThatAPersonHasChanged) {
   const std::string endpoints = "/a/services/endpoints/pay/db";
-  SetSnapshot({{endpoints, Make("e", R"("subsets":["old"])")}});
+  const std::string slice = "/a/endpointslices/pay/db";
+  SetSnapshot({{endpoints, Make("e", R"("subsets":["old"])")},
+               {slice, Make("s", R"("endpoints":["old"])")}});
   ASSERT_TRUE(Restore().ok());
   edits_.Put(endpoints, Make("e", R"("subsets":["new"])"));
+  edits_.Put(slice, Make("s", R"("endpoints":["new"])"));
   EXPECT_FALSE(UndoRestore(options_.receipt, 0, context_)->status.ok());
   EXPECT_TRUE(edits_.ValueOf(endpoints));
+  EXPECT_TRUE(edits_.ValueOf(slice));
 }
 
 TEST_F(GuardsTest, AnUndoLeavesAVolumeRetained) {
