@@ -66,6 +66,15 @@ Result<std::vector<Loss>> FindEndedLeases(const std::vector<Difference>& differe
   return losses;
 }
 
+std::string AdviseOnOwnerless(const kubernetes::ObjectKey& key) {
+  const std::string otherwise =
+      key.is_claim()
+          ? "find the released volume with `kubectl get pv`, run " + FormatRelease("VOLUME") +
+                ", and let the workload create the claim again, for example by scaling it up"
+          : "take the content from `keys show --clean`, and write it with kubectl";
+  return "if the owner is missing and --with-related is not given, add it; otherwise " + otherwise;
+}
+
 // The objects that Kubernetes would delete again. They must not replace living objects.
 std::vector<Loss> FindFutile(const Forecast& forecast, const std::vector<Difference>& differences,
                              bool is_incident) {
@@ -84,8 +93,7 @@ std::vector<Loss> FindFutile(const Forecast& forecast, const std::vector<Differe
                         .reason = "the owner is gone or was replaced, so Kubernetes would delete "
                                   "the object",
                         .is_failure = key->is_data() || !key->is_derived(),
-                        .remedy = "if the owner is missing, add --with-related; otherwise take the "
-                                  "content from `keys show --clean`, and write it with kubectl"});
+                        .remedy = AdviseOnOwnerless(*key)});
     }
   }
   return losses;

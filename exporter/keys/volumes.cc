@@ -43,11 +43,6 @@ std::string FormatVolumePatch(const std::string& volume, const std::string& spec
   return "`kubectl patch pv " + ShellWord(ToSingleLine(volume)) + R"( -p '{"spec":)" + spec + "}'`";
 }
 
-// The volume then waits for the next claim with the name of its last claim.
-std::string FormatRelease(const std::string& volume) {
-  return FormatVolumePatch(volume, R"({"claimRef":{"uid":null,"resourceVersion":null}})");
-}
-
 // The garbage collector would delete the claim at once.
 bool HasLostItsOwners(const ObjectKey& key, const Object& claim, LivingObjects& living) {
   const auto is_replaced = [&](const kubernetes::Owner& owner) {
@@ -244,6 +239,10 @@ class VolumeGuard {
 };
 
 }  // namespace
+
+std::string FormatRelease(const std::string& volume) {
+  return FormatVolumePatch(volume, R"({"claimRef":{"uid":null,"resourceVersion":null}})");
+}
 
 std::string FindLivingVolume(const ObjectKey& key, std::string_view claim, LivingObjects& living) {
   std::string volume = ReadField(claim, "spec.volumeName");

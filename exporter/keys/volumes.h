@@ -13,6 +13,9 @@
 
 namespace warden::keys {
 
+// The command after which a volume waits for the next claim with the name of its last claim.
+std::string FormatRelease(const std::string& volume);
+
 // The name of the living volume that is bound to a living claim, or reserved for it; empty: there
 // is none. The claim is readable.
 std::string FindLivingVolume(const kubernetes::ObjectKey& key, std::string_view claim,

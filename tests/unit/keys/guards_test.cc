@@ -92,6 +92,14 @@ TEST_F(GuardsTest, AClaimWithALivingVolumeIsNeverReplaced) {
   }
 }
 
+TEST_F(GuardsTest, AClaimThatWasScaledAwayGetsItsVolumeByANewClaim) {
+  SetSnapshot({{claim_, Claim("old", OwnedBy("pod"))}});
+  edits_.Put(volumes_ + "old", Volume("old", "Retain"));
+  const Status restored = Restore({claim_});
+  EXPECT_TRUE(Has(restored.message(), "kubectl patch pv")) << restored.message();
+  EXPECT_FALSE(Has(restored.message(), "--clean"));
+}
+
 TEST_F(GuardsTest, NoStepTakesAClaimFromTheOldVolume) {
   SetSnapshot({{claim_, Claim("old")}});
   edits_.Put(claim_, Make("new", R"("spec":{"volumeName":"old"})"));
