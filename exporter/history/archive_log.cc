@@ -12,7 +12,9 @@
 namespace warden::history {
 namespace {
 
-constexpr Seconds kFreshEnd{60};
+// The daemon records the end of the archive every few seconds, and its copies follow later.
+constexpr Seconds kFreshEnd{15};
+constexpr Seconds kFreshEndOfCopy{60};
 constexpr std::size_t kPrefetchedParts = 16;
 
 class ArchiveLog final : public ChangeLog {
@@ -155,8 +157,9 @@ class ArchiveLog final : public ChangeLog {
                          FormatTime(earlier->covered));
     }
     const WallTime end = chains.back()->covered;
-    if (until.value_or(env_.clock.Now()) - end > kFreshEnd) {
-      remarks_.push_back("the archive has no changes after " + Absolute(end) + " UTC");
+    if (until.value_or(env_.clock.Now()) - end > (scratch_ ? kFreshEndOfCopy : kFreshEnd)) {
+      remarks_.push_back("the archive ends at " + Absolute(end) +
+                         " UTC, so later changes and deletions are unknown");
     }
     return {};
   }
