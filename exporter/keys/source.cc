@@ -10,15 +10,18 @@
 namespace warden::keys {
 namespace {
 
-// A user without the right to read this key gets 0, and so no comparison with the archive.
-std::int64_t AskForRevision(const Context& living, const kubernetes::Selector& selector) {
-  std::string key = "/registry/";
-  if (!selector.names.empty() && selector.names.begin()->starts_with('/'))
-    key = *selector.names.begin();
-  if (!selector.prefixes.empty()) key = selector.prefixes.front();
-  const auto page =
-      living.edits.Read({.from = key, .end = {}}, living.env.After(living.call_timeout));
-  return page.ok() ? page->revision : 0;
+// A user may have the right to read only the selected keys.
+Result<std::int64_t> AskForRevision(const Context& living, const kubernetes::Selector& selector) {
+  const auto ask = [&](const std::string& key) -> Result<std::int64_t> {
+    WARDEN_ASSIGN_OR_RETURN(
+        const etcd::KeyPage page,
+        living.edits.Read({.from = key, .end = {}}, living.env.After(living.call_timeout)));
+    return page.revision;
+  };
+  Result<std::int64_t> revision = ask("/registry/");
+  if (revision.status().code() != Code::kPermissionDenied) return revision;
+  if (!selector.prefixes.empty()) return ask(selector.prefixes.front());
+  return selector.names.empty() ? revision : ask(*selector.names.begin());
 }
 
 // Only the archive knows what has happened after a state.
@@ -45,7 +48,11 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
   history::StateBefore state{request};
   if (wanted.before) {
     history::EventSearch search = *wanted.before;
-    search.living_revision = AskForRevision(living, selector);
+    const Result<std::int64_t> living_revision = AskForRevision(living, selector);
+    // Only "the last" change or deletion depends on the end of the archive.
+    if (!living_revision.ok() && search.incident.empty())
+      return living_revision.error().WithContext("read the revision of the cluster");
+    search.living_revision = living_revision.ok() ? *living_revision : 0;
     WARDEN_ASSIGN_OR_RETURN(
         state, history::FindStateBefore(request, search, selector, options.encryption, env));
   }
