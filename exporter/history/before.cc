@@ -30,6 +30,14 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                               std::vector<std::string>& remarks) {
   if (search.is_for_change) {
     WARDEN_ASSIGN_OR_RETURN(const Event change, FindLastChange(log, selector, encryption));
+    if (change.is_reversal && search.living_revision > 0) {
+      return Status(Code::kFailedPrecondition,
+                    "the last change of " + mvcc::PrintableKey(change.key) +
+                        " has itself put an earlier value back, as a restore does; to reverse "
+                        "this, use `--from latest --at-revision " +
+                        std::to_string(change.revision - 1) +
+                        " --changed`. `keys history` lists the earlier revisions");
+    }
     remarks = {"the last change of " + mvcc::PrintableKey(change.key) + " has revision " +
                std::to_string(change.revision) +
                (change.time ? ", and was made at " + Absolute(*change.time) + " UTC" : "")};
@@ -67,6 +75,16 @@ std::string DescribeUnknownChanges(const ChangeLog& log, std::int64_t since,
   return "";
 }
 
+std::string AdviseOnUnknownChanges(const ChangeLog& log, const EventSearch& search) {
+  if (!log.is_archive()) {
+    return "for the last one in a backup, add --from ID. For the values of a backup, give --from "
+           "ID alone";
+  }
+  return std::string(log.LastRevision() < search.living_revision ? "start the daemon, or " : "") +
+         (search.is_for_change ? "use --from latest with --at-time and --changed"
+                               : "use --incident, or --from latest with --at-time");
+}
+
 }  // namespace
 
 Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
@@ -87,14 +105,10 @@ Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
   // A snapshot that the user has named is meant to be the whole history.
   if (!unknown.empty() && request.source == recovery_point::kLatest) {
     if (search.incident.empty()) {
-      return Status(
-          Code::kFailedPrecondition,
-          std::string("the last ") + (search.is_for_change ? "change" : "deletion") +
-              " is unknown, because " + unknown +
-              (log->is_archive()
-                   ? "; start the daemon, or use --incident, or --from latest with --at-time"
-                   : "; for the last one in a backup, add --from ID. For the values of a backup, "
-                     "give --from ID alone"));
+      return Status(Code::kFailedPrecondition, std::string("the last ") +
+                                                   (search.is_for_change ? "change" : "deletion") +
+                                                   " is unknown, because " + unknown + "; " +
+                                                   AdviseOnUnknownChanges(*log, search));
     }
     if (log->is_archive())
       remarks.push_back(unknown + ", so the incident can have more keys than are known");

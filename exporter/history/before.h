@@ -12,7 +12,8 @@ namespace warden::history {
 struct EventSearch {
   std::string incident = {};  // its id; empty: the last incident or change of the selected keys
   bool is_for_change = false;
-  std::int64_t living_revision = 0;  // an archive that ends before it can lack the last event
+  // Set if the state will be written. An archive that ends before it can lack the last event.
+  std::int64_t living_revision = 0;
 };
 
 struct StateBefore {

@@ -10,6 +10,7 @@
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
 #include "exporter/kubernetes/present.h"
+#include "exporter/mvcc/key_table.h"
 
 namespace warden::history {
 namespace {
@@ -72,6 +73,7 @@ class EventCollector {
 
   void Add(Event event, Write write) {
     write.event = events_.size();
+    event.hash = mvcc::HashOf(write.value);
     event.is_encrypted = !kubernetes::EncryptionMark(write.value).empty();
     Event& added = events_.emplace_back(std::move(event));
     if (added.kind == Event::Kind::kDeleted) return;
@@ -97,6 +99,7 @@ class EventCollector {
     }
     Event& event = events_[later.event];
     event.is_unchanged = earlier.value == later.value;
+    event.earlier_hash = mvcc::HashOf(earlier.value);
     const Result<kubernetes::Decoded> before = kubernetes::Decode(earlier.value);
     const Result<kubernetes::Decoded> after = kubernetes::Decode(later.value);
     if (before.ok() && after.ok()) {
@@ -140,12 +143,15 @@ bool MayBeOfUser(const Event& event) {
     const bool is_scaling = field == "spec.replicas" && event.manager == "kube-controller-manager";
     return !is_status(field) && !is_in(field, "metadata") && !is_scaling;
   };
-  const auto is_label = [](const std::string& field) {
-    return (field.starts_with("metadata.labels") || field.starts_with("metadata.annotations")) &&
+  const auto is_metadata = [](const std::string& field) {
+    const auto begins = [&](const char* part) { return field.starts_with(part); };
+    return std::ranges::any_of(std::array{"metadata.labels", "metadata.annotations",
+                                          "metadata.finalizers", "metadata.ownerReferences"},
+                               begins) &&
            !field.ends_with("deployment.kubernetes.io/revision");
   };
   return std::ranges::any_of(*event.fields, is_content) ||
-         (std::ranges::any_of(*event.fields, is_label) &&
+         (std::ranges::any_of(*event.fields, is_metadata) &&
           std::ranges::none_of(*event.fields, is_status) &&
           event.manager != "kube-controller-manager");
 }
@@ -182,8 +188,11 @@ Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selecto
   }
   const auto last = std::find_if(events.rbegin(), events.rend(), MayBeOfUser);
   if (last != events.rend() && last->kind == Event::Kind::kChanged) {
+    Event found = *last;
+    const auto previous = std::find_if(std::next(last), events.rend(), MayBeOfUser);
+    found.is_reversal = previous != events.rend() && previous->earlier_hash == found.hash;
     const auto key = kubernetes::ParseKey(last->key);
-    if (!last->is_encrypted || (key && (key->Is("secrets") || key->Is("configmaps")))) return *last;
+    if (!last->is_encrypted || (key && (key->Is("secrets") || key->Is("configmaps")))) return found;
     return Status(Code::kFailedPrecondition,
                   "the object is encrypted, so its last change may be that of its status; give the "
                   "API server's file with --encryption-config");

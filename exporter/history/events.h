@@ -28,6 +28,9 @@ struct Event {
   bool is_encrypted = false;
   bool is_object = false;     // of Kubernetes
   bool is_unchanged = false;  // the write has repeated the value
+  std::uint64_t hash = 0;     // of the value
+  std::optional<std::uint64_t> earlier_hash = {};
+  bool is_reversal = false;  // set by FindLastChange: the change has undone the change before it
 };
 std::string_view EventName(Event::Kind kind);  // "created", "changed", "deleting", "deleted"
 

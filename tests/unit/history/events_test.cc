@@ -37,6 +37,25 @@ TEST(FindLastChange, TakesEveryFieldOfAPlainKeyAndPassesOverARepeatedValue) {
   }
 }
 
+TEST(FindLastChange, TakesAChangeOfTheFinalizers) {
+  const std::string key = "/registry/configmaps/shop/web";
+  MemoryLog log;
+  log.Put(key, ObjectOf("u", R"(,"data":1)", R"(,"finalizers":["a"])"));
+  log.Put(key, ObjectOf("u", R"(,"data":2)", R"(,"finalizers":["a"])"));
+  const std::int64_t changed = log.Put(key, ObjectOf("u", R"(,"data":2)"));
+  EXPECT_EQ(FindLastChange(log, {.names = {key}}, {})->revision, changed);
+}
+
+TEST(FindLastChange, RecognizesTheWriteOfARestore) {
+  const kubernetes::Selector key{.names = {"/a"}};
+  MemoryLog log;
+  log.Put("/a", "good");
+  log.Put("/a", "bad");
+  EXPECT_FALSE(FindLastChange(log, key, {})->is_reversal);
+  log.Put("/a", "good");
+  EXPECT_TRUE(FindLastChange(log, key, {})->is_reversal);
+}
+
 TEST(FindFinished, DoesNotCountAPodThatWasStopped) {
   const std::string done = "/registry/pods/shop/done";
   const std::string stopped = "/registry/pods/shop/stopped";
