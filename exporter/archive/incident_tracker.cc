@@ -73,6 +73,10 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
     if (change.is_tombstone) containers_.erase(std::string(change.key));
     return;
   }
+  if (const auto back = restored_keys_.extract(mvcc::HashOf(change.key))) {
+    const auto incident = incidents_.find(back.mapped());
+    if (incident != incidents_.end()) ++incident->second.deleted_again;
+  }
   // A deleted pod ends as failed, so only the facts from before the deletion count.
   KeyFacts known = change.is_tombstone ? before : facts;
   known.is_finished = before.revision == 0 ? facts.is_finished : before.is_finished;
@@ -95,6 +99,7 @@ void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& fact
       ++(is_same ? incident->second.restored : incident->second.replaced);
     }
     if (!is_same) return;
+    if (restored_keys_.size() < kLostKeysMax) restored_keys_[lost->first] = lost->second.incident;
     lost_uids_.erase(lost->second.uid);
     lost_keys_.erase(lost);
     return;
@@ -362,6 +367,8 @@ void IncidentTracker::Forget() {
       return !incidents_.contains(each.second.incident) ||
              (lost_keys_.size() > kLostKeysMax / 2 && is_old(each.second.time));
     });
+    std::erase_if(restored_keys_,
+                  [&](const auto& each) { return !incidents_.contains(each.second); });
     std::erase_if(habits_, [&](const auto& each) { return is_old(each.second.cycles.back()); });
     std::erase_if(containers_, [&](const auto& each) {
       return (each.second.is_suspected || each.second.is_rescued) && is_old(each.second.active);

@@ -123,6 +123,7 @@ class IncidentTracker {
   std::unordered_map<std::uint64_t, Lost> lost_keys_;
   std::unordered_map<std::uint64_t, Lost> lost_uids_;
   std::unordered_map<std::uint64_t, WallTime> routine_uids_;
+  std::unordered_map<std::uint64_t, std::uint64_t> restored_keys_;  // their incidents, by hashes
 };
 
 }  // namespace warden::archive

@@ -96,8 +96,10 @@ std::string Incident::DescribeState() const {
   if (is_unfinished) return "still being deleted";
   // Only a uid shows that an object is the old one. A plain key can have any value.
   std::string back = tenant.empty() ? "written again" : "restored";
-  if (restored == keys) return back;
-  return restored == 0 ? "" : std::to_string(restored) + " " + back;
+  if (restored == 0) return "";
+  if (restored != keys) back = std::to_string(restored) + " " + back;
+  if (deleted_again == 0) return back;
+  return back + ", " + std::to_string(deleted_again) + " deleted again";
 }
 
 std::string Incident::RestoreCommand(const std::string& flags) const {

@@ -46,8 +46,9 @@ struct Incident {
   bool is_routine = true;
   bool is_unfinished = false;  // a namespace or a definition is still being deleted
   std::uint64_t keys = 0;
-  std::uint64_t restored = 0;  // of the keys: they exist again, and objects have their old uids
-  std::uint64_t created = 0;   // other keys of these resources, during the incident
+  std::uint64_t restored = 0;       // of the keys: they came back, and objects have their old uids
+  std::uint64_t deleted_again = 0;  // of the restored keys, for example by an undo
+  std::uint64_t created = 0;        // other keys of these resources, during the incident
   std::uint64_t owned = 0;  // of the keys: they hold no data, and a living owner can replace them
   std::uint64_t replaced = 0;             // of the keys: other objects have their names
   std::set<std::string> namespaces = {};  // of the deleted objects
@@ -63,7 +64,7 @@ struct Incident {
   double MeanAgeWeight() const;
   // "namespace shop, 214 objects"
   std::string Describe() const;
-  // "routine", "still being deleted", "restored", "12 restored", or empty.
+  // "routine", "still being deleted", "restored", "12 restored, 3 deleted again", or empty.
   std::string DescribeState() const;
   // The command that previews the restore of the keys. `flags` follow it after a blank.
   std::string RestoreCommand(const std::string& flags) const;

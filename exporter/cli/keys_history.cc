@@ -76,6 +76,7 @@ Json IncidentToJson(const archive::Incident& incident, bool has_times, const std
           {"description", incident.Describe()},
           {"keys", incident.keys},
           {"restored", incident.restored},
+          {"deleted_again", incident.deleted_again},
           {"routine", incident.is_routine},
           {"unfinished", incident.is_unfinished},
           {"weight", incident.is_routine ? 0 : incident.Weight()},

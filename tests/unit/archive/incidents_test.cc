@@ -163,6 +163,9 @@ TEST_F(IncidentsTest, ARequestTakesKeysWithALeaseAlongAndPlainKeysAreOnlyWritten
   EXPECT_EQ(Found(), Texts{At(deleted, "/services/, 2 keys")});
   Put("/services/1", "default");
   EXPECT_EQ(tracker_.List().back().DescribeState(), "1 written again");
+  now_ += Seconds(60);
+  Delete("/services/1");
+  EXPECT_EQ(tracker_.List().front().DescribeState(), "1 written again, 1 deleted again");
 }
 
 TEST_F(IncidentsTest, AClaimIsStillBeingDeletedUntilItIsGoneOrRescued) {
