@@ -229,7 +229,9 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
     WARDEN_ASSIGN_OR_RETURN(
         found, FindCandidates(log, {times.some.front().first, times.last}, selector, encryption));
   }
-  if (!has_only_routine()) std::erase_if(found.incidents.all, std::mem_fn(&Incident::is_routine));
+  const bool has_left_routine_out =
+      !has_only_routine() &&
+      std::erase_if(found.incidents.all, std::mem_fn(&Incident::is_routine)) > 0;
   if (found.incidents.all.empty()) {
     return Status(Code::kNotFound,
                   "no deletion of these keys is known; events, keys with leases and finished pods "
@@ -243,6 +245,11 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
   WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys, ReadLastValues(log, newest, found.members.Of(newest)));
   remarks.insert(remarks.begin(), "the last deletion is incident " +
                                       DescribeIncident(newest, found.incidents.has_times));
+  if (has_left_routine_out) {
+    remarks.emplace_back(
+        "routine deletions of selected keys are left out; `keys history --deleted` with the same "
+        "names lists them");
+  }
   keys.remarks = std::move(remarks);
   return keys;
 }
