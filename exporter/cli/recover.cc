@@ -136,8 +136,7 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery,
                        const CommandCompleter& complete, const std::string& plan,
                        const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
   Status done = recovery.Execute();
-  std::vector<std::string> outcome = {dialogue.is_undo ? "The restore is undone."
-                                                       : recovery.proposal().outcome};
+  std::vector<std::string> outcome = {recovery.proposal().outcome};
   for (const std::string& step : recovery.proposal().next_steps)
     outcome.push_back("NEXT   " + step);
   if (!done.ok()) outcome = {"FAILED: " + done.message()};

@@ -70,7 +70,8 @@ bool IsUndoGivenUp(const Situation& situation, const Journal& journal) {
   const auto is_restored = [&](const Copy& copy) {
     return !copy.member || copy.history.cluster_id == journal.cluster_id;
   };
-  return std::ranges::all_of(copies, is_restored) && std::ranges::any_of(copies, &Copy::works);
+  const auto is_of_member = [](const Copy& copy) { return copy.member.has_value(); };
+  return std::ranges::all_of(copies, is_restored) && std::ranges::any_of(copies, is_of_member);
 }
 
 std::string DescribeWaysOn(const Journal& journal) {

@@ -27,8 +27,7 @@ bool IsSwapped(const Situation& situation, const Journal& journal);
 // The choice of the first run has given up the writes until all old members were stopped.
 bool HasWorkedSinceStop(const Situation& situation, const Journal& journal);
 
-// Whether an undo has put no old data back, and the operator has started the restored cluster
-// again.
+// Whether an undo has put no old data back. The restored cluster can have worked since.
 bool IsUndoGivenUp(const Situation& situation, const Journal& journal);
 
 // The commands that continue and that undo the restore.

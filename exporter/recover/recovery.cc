@@ -157,7 +157,8 @@ Status Recovery::ProposeContinuation() {
   WARDEN_RETURN_IF_ERROR(FindParticipants(false));
   const Situation& situation = fleet_->situation();
   const bool old_works = std::ranges::any_of(situation.members, [&](const MemberFacts& each) {
-    return situation.Works(each) && situation.ViewOf(each)->cluster_id != plan_->cluster.id;
+    return situation.Works(each) && situation.ViewOf(each)->cluster_id != plan_->cluster.id &&
+           situation.LiveOf(each)->revision > 1;
   });
   const bool is_old = situation.now - journal_.updated > kInterruptionMax;
   const bool is_swapped = IsSwapped(situation, journal_);
@@ -167,10 +168,13 @@ Status Recovery::ProposeContinuation() {
                                            " UTC, and is not finished; finish it with `etcd-warden "
                                            "recover`, and then run this command again"};
   }
-  if (is_old && old_works) {
+  const std::vector<std::string> ahead = DescribeWritesAhead(situation, *plan_);
+  // A choice such as "latest" has had another meaning at that time.
+  if (is_old && (old_works || (!is_swapped && !ahead.empty()))) {
     return {Code::kFailedPrecondition,
-            restore + " was interrupted at " + Absolute(journal_.updated) +
-                " UTC, and the members work with other data now; end this restore with " + undo};
+            restore + " was interrupted at " + Absolute(journal_.updated) + " UTC, and " +
+                (old_works ? "the members work with other data now" : "newer data exists") +
+                "; end this restore with " + undo};
   }
   proposal_.way = kContinueWay;
   proposal_.reasons = {"A restore was interrupted in the stage \"" +
@@ -180,7 +184,6 @@ Status Recovery::ProposeContinuation() {
   proposal_.losses = {
       (is_swapped ? "The restore has begun with revision " : "The cluster goes back to revision ") +
       std::to_string(plan_->RestoredFacts().revision) + ", as the first run has said."};
-  const std::vector<std::string> ahead = DescribeWritesAhead(situation, *plan_);
   std::ranges::copy(ahead, std::back_inserter(proposal_.losses));
   if (old_works) {
     proposal_.losses.emplace_back(
@@ -259,6 +262,11 @@ void Recovery::ProposeRecovery() {
                                  " cannot be finished, because old data is missing. Data that it "
                                  "has moved to *.restore-* is kept there, and is not used.");
   }
+  if (is_given_up && !is_stuck && proposal_.changes()) {
+    proposal_.findings.push_back("The undo of restore " + last_id +
+                                 " was interrupted before it put old data back. The plan continues "
+                                 "with the restored data; `etcd-warden recover --undo` would not.");
+  }
   if (is_open && !continues && participants_.empty()) {
     proposal_.next_steps.push_back("Run `etcd-warden recover` again to finish restore " + last_id +
                                    ".");
@@ -290,7 +298,9 @@ void Recovery::ProposeUndo() {
   }
   proposal_.way = kUndoWay;
   proposal_.action = "Undo restore " + journal_.id + ": put the old data back on each member.";
+  proposal_.outcome = "The restore is undone.";
   if (journal_.stage < Stage::kSwapping) {
+    proposal_.outcome = "The restore is ended, and has replaced no data.";
     proposal_.action = "End restore " + journal_.id + ", which has replaced no data.";
     return AddWorkloadRemarks();
   }

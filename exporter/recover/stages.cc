@@ -78,11 +78,11 @@ Status Stages::Compare(const Indexes& members, const Journal& journal) {
     if (data.history.cluster_id != journal.cluster_id || !data.member_id) continue;
     const bool is_planned =
         std::ranges::count(plan.cluster.members, data.member_id, &datadir::NewMember::id) > 0;
-    if (is_planned && data.members.size() <= members.size()) continue;
-    fleet_.Say(
-        "RISK the cluster is not compared with the plan, because " +
-        (is_planned ? "a member has been added" : fleet_.member(i).Label() + " has been replaced") +
-        " since the restore");
+    if (is_planned && (data.members.empty() || data.members.size() == members.size())) continue;
+    fleet_.Say("RISK the cluster is not compared with the plan, because " +
+               (is_planned ? "a member has been added or removed"
+                           : fleet_.member(i).Label() + " has been replaced") +
+               " since the restore");
     return {};
   }
   return fleet_.RunOnAll(
