@@ -54,6 +54,10 @@ int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
                        restore + " was undone: " + directory + " has its old data again",
                        "undo " + restore + " in " + directory,
                        {{"id", journal->id}, {"member", journal->member}, {"data_dir", directory}});
+  if (!flags.dry_run.given()) {
+    Note(console,
+         "take a backup when the cluster works; until then, \"latest\" can be the undone restore");
+  }
   return kSuccess;
 }
 

@@ -100,6 +100,12 @@ void StartResult::ListFields(RecordFields& fields) {
   fields("end", end);
 }
 
+void RestoreReceipt::ListFields(RecordFields& fields) {
+  fields("cluster", HexId{cluster_id});
+  fields("revision", revision);
+  fields("undone", undone);
+}
+
 void MachineFacts::ListFields(RecordFields& fields) {
   fields("member", member);
   fields("source", source);
@@ -115,6 +121,7 @@ void MachineFacts::ListFields(RecordFields& fields) {
   fields("free_bytes", free_bytes);
   fields("data", data);
   fields("journal", journal);
+  fields("receipts", receipts);
   fields("awaited", awaited);
   fields("distribution", distribution);
 }

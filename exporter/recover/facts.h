@@ -101,6 +101,15 @@ struct StartResult {
   void ListFields(RecordFields& fields);
 };
 
+// The last run of a restore on a machine, as its receipt tells.
+struct RestoreReceipt {
+  std::uint64_t cluster_id = 0;  // that the restore has made
+  std::int64_t revision = 0;     // with which this cluster began
+  std::optional<WallTime> undone = {};
+
+  void ListFields(RecordFields& fields);
+};
+
 struct MachineFacts {
   Member member;  // as its data lists it, or else as the settings name it
   std::string source;
@@ -116,6 +125,7 @@ struct MachineFacts {
   std::optional<std::uint64_t> free_bytes;
   MemberData data;
   std::optional<Journal> journal;
+  std::vector<RestoreReceipt> receipts;
   Members awaited;
   std::string distribution;  // as machine::InstalledEtcd
 

@@ -9,6 +9,7 @@
 #include "exporter/machine/peer_checks.h"
 #include "exporter/recover/database.h"
 #include "exporter/restore/run/down.h"
+#include "exporter/restore/run/journal.h"
 #include "exporter/upkeep/data_fault.h"
 #include "exporter/upkeep/membership.h"
 #include "exporter/upkeep/replace_journal.h"
@@ -63,6 +64,23 @@ bool IsAtThisMachine(const std::string& peer_url) {
   const auto address = machine::ParseHostAndPort(peer_url);
   const Result<IpAddress> ip = ParseIpAddress(address.ok() ? address->host : "");
   return ip.ok() && !machine::IsLoopbackUrl(peer_url) && !IsForeignAddress(*ip);
+}
+
+// A run that has failed before its swap says nothing about the restored cluster.
+std::vector<RestoreReceipt> ReadReceipts(Files& files, const Files::Path& data_dir) {
+  std::vector<RestoreReceipt> receipts;
+  const Result<std::vector<restore::Journal>> journals = restore::FindJournals(files, data_dir);
+  if (!journals.ok()) return receipts;
+  for (const restore::Journal& each : *journals) {
+    const std::uint64_t id = each.cluster.cluster_id;
+    const bool is_known = std::ranges::count(receipts, id, &RestoreReceipt::cluster_id) > 0;
+    if (id == 0 || each.moves.empty() || is_known) continue;
+    receipts.push_back(
+        {.cluster_id = id,
+         .revision = each.cluster.revision,
+         .undone = each.state == restore::RunState::kUndone ? each.ended : std::nullopt});
+  }
+  return receipts;
 }
 
 }  // namespace
@@ -191,6 +209,7 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
   const auto replacement = upkeep::LoadReplaceJournal(files, etcd.data_dir);
   facts.is_being_replaced = replacement.ok() && *replacement && !(*replacement)->is_over() &&
                             (*replacement)->step >= upkeep::ReplaceStep::kRemoving;
+  facts.receipts = ReadReceipts(files, etcd.data_dir);
   reader.ReadHead();
   MemberData& data = reader.data();
   const LiveView view = IsRunning(files, etcd) ? AskCluster(own, env.clock, env.stop) : LiveView();

@@ -1,13 +1,20 @@
 #include "exporter/recover/progress_of_restore.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/copies.h"
 
 namespace warden::recover {
+namespace {
+
+constexpr Seconds kClockDoubt{5};
+
+}  // namespace
 
 std::string DescribeUndoneWrites(const Situation& situation, const restore::Plan& plan) {
   std::optional<std::int64_t> newest;
@@ -57,7 +64,6 @@ bool IsSwapped(const Situation& situation, const Journal& journal) {
 }
 
 bool HasWorkedSinceStop(const Situation& situation, const Journal& journal) {
-  constexpr Seconds kClockDoubt{5};
   return journal.stage < Stage::kSwapping ||
          std::ranges::any_of(ListCopies(situation), [&](const Copy& copy) {
            return copy.history.cluster_id == journal.old_cluster_id &&
@@ -72,6 +78,32 @@ bool IsUndoGivenUp(const Situation& situation, const Journal& journal) {
   };
   const auto is_of_member = [](const Copy& copy) { return copy.member.has_value(); };
   return std::ranges::all_of(copies, is_restored) && std::ranges::any_of(copies, is_of_member);
+}
+
+std::vector<std::uint64_t> ListUndoneByHand(const Situation& situation) {
+  std::map<std::uint64_t, WallTime> undone;
+  std::set<std::uint64_t> alive;
+  for (const MemberFacts& member : situation.members) {
+    if (!member.machine) continue;
+    alive.insert(member.machine->data.history.cluster_id.value_or(0));
+    for (const RestoreReceipt& each : member.machine->receipts) {
+      if (each.undone) {
+        undone[each.cluster_id] = std::max(undone[each.cluster_id], *each.undone);
+      } else {
+        alive.insert(each.cluster_id);
+      }
+    }
+  }
+  for (const StoredState& state : situation.states) {
+    const auto found = undone.find(state.history.cluster_id.value_or(0));
+    if (found != undone.end() && state.time > found->second + kClockDoubt)
+      alive.insert(found->first);
+  }
+  std::vector<std::uint64_t> ids;
+  for (const auto& each : undone) {
+    if (!alive.contains(each.first)) ids.push_back(each.first);
+  }
+  return ids;
 }
 
 std::string DescribeWaysOn(const Journal& journal) {

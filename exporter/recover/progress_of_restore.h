@@ -30,6 +30,9 @@ bool HasWorkedSinceStop(const Situation& situation, const Journal& journal);
 // Whether an undo has put no old data back. The restored cluster can have worked since.
 bool IsUndoGivenUp(const Situation& situation, const Journal& journal);
 
+// The clusters whose restore `restore undo` has taken back, and that have not worked since.
+std::vector<std::uint64_t> ListUndoneByHand(const Situation& situation);
+
 // The commands that continue and that undo the restore.
 std::string DescribeWaysOn(const Journal& journal);
 

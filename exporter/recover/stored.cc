@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -66,11 +67,12 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
   }
   std::vector<StoredState> found;
   std::set<archive::Era> seen;
+  std::map<archive::Era, std::int64_t> reached;  // by the last state that was found of each era
   for (const backup::Manifest* base : bases) {
     if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
     const archive::Era era = reader.EraOf(*base);
     // Without an archive, only the revisions show that the cluster has gone back.
-    const bool is_ahead = !found.empty() && base->revision > found.back().revision();
+    const bool is_ahead = base->revision > reached[era];
     if (seen.contains(era) && !is_ahead) continue;
     const backup::Manifest whole = archive.Complete(*base);
     const bool ends_early = base == latest && archive::AreLaterChangesAbandoned(reader, whole, now);
@@ -92,6 +94,7 @@ std::vector<StoredState> StoredStates::ListHistories(const std::string& destinat
         found, [&](const StoredState& later) { return later.revision() < state.revision(); });
     sources_.push_back({destination, whole.id, is_apart ? nullptr : &reader, era,
                         options_.cluster.backup->directory / Files::Path(whole.file).filename()});
+    reached[era] = state.revision();
     found.push_back(std::move(state));
   }
   return found;

@@ -9,6 +9,7 @@
 #include "exporter/machine/peer_checks.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/look.h"
+#include "exporter/recover/progress_of_restore.h"
 #include "exporter/recover/stored.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/snapshot_file.h"
@@ -212,7 +213,7 @@ class Surveyor {
   // The journals know restores that the backup directory of this machine may not know.
   void ReadJournals() {
     std::vector<backup::RestoredCluster> restores = situation_.lineage.restores();
-    std::vector<std::uint64_t> undone;
+    std::vector<std::uint64_t> undone = ListUndoneByHand(situation_);
     for (const std::size_t i : fleet_.Reached()) {
       const std::optional<Journal> journal = all_[i].machine.value().journal;
       const Result<restore::Plan> plan = restore::ParsePlan(journal ? journal->plan : "");

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/base/text.h"
+#include "exporter/recover/progress_of_restore.h"
 #include "exporter/remote/connection.h"
 #include "tests/unit/recover/world.h"
 
@@ -54,6 +55,29 @@ TEST_F(DecideTest, AQuorumIsStartedAndTheLostMemberReplaced) {
   EXPECT_EQ(Choose(), "replace");
   EXPECT_EQ(decision().to_start, (Indexes{0, 2}));
   EXPECT_EQ(decision().to_replace, Indexes{1});
+}
+
+TEST_F(DecideTest, ARestoreIsUndoneByHandOnlyIfNoMachineAndNoBackupContradicts) {
+  Archive(100);
+  Situation& situation = Look();
+  const WallTime undone = situation.states[0].time;
+  MachineOf(situation, 0).receipts = {{.cluster_id = 77, .undone = undone}};
+  situation.states[0].history.cluster_id = 77;
+  EXPECT_EQ(ListUndoneByHand(situation), std::vector<std::uint64_t>{77});
+  situation.states[0].time += Seconds(60);
+  EXPECT_TRUE(ListUndoneByHand(situation).empty());
+  situation.states[0].time = undone;
+  MachineOf(situation, 1).receipts = {{.cluster_id = 77}};
+  EXPECT_TRUE(ListUndoneByHand(situation).empty());
+}
+
+TEST_F(DecideTest, AnUndoThatHasMovedNoDataDoesNotBlockAStoppedCluster) {
+  Situation& situation = Look();
+  const Journal journal{.stage = Stage::kUndoing,
+                        .cluster_id = MachineOf(situation, 0).data.history.cluster_id.value()};
+  EXPECT_TRUE(IsUndoGivenUp(situation, journal));
+  MachineOf(situation, 1).data.history.cluster_id = 77;
+  EXPECT_FALSE(IsUndoGivenUp(situation, journal));
 }
 
 TEST_F(DecideTest, OneMemberMayLagAndItsLogCounts) {
