@@ -36,11 +36,33 @@ Status CheckNoMemberIsMissed(const Situation& situation, const restore::Plan& pl
   return {};
 }
 
-// Clients can have seen every revision of every copy.
+// The highest revision with which an earlier restore on these machines has begun.
+restore::RevisionPoint FindLastRaise(const Situation& situation) {
+  restore::RevisionPoint highest;
+  const auto note = [&](std::int64_t revision, std::uint64_t cluster_id) {
+    if (revision > highest.revision) highest = {.revision = revision, .cluster_id = cluster_id};
+  };
+  for (const MemberFacts& member : situation.members) {
+    if (!member.machine) continue;
+    for (const RestoreReceipt& each : member.machine->receipts)
+      note(each.revision, each.cluster_id);
+    const std::optional<Journal>& journal = member.machine->journal;
+    if (!journal || journal->stage != Stage::kDone) continue;
+    const Result<restore::Plan> plan = restore::ParsePlan(journal->plan);
+    if (plan.ok()) note(plan->new_revision(), plan->cluster.id);
+  }
+  return highest;
+}
+
+// Clients can have seen every revision of every copy, and those of a lost restored cluster.
 void SetBump(const Situation& situation, const Options& options, restore::PlanWishes& wishes) {
   wishes.bump = options.bump;
   wishes.bump_by = options.bump_by;
+  std::int64_t known = 0;
+  for (const StoredState& state : situation.undone_states)
+    known = std::max(known, state.revision());
   for (const Copy& copy : ListCopies(situation)) {
+    known = std::max(known, copy.history.reach());
     // A plan that is made next to the backup directory reads their revisions there.
     if (!copy.member && !options.daemon) continue;
     // How far the cluster has come after the copy of a member that does not work is unknown. A
@@ -49,6 +71,8 @@ void SetBump(const Situation& situation, const Options& options, restore::PlanWi
                            .revision = copy.history.reach(),
                            .cluster_id = copy.history.cluster_id.value_or(0)});
   }
+  const restore::RevisionPoint raised = FindLastRaise(situation);
+  if (raised.revision > known) wishes.seen.push_back(raised);
 }
 
 }  // namespace
