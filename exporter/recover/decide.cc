@@ -286,7 +286,10 @@ class Decider {
   void UseNewestCopy() {
     const std::vector<Copy> newest = FindNewestCopies();
     if (newest.size() > 1) {
-      return AskForChoice(newest[0].name + " and " + newest[1].name + " have different histories");
+      const std::string& name = newest[0].name;
+      return AskForChoice(name == newest[1].name
+                              ? name + " has different histories"
+                              : name + " and " + newest[1].name + " have different histories");
     }
     const bool are_all_known = decision_.With({Condition::kUnknown, Condition::kGone}).empty();
     Say(are_all_known

@@ -175,7 +175,7 @@ std::string DescribeKeptState(const Situation& situation, const Decision& decisi
                      std::to_string(plan.RestoredFacts().revision);
   // The time of a snapshot is not that of an earlier revision in it, and the files of a member
   // also change without a write.
-  if (kept.state && kept.changed && !plan.moment) {
+  if (kept.state && kept.changed && !plan.moment && !situation.states[*kept.state].restorable) {
     text += " of " + Absolute(*kept.changed) + " UTC, " + situation.Ago(*kept.changed);
   }
   const bool works = std::ranges::any_of(

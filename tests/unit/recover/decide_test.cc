@@ -120,7 +120,7 @@ TEST_F(DecideTest, AnEarlierHistoryDoesNotWinByItsHigherRevision) {
   Archive(100);
   for (StoredState& each : Look().states) each.history.samples = {};
   EXPECT_EQ(Choose(), "none");
-  EXPECT_TRUE(Refuses("have different histories"));
+  EXPECT_TRUE(Refuses("the archive has different histories"));
 }
 
 TEST_F(DecideTest, APlanWarnsOfAGoneQuorumAndClaimsNothingAboutUnseenData) {
