@@ -148,6 +148,15 @@ int RunEndpointStatus(Console& console, const EndpointCommandFlags& flags, const
   return exit_code;
 }
 
+// Hashes can be compared only at one revision. 0: there is nothing to compare.
+std::int64_t FindCommonRevision(const etcd::ClusterView& view) {
+  std::vector<std::int64_t> revisions;
+  for (const etcd::EndpointView& each : view.endpoints) {
+    if (each.status.value) revisions.push_back(each.status.value->revision);
+  }
+  return revisions.size() < 2 ? 0 : std::ranges::min(revisions);
+}
+
 int RunEndpointHashKv(Console& console, const EndpointCommandFlags& flags, const Clock& clock,
                       const ConnectionFlags::Target& target) {
   const auto cluster = ConnectToChosen(flags.connection, target, clock);
@@ -156,9 +165,16 @@ int RunEndpointHashKv(Console& console, const EndpointCommandFlags& flags, const
   EtcdctlOutput output{.header = {"ENDPOINT", "HASH"}};
   int exit_code = kSuccess;
   // The members are asked in turn, because a member takes no writes while it computes its hash.
+  const std::int64_t revision = flags.revision == 0 ? FindCommonRevision(view) : flags.revision;
   for (const etcd::EndpointView& each : view.endpoints) {
-    const auto hash =
-        (*cluster)->HashKv(each.endpoint, flags.revision, AfterTimeout(target, clock));
+    auto hash = (*cluster)->HashKv(each.endpoint, revision, AfterTimeout(target, clock));
+    // Some versions refuse the revision of the last compaction, although it is the newest one.
+    if (hash.error && revision != flags.revision && each.status.value &&
+        hash.error->message.find("compacted") != std::string::npos) {
+      hash = (*cluster)->HashKv(each.endpoint, 0, AfterTimeout(target, clock));
+      if (each.status.value->revision != revision)
+        Note(console, "the hash of " + each.endpoint.url + " is that of a later revision");
+    }
     if (hash.value) {
       AddHash(each.endpoint.url, *hash.value, each.status.value ? each.status.value->raft_term : 0,
               AnyHasWideColumns(view), output);
@@ -219,8 +235,9 @@ Run DeclareEndpointStatus(CLI::App& app) {
 
 Run DeclareEndpointHashKv(CLI::App& app) {
   auto flags = DeclareEndpointCommand(app);
-  app.add_option("--rev", flags->revision,
-                 "Revision up to which the keys are hashed; default: the newest")
+  app.add_option(
+         "--rev", flags->revision,
+         "Revision up to which the keys are hashed; default: the newest that all endpoints have")
       ->transform(DropLeadingZeros)
       ->type_name("REVISION");
   return OnTarget(std::move(flags), RunEndpointHashKv);
