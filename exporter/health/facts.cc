@@ -8,6 +8,7 @@
 #include "exporter/backup/resources.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/snapshot/vote.h"
 
 namespace warden::health {
 namespace {
@@ -72,18 +73,14 @@ std::optional<drill::DrillPlan> PlanOfDrills(const Sources& sources) {
 }
 
 // Each backup compares the hashes of the followers, too. A member keeps its result while later
-// backups leave it out: those without a quorum, and all while it leads.
-bool DiffersFromBackups(const std::string& member, bool is_leader, const backup::Summary& backups,
-                        WallTime since) {
+// backups leave it out.
+bool DiffersFromBackups(std::uint64_t member_id, const backup::Summary& backups, WallTime since) {
   constexpr int kConfirmedByQuorum = 3;
   for (const backup::Brief& each : backups.backups) {
     if (each.created < since) break;
     if (each.verification_level < kConfirmedByQuorum) continue;
-    const std::size_t list = each.attestation.find("other data on ");
-    if (list != std::string::npos &&
-        each.attestation.find(member, list) < each.attestation.find(';', list))
-      return true;
-    if (!is_leader) break;
+    const snapshot::Vote vote = snapshot::FindVote(each.attestation, member_id);
+    if (vote != snapshot::Vote::kNone) return vote == snapshot::Vote::kOther;
   }
   return false;
 }
@@ -91,18 +88,15 @@ bool DiffersFromBackups(const std::string& member, bool is_leader, const backup:
 std::vector<std::uint64_t> FindMismatched(const Sources& sources, const EtcdFacts& facts) {
   std::vector<std::uint64_t> ids = facts.check.mismatched_ids;
   const backup::SummaryPtr backups = sources.last_backups ? sources.last_backups() : nullptr;
-  if (backups == nullptr || !facts.subject.known) return ids;
-  // A later consistency check replaces the result of a backup.
+  if (backups == nullptr || backups->backups.empty() || !facts.subject.known) return ids;
+  // A later consistency check replaces the result of a backup. Among older backups, retention can
+  // have deleted the backup that has confirmed a member again.
+  const WallTime newest = std::min(backups->backups.front().created, facts.now);
   const WallTime since =
-      std::max(facts.check.finished.value_or(WallTime()), facts.now - std::chrono::hours(24));
-  const auto answers = etcd::StatusByMember(facts.subject.view);
+      std::max(facts.check.finished.value_or(WallTime()), newest - std::chrono::hours(24));
   for (const etcd::Member& member : facts.subject.known->members) {
-    const auto own = answers.find(member.id);
-    const bool may_lead = own == answers.end() || own->second->status.value->leader_id == member.id;
-    if (std::ranges::count(ids, member.id) == 0 &&
-        DiffersFromBackups(etcd::Describe(member), may_lead, *backups, since)) {
+    if (std::ranges::count(ids, member.id) == 0 && DiffersFromBackups(member.id, *backups, since))
       ids.push_back(member.id);
-    }
   }
   return ids;
 }

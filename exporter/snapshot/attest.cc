@@ -9,14 +9,13 @@
 #include "exporter/etcd/hash_kv.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/mvcc/hashes.h"
+#include "exporter/snapshot/vote.h"
 
 namespace warden::snapshot {
 namespace {
 
 constexpr Seconds kVotersTimeout{5};
 constexpr Milliseconds kCatchUpPause{100};
-
-enum class Vote { kSame, kOther, kNone };
 
 std::string WhyNot(const etcd::RpcError& error) {
   if (etcd::SaysCompacted(error))
@@ -93,6 +92,19 @@ class Trial {
   }};
 };
 
+constexpr std::string_view kOtherDataOn = "other data on ";
+
+std::string NameSilentVoters(const etcd::MemberList& members,
+                             const std::vector<etcd::ReachableVoter>& reachable) {
+  std::vector<std::string> names;
+  for (const etcd::Member& member : members) {
+    const auto is_same = [&](const auto& each) { return each.member.id == member.id; };
+    if (!member.is_learner && std::ranges::none_of(reachable, is_same))
+      names.push_back(etcd::Describe(member));
+  }
+  return Join(names, ", ");
+}
+
 // What the votes come to. A mismatch is certain once no quorum can agree any more, whatever those
 // say that were not heard.
 void Judge(Attestation& attestation, std::vector<std::string> reasons) {
@@ -134,10 +146,18 @@ std::string Describe(const Attestation& attestation) {
   }
   std::vector<std::string> details;
   if (!attestation.differing.empty()) {
-    details.push_back("other data on " + Join(attestation.differing, ", "));
+    details.push_back(std::string(kOtherDataOn) + Join(attestation.differing, ", "));
   }
   if (!attestation.reason.empty()) details.push_back(attestation.reason);
   return details.empty() ? text : text + ": " + Join(details, "; ");
+}
+
+Vote FindVote(std::string_view description, std::uint64_t member_id) {
+  const std::string id = FormatId(member_id);
+  const std::size_t named = description.find(id);
+  if (named == std::string_view::npos) return Vote::kSame;
+  const std::size_t list = description.find(kOtherDataOn);
+  return list < named && named < description.find(';', list) ? Vote::kOther : Vote::kNone;
 }
 
 Attestation Attest(const AttestContext& context, const mvcc::KeySpace& keys, std::int64_t revision,
@@ -162,15 +182,15 @@ Attestation Attest(const AttestContext& context, const mvcc::KeySpace& keys, std
       etcd::ReachableVoters(view, *members, context.cluster_id);
   std::vector<std::string> reasons;
   if (static_cast<int>(voters.size()) < attestation.voters) {
-    reasons.push_back("voters that did not answer: " +
-                      std::to_string(attestation.voters - static_cast<int>(voters.size())));
+    reasons.push_back("voters that did not answer: " + NameSilentVoters(*members, voters));
   }
   Trial trial(context, keys, revision, deadline);
   for (const etcd::ReachableVoter& voter : voters) {
     // The leader comes last. Followers that contradict each other, or the snapshot, need its word.
     if (voter.is_leader && context.policy != config::AttestPolicy::kAll &&
         attestation.differing.empty()) {
-      reasons.emplace_back("the leader was not asked (attest: followers)");
+      reasons.push_back("the leader was not asked (attest: followers): " +
+                        etcd::Describe(voter.member));
       continue;
     }
     std::string why_not;

@@ -147,8 +147,9 @@ TEST_F(WorkerTest, ABackupThatTheVotersAttestIsOfLevelThree) {
   EXPECT_EQ(Await(Request()).state, JobState::kSucceeded);
   const Manifest manifest = worker_->List()->backups.at(0);
   EXPECT_EQ(manifest.verification_level, 3);
-  EXPECT_EQ(snapshot::Describe(manifest.attestation),
-            "attested (2 of 3): the leader was not asked (attest: followers)");
+  EXPECT_EQ(
+      snapshot::Describe(manifest.attestation),
+      "attested (2 of 3): the leader was not asked (attest: followers): m1 (8211f1d0f64f3269)");
   EXPECT_EQ(manifest.revision, testing::kDatabaseRevision);
   EXPECT_EQ(manifest.quarantined, "");
   EXPECT_EQ(manifest.contents["keys"]["live"], 2);

@@ -41,9 +41,17 @@ TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
   add_backup(2, "unattested");
   EXPECT_FALSE(judge().Find(follower)->is_healthy());
   add_backup(3, "attested (2 of 3): other data on m1 (" + FormatId(leader) + ")");
-  add_backup(3, "attested (2 of 3)");
+  const auto leave_out = [](std::uint64_t id) {
+    return "attested (2 of 3): the leader was not asked: m (" + FormatId(id) + ")";
+  };
+  add_backup(3, leave_out(leader));
   EXPECT_TRUE(judge().Find(follower)->is_healthy());
   EXPECT_FALSE(judge().Find(leader)->is_healthy());
+  // The role of a member today does not say whether a backup has asked it.
+  add_backup(3, "attested (2 of 3): other data on m2 (" + FormatId(follower) + ")");
+  add_backup(3, leave_out(follower));
+  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  EXPECT_TRUE(judge().Find(leader)->is_healthy());
 }
 
 }  // namespace

@@ -41,9 +41,11 @@ TEST_F(AttestTest, SaysWhyAVoterHasNoVote) {
   for (const Case& each : cases) {
     SayAll(WholeHash());
     Refuse(2, each.error, each.reason);
-    EXPECT_EQ(Describe(Ask()), "unattested: m2 (91bc3c398fb3c146): " + each.why +
-                                   "; the leader was not asked (attest: followers); 1 of 3 voters "
-                                   "agree, but a quorum is 2")
+    EXPECT_EQ(
+        Describe(Ask()),
+        "unattested: m2 (91bc3c398fb3c146): " + each.why +
+            "; the leader was not asked (attest: followers): m1 (8211f1d0f64f3269); 1 of 3 voters "
+            "agree, but a quorum is 2")
         << each.error;
     EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)),
               "attested (2 of 3): m2 (91bc3c398fb3c146): " + each.why);

@@ -19,7 +19,7 @@ TEST_F(AttestTest, AsksWhomThePolicyAllows) {
   };
   const Case cases[] = {
       {AttestPolicy::kFollowers, "3 2",
-       "attested (2 of 3): the leader was not asked (attest: followers)"},
+       "attested (2 of 3): the leader was not asked (attest: followers): m1 (8211f1d0f64f3269)"},
       {AttestPolicy::kAll, "3 2 1", "attested (3 of 3)"},
       {AttestPolicy::kOff, "", "unattested: attest: off"},
   };
@@ -100,7 +100,8 @@ TEST_F(AttestTest, AClusterOfOneHasOnlyItsLeader) {
   cluster_.SetView(MakeView(1));
   SayAll(WholeHash());
   EXPECT_EQ(Describe(Ask()),
-            "unattested: the leader was not asked (attest: followers); the cluster has no "
+            "unattested: the leader was not asked (attest: followers): m1 (8211f1d0f64f3269); the "
+            "cluster has no "
             "second voter to compare with");
   EXPECT_EQ(Asked(), "");
   EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)), "attested (1 of 1)");
@@ -124,9 +125,11 @@ TEST_F(AttestTest, VotersThatAreNotReachedCountForTheQuorum) {
   cluster_.SetView(view);
   SayAll(WholeHash());
   EXPECT_EQ(Describe(Ask()),
-            "unattested: voters that did not answer: 1; the leader was not asked (attest: "
-            "followers); 1 of 3 voters agree, but a quorum is 2");
-  EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)), "attested (2 of 3): voters that did not answer: 1");
+            "unattested: voters that did not answer: m2 (91bc3c398fb3c146); the leader was not "
+            "asked (attest: "
+            "followers): m1 (8211f1d0f64f3269); 1 of 3 voters agree, but a quorum is 2");
+  EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)),
+            "attested (2 of 3): voters that did not answer: m2 (91bc3c398fb3c146)");
   EXPECT_EQ(Asked(), "3 3 1");
 }
 
@@ -135,7 +138,8 @@ TEST_F(AttestTest, NeverAsksAVoterOfAnotherCluster) {
   etcd::ClusterView view = MakeView(3);
   view.endpoints[2].status.value->cluster_id = testing::kForeignClusterId;
   cluster_.SetView(view);
-  EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)), "attested (2 of 3): voters that did not answer: 1");
+  EXPECT_EQ(Describe(Ask(AttestPolicy::kAll)),
+            "attested (2 of 3): voters that did not answer: m3 (a5c40fe21b7d396)");
   EXPECT_EQ(Asked(), "2 1");
 }
 
