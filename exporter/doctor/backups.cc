@@ -144,6 +144,7 @@ Findings CheckNewest(const health::BackupFacts& facts, const std::string& cluste
   health::AddBackups(assessed, facts);
   Findings checks;
   for (const Finding& finding : assessed.findings) {
+    if (finding.alert == "EtcdBackupStoreLow") continue;  // CheckRoom knows the database's size
     checks.push_back({.severity = finding.severity,
                       .subject = SubjectOf(finding),
                       .found = finding.found,

@@ -63,6 +63,13 @@ void AddListing(Cluster& cluster, const BackupFacts& facts) {
                    Span(age_max),
                "EtcdBackupTooOld");
   }
+  const std::optional<backup::Manifest>& good = catalogue.listing->newest_good;
+  if (good && catalogue.free_bytes && *catalogue.free_bytes < kBackupsFree * good->size_bytes) {
+    AddFinding(cluster, Severity::kWarning,
+               "the backup directory has only " + FormatBytes(*catalogue.free_bytes) +
+                   " free, and a backup needs " + FormatBytes(good->size_bytes),
+               "EtcdBackupStoreLow");
+  }
   if (const std::size_t count = backups.CountQuarantined(); count > 0) {
     AddFinding(cluster, Severity::kError,
                Count(count, "backup") + (count == 1 ? " is" : " are") + " in quarantine",

@@ -83,6 +83,7 @@ const BackupSituation kBackupSituations[] = {
        backups.listing.strangers = {{"x.json", "no snapshot", true}, {"notes.txt", "", false}};
      },
      "EtcdBackupDamaged"},
+    {"a full disk", [](auto& backups) { backups.free_bytes = 0; }, "EtcdBackupStoreLow"},
     {"late", [](auto& backups) { backups.next_run = kNow - Seconds(601); },
      "EtcdBackupScheduleLate"},
     {"the last job failed",

@@ -34,6 +34,7 @@ struct BackupsOf {
   std::optional<drill::DrillPlan> drill_plan;
   std::optional<Seconds> objective = Seconds(7200);
   std::optional<WallTime> next_run = kNow + Seconds(1380);
+  std::uint64_t free_bytes = 50'000'000'000;
 
   explicit BackupsOf(int count = 3) {
     for (int n = 0; n < count; ++n) {
@@ -56,7 +57,7 @@ struct BackupsOf {
                               .listing = backup::Summarize(listing),
                               .jobs = jobs,
                               .objective = objective,
-                              .free_bytes = 50'000'000'000,
+                              .free_bytes = free_bytes,
                               .next_run = next_run,
                               .now = kNow},
                 .destinations = destinations,
