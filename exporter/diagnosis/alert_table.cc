@@ -41,7 +41,7 @@ constexpr AlertKind Risk(std::string_view name, Topic topic, std::string_view ef
 constexpr auto kAlertTable = std::to_array<AlertKind>({
     Outage("EtcdDataLost", kData, "Clients work with old or empty data.", kRunStatus),
     Outage("EtcdAlarmCorrupt", kData, kNoWrites, kReplace, true),
-    Outage("EtcdQuorumLost", kMembers, "All writes and consistent reads fail.",
+    Outage("EtcdQuorumLost", kMembers, "Without a quorum, all writes and consistent reads fail.",
            "start the members that are down; if that fails, run `etcd-warden recover --dry-run`"),
     Outage("EtcdClusterUnreachable", kMembers,
            "Either the cluster is down, or only etcd-warden cannot reach it.",

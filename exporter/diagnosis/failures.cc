@@ -320,6 +320,8 @@ void AddOutsider(const Context& context, const Subject& subject) {
                      {.cause = Cause::kUserRefused,
                       .severity = Severity::kUnknown,
                       .found = "refuses the user of etcd-warden: " + answer.status.error->message,
+                      .advice = "set or correct `auth` in the configuration; `etcd-warden doctor` "
+                                "checks the user",
                       .alert = "EtcdWardenAuthFailing"});
   } else if (subject.is_stranger) {
     context.AddFault(subject, {.cause = Cause::kWrongCluster,
