@@ -13,13 +13,14 @@ function(c, w)
       group: 'exporter',
       severity: 'critical',
       'for': '5m',
-      // Fires only if no other replica watches the same clusters.
+      // Fires only if no other replica watches the same clusters. After a day, these are unknown.
       expr: |||
         %(down)s
         and on (job, instance) (
           max by (job, instance, %(cluster)s) (last_over_time(etcdwarden_up[%(day)s]))
           unless on (%(cluster)s) max by (%(cluster)s) (etcdwarden_up)
         )
+        or (%(down)s) and on () absent(etcdwarden_up)
       ||| % { down: down, cluster: w.cluster, day: w.window('1d') },
       summary: 'the state of etcd is unknown%s: %s cannot be scraped' % [clusters, instance],
       description: |||

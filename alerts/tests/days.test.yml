@@ -180,7 +180,10 @@ tests:
                 `etcd-warden help EtcdWardenDown` has the next steps.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
       - {eval_time: 27h, alertname: EtcdBackupLost, exp_alerts: []}
-      - {eval_time: 27h, alertname: EtcdWardenDown, exp_alerts: []}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="EtcdWardenDown", alertstate="firing"})
+        eval_time: 27h
+        exp_samples: [{labels: '{}', value: 1}]
 
   - name: a success counts for a week, though the daemon that had it has ended
     interval: 5m

@@ -629,6 +629,7 @@ spec:
               max by (job, instance, etcd_cluster) (last_over_time(etcdwarden_up[1d]))
               unless on (etcd_cluster) max by (etcd_cluster) (etcdwarden_up)
             )
+            or ((up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} or up and on (job, instance) last_over_time(etcdwarden_up[1d])) == 0) and on () absent(etcdwarden_up)
           for: 5m
           labels:
             severity: critical
