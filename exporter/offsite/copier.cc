@@ -207,9 +207,13 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
       there.ok() && Pending(*local, **there, ledger).empty() &&
       (!AbilitiesOf(destination_).can_delete || Doomed(*local, **there, ledger).empty()) &&
       !AreRecordsDue(*local, **there, ledger);
-  if (idle && !moved && state.failures == 0) return {};
+  const bool has_work = !idle || moved || state.failures > 0;
+  // The same `remote` can lead to another store since the last start, so the first round looks.
+  const bool is_first =
+      !std::exchange(has_looked_, true) && there.ok() && !(*there)->backups.empty();
+  if (!has_work && !is_first) return {};
   const Result<std::unique_ptr<FileLock>> lock = store_.Lock();
-  if (!lock.ok() && lock.error().code() == Code::kFailedPrecondition) return lock.error();
+  if (lock.status().code() == Code::kFailedPrecondition) return has_work ? lock.error() : Status();
   state = store_.State();
   state.last_attempt = context_.env.clock.Now();
   Round round = BeginRound(deadline);
@@ -263,13 +267,17 @@ Status DestinationCopier::Admit(const backup::Summary& local, Round& round) cons
 }
 
 Status DestinationCopier::Prepare(const backup::Summary& local, CopyState& state, Round& round) {
-  WARDEN_RETURN_IF_ERROR(ForgetAnotherPlace(state, round.ledger));
-  if (Status admitted = Admit(local, round); !admitted.ok()) {
+  Status admitted = Admit(local, round);
+  if (admitted.ok()) admitted = ForgetAnotherPlace(state, round);
+  if (!admitted.ok()) {
     // The copies may be gone, so they are unknown until the next check.
     round.ledger.can_read = false;
     round.ledger.inspected.reset();
     return admitted;
   }
+  // A destination that has lost its description has probably lost its copies, too.
+  if (round.destination.can_read() && round.destination.records().descriptions.empty())
+    round.ledger.inspected.reset();
   RememberPlace(destination_, context_.env.files, state);
   return ClearSpool(source_, destination_, context_.env.files).status();
 }
@@ -368,10 +376,13 @@ Status DestinationCopier::ApplyRetention(Round& round) {
   return {};
 }
 
-Status DestinationCopier::ForgetAnotherPlace(const CopyState& state, Ledger& ledger) {
+Status DestinationCopier::ForgetAnotherPlace(const CopyState& state, Round& round) {
   const std::string before = state.remote;
   if (before.empty() || before == destination_.remote) return {};
-  ledger = {};
+  // A mistyped place takes no file, and the records are needed again after the correction.
+  if (round.cluster_id)
+    WARDEN_RETURN_IF_ERROR(round.destination.Describe(*round.cluster_id, false, Limit(round, 0)));
+  round.ledger = {};
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           store_.summary().Read(backup::Freshness::kNames));
   for (const backup::Brief& copy : copies->backups) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.id));

@@ -97,7 +97,7 @@ class DestinationCopier {
   // Returns what becomes of the copy.
   Result<std::string> HandleFault(const CopyFault& fault, bool has_other_writer, Round& round);
   // What was known of another place says nothing of this one.
-  Status ForgetAnotherPlace(const CopyState& state, Ledger& ledger);
+  Status ForgetAnotherPlace(const CopyState& state, Round& round);
 
   const CopySource source_;
   const config::DestinationConfig destination_;
@@ -106,6 +106,7 @@ class DestinationCopier {
   const std::shared_ptr<backup::SummaryCache> local_;
   int failures_ = 0;  // of the rounds, in a row: what a full disk keeps from being stored
   SteadyTime next_try_{};
+  bool has_looked_ = false;
 
   struct Counted {
     std::weak_ptr<const backup::Summary> local;

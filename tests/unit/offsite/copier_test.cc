@@ -93,13 +93,34 @@ TEST_F(CopierTest, SendsNothingTwice) {
   const backup::Manifest manifest = Store(1);
   ASSERT_TRUE(Copy().ok());
   // Also by another process, which has only the files.
-  std::filesystem::remove_all(dir_ / "far");
-  ASSERT_TRUE(Copy().ok());
-  EXPECT_FALSE(std::filesystem::exists(dir_ / "far"));
+  const auto written =
+      std::filesystem::last_write_time(dir_ / "far" / backup::ManifestName(manifest.id));
+  DestinationCopier copier(source_, destination_, MakeContext());
+  ASSERT_TRUE(copier.CopyPending(Patience()).ok());
+  EXPECT_EQ(std::filesystem::last_write_time(dir_ / "far" / backup::ManifestName(manifest.id)),
+            written);
   const WallTime first = *TheStore().State().last_attempt;
   clock_.Advance(Seconds(60));
-  ASSERT_TRUE(Copy().ok());
+  ASSERT_TRUE(copier.CopyPending(Patience()).ok());
   EXPECT_EQ(TheStore().State().last_attempt, first) << "a look around is no attempt";
+}
+
+TEST_F(CopierTest, TheFirstRoundNoticesAnEmptiedDestination) {
+  Store(1);
+  ASSERT_TRUE(Copy().ok());
+  std::filesystem::remove_all(dir_ / "far");
+  EXPECT_FALSE(Copy().ok());
+  EXPECT_FALSE(TheStore().ReadLedger().can_read);
+}
+
+TEST_F(CopierTest, AMistypedPlaceDoesNotEraseTheRecords) {
+  const backup::Manifest only_there = Send(1);
+  const backup::Manifest newest = Store(2);
+  const std::string right = std::exchange(destination_.remote, "/proc/mistyped");
+  EXPECT_FALSE(Copy().ok());
+  destination_.remote = right;
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(Known(), (Ids{newest.id, only_there.id}));
 }
 
 TEST_F(CopierTest, ACopyOutlivesItsBackup) {
