@@ -7,6 +7,7 @@
 #include "exporter/archive/standing.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/jobs.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/doctor/repository.h"
@@ -102,6 +103,10 @@ std::string AdviseOnFailedTry(const Status& tried, const config::DestinationConf
   if (says("NoSuchBucket")) return "create the bucket, or correct its name";
   if (says("SignatureDoesNotMatch") || says("InvalidAccessKeyId"))
     return "correct the access key and its secret";
+  if (destination.remote.starts_with('/') && says("ermission denied")) {
+    return "give the directory and its files to the user of the service: chown -R etcd-warden: " +
+           ShellWord(destination.remote) + "; or set `put_only` if it must not delete files";
+  }
   return "allow etcd-warden to write, read, list and delete files in " + destination.remote +
          ", or set `put_only` if it must not delete files";
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/abilities.h"
 #include "exporter/offsite/destination.h"
@@ -29,6 +30,12 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
     return {finding(Severity::kError, asked.message(),
                     "until then, backups are not copied to this destination")};
   }
+  if (!there.can_read() && destination.remote.starts_with('/') &&
+      offsite::AbilitiesOf(destination).must_read) {
+    return {finding(Severity::kError, "the files in " + destination.remote + " cannot be read",
+                    "give them to the user of the service: chown -R etcd-warden: " +
+                        ShellWord(destination.remote))};
+  }
   if (!there.can_read()) return {};
   Findings checks;
   const std::vector<offsite::Description>& described = there.records().descriptions;
@@ -44,6 +51,14 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
   if (!inspection.ok() && !offsite::IsRefused(inspection.error())) {
     checks.push_back(finding(Severity::kError, inspection.error().message(),
                              "until then, it is unknown which copies the destination has"));
+  }
+  if (inspection.ok() && inspection->unknown > 0) {
+    checks.push_back(finding(Severity::kNote,
+                             "the destination also has " +
+                                 offsite::CountCopies(inspection->unknown) +
+                                 " that this machine neither checks nor deletes",
+                             "unless another etcd-warden looks after them, run `etcd-warden backup "
+                             "rebuild`"));
   }
   if (!inspection.ok() || inspection->faults.empty()) return checks;
   const offsite::CopyFault& newest = inspection->faults.front();
