@@ -5,6 +5,7 @@
 
 #include "exporter/archive/deleted.h"
 #include "exporter/base/record_store.h"
+#include "exporter/offsite/store.h"
 
 namespace warden::archive {
 namespace {
@@ -99,11 +100,19 @@ Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadl
     return state.until.contains(chain) && deleted.Has(chain, state.until.at(chain)) &&
            store_.Load(chain).status().code() == Code::kNotFound;
   };
+  // If the destination has long refused uploads, its last segments are its newest state.
+  const offsite::DestinationStore copies(store_.files(), catalogue_, destination_.name);
+  const Result<backup::SummaryPtr> bases = copies.summary().Read(backup::Freshness::kRecent);
+  const auto is_newest = [&](const SegmentFile& segment) {
+    return bases.ok() && !(*bases)->backups.empty() &&
+           segment.chain == state.until.rbegin()->first &&
+           segment.last > (*bases)->backups.front().revision;
+  };
   // Files of other etcd-wardens stay.
   const auto is_old = [&](const std::string& name) {
     const Result<SegmentFile> segment = ParseCopyName(name);
     return segment.ok() && state.until.contains(segment->chain) &&
-           deleted.Has(segment->chain, segment->last);
+           deleted.Has(segment->chain, segment->last) && !is_newest(*segment);
   };
   if (abilities().can_delete) {
     WARDEN_ASSIGN_OR_RETURN(const offsite::Rclone rclone, place_.Open(backup::kArchiveName));
