@@ -86,6 +86,11 @@ Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& clus
   return all;
 }
 
+bool HasEncryptedCopies(const offsite::DestinationStore& store) {
+  const Result<backup::SummaryPtr> copies = store.summary().Read(backup::Freshness::kNames);
+  return copies.ok() && std::ranges::any_of((*copies)->backups, &backup::Brief::is_encrypted);
+}
+
 // The hash of an encrypted file does not show that a key opens it.
 Status CheckKeys(const offsite::DestinationStore& store, const Files::Path& identity_file,
                  const Env& env, std::vector<std::string>& findings) {
@@ -137,10 +142,13 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
   VerifiedCopies verified{.inspection = *inspection};
   for (const offsite::CopyFault& fault : inspection->faults)
     verified.findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
+  const offsite::DestinationStore store(env.files, cluster.backup->directory, destination.name);
   if (!options.identity_file.empty()) {
-    const offsite::DestinationStore store(env.files, cluster.backup->directory, destination.name);
     const Status checked = CheckKeys(store, options.identity_file, env, verified.findings);
     if (!checked.ok()) verified.findings.push_back("the key is not checked: " + checked.message());
+  } else if (options.reads_all && HasEncryptedCopies(store)) {
+    env.progress.Note("the copies at " + destination.name +
+                      " are encrypted, and no private key was checked; add --identity");
   }
   const std::size_t unread = inspection->listed - inspection->read;
   if (!options.reads_all && inspection->unknown > 0) {
