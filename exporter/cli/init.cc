@@ -134,9 +134,10 @@ std::string DescribeKeys(const InitFlags& flags, const setup::Installation& plan
   if (!flags.key_file.empty())
     return "Put " + flags.key_file + " back into its safe place. The daemon does not need it.";
   if (!plan.key_file.empty()) {
-    return "Move " + plan.key_file.string() +
-           " to a safe place. With this file and the destination, any machine can recover the "
-           "cluster.";
+    const std::string more = Join(plan.needed_with_key, " and ");
+    return "Move " + plan.key_file.string() + " to a safe place" +
+           (more.empty() ? ". With this file" : ", and keep " + more + " there, too. With these") +
+           " and the destination, any machine can recover the cluster.";
   }
   return "Keep a copy of " + (plan.config_file.parent_path() / setup::kManifestKeyName).string() +
          " on another machine. The key proves that a backup is yours.";
@@ -171,8 +172,12 @@ std::vector<std::string> ListNextSteps(const InitFlags& flags, const setup::Inst
         "monitoring");
   }
   for (const setup::NewFile& file : plan.files) {
-    if (file.differs)
-      steps.push_back("Check " + file.path.string() + ": this file existed with other content.");
+    if (!file.differs) continue;
+    steps.push_back(file.path == plan.key_file
+                        ? "Check that the command in " + file.path.string() +
+                              " names this destination: the file existed with other content."
+                        : "Check " + file.path.string() +
+                              ": this file existed with other content.");
   }
   return steps;
 }

@@ -265,6 +265,11 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
   }
   if (!options.key_file.empty()) return choices;
   plan.key_file = directory / kKeyFileName;
+  if (keys.age_identity.empty() && !choices.age_recipients.empty())
+    plan.needed_with_key.emplace_back("your private key of age");
+  // A remote of the type crypt has its password there.
+  if (IsRemote(choices.remote) && !offsite::IsUrl(choices.remote))
+    plan.needed_with_key.push_back("a copy of " + (directory / kRcloneConfigName).string());
   plan.files.push_back(
       {plan.key_file, FormatKeyFile(options, keys, choices), NewFile::Kind::kKept});
   return choices;

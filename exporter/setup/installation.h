@@ -37,7 +37,7 @@ struct NewFile {
     kProgram,
     kPrivate,  // only root and the service can read it
     kSecret,   // the same, and an existing file is as good as a new one
-    kKept,     // as kSecret, but the service cannot read it
+    kKept,     // an existing file stays, and the service cannot read it
   };
   Files::Path path;
   std::string content;
@@ -55,6 +55,7 @@ struct Installation {
   Files::Path catalogue = {};
   std::string remote = {};    // empty: no copies are made
   Files::Path key_file = {};  // a new file that the operator must keep; empty: there is none
+  std::vector<std::string> needed_with_key = {};  // a recovery also needs these
 };
 
 // kAlreadyExists: there is a configuration in the directory of the options.

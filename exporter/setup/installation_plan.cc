@@ -70,8 +70,8 @@ void NoteExisting(Files& files, NewFile& file) {
   const Result<std::string> old = files.ReadAll(file.path, file.content.size() + kTextBytesMax);
   file.exists = old.status().code() != Code::kNotFound;
   // The file of a package has comments before the same content.
-  file.differs = file.exists && file.kind != Kind::kSecret && file.kind != Kind::kKept &&
-                 !(old.ok() && old->ends_with(file.content));
+  file.differs =
+      file.exists && file.kind != Kind::kSecret && !(old.ok() && old->ends_with(file.content));
 }
 
 }  // namespace
