@@ -101,6 +101,24 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
   return found;
 }
 
+std::string ProjectOf(const ParsedJson& object) {
+  return FindString(At(object, "Config/Labels"), "com.docker.compose.project").value_or("");
+}
+
+bool AreInOtherProjects(const ParsedJson& one, const ParsedJson& other) {
+  return !ProjectOf(one).empty() && !ProjectOf(other).empty() && ProjectOf(one) != ProjectOf(other);
+}
+
+// Two projects of compose with the same services can share a network.
+bool IsTwin(const EtcdContainer& other, const EtcdContainer& member,
+            const std::vector<EtcdContainer>& all) {
+  return AreInOtherProjects(member.object, other.object) &&
+         std::ranges::any_of(all, [&](const EtcdContainer& each) {
+           return ProjectOf(each.object) == ProjectOf(member.object) &&
+                  each.etcd.name == other.etcd.name;
+         });
+}
+
 bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
   const std::vector<std::string_view> entries = Split(one.etcd.initial_cluster, ',');
   return ShareANetwork(one.object, other.object) &&
@@ -110,34 +128,75 @@ bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
          });
 }
 
-// A helper joins one network, and must reach all members from there.
-void ChooseSharedNetwork(std::vector<EtcdContainer>& members) {
+// The aliases of the member that also lead to a running etcd of another cluster in this network.
+Words FindSharedAliases(const EtcdContainer& member, const std::string& network,
+                        const std::vector<EtcdContainer>& strangers) {
+  const auto aliases_of = [&](const EtcdContainer& each) {
+    const ParsedJson& networks = At(each.object, "NetworkSettings/Networks");
+    return networks.contains(network) ? FindStrings(networks[network], "Aliases") : Words();
+  };
+  Words shared = aliases_of(member);
+  std::erase_if(shared, [&](const std::string& alias) {
+    return std::ranges::none_of(strangers, [&](const EtcdContainer& each) {
+      return At(each.object, "State/Running") == true &&
+             std::ranges::count(aliases_of(each), alias) > 0;
+    });
+  });
+  return shared;
+}
+
+// A helper joins one network, and must reach all members from there, and no other etcd in their
+// place.
+void ChooseSharedNetwork(std::vector<EtcdContainer>& members,
+                         std::vector<EtcdContainer> strangers) {
   if (members.front().network == "host") return;
+  std::erase_if(strangers, [&](const EtcdContainer& each) {
+    return std::ranges::count(members, each.name, &EtcdContainer::name) > 0;
+  });
   for (const auto& network : At(members.front().object, "NetworkSettings/Networks").items()) {
     const auto is_in = [&](const EtcdContainer& each) {
       return At(each.object, "NetworkSettings/Networks").contains(network.key());
     };
     if (!std::ranges::all_of(members, is_in)) continue;
-    for (EtcdContainer& each : members) each.network = network.key();
-    return;
+    bool is_clear = true;
+    for (EtcdContainer& each : members) {
+      each.network = network.key();
+      each.shared_aliases = FindSharedAliases(each, network.key(), strangers);
+      is_clear = is_clear && each.shared_aliases.empty();
+    }
+    if (is_clear) return;
   }
 }
 
 // Takes the first container and all that are connected with it out of the list.
-std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left) {
+std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left,
+                                       const std::vector<EtcdContainer>& all) {
   std::vector<EtcdContainer> members = {left.front()};
   left.erase(left.begin());
   for (std::size_t i = 0; i < members.size(); ++i) {
     const EtcdContainer member = members[i];
     std::erase_if(left, [&](const EtcdContainer& other) {
       if (!NamesPeer(member, other) && !NamesPeer(other, member)) return false;
+      if (IsTwin(other, member, all)) return false;
       members.push_back(other);
       return true;
     });
   }
   std::ranges::sort(members, {}, &EtcdContainer::name);
-  ChooseSharedNetwork(members);
+  ChooseSharedNetwork(members, all);
   return members;
+}
+
+// A daemon whose own project has an etcd watches that etcd.
+bool IsDaemonOf(const ParsedJson& object, const std::vector<EtcdContainer>& members,
+                const std::vector<EtcdContainer>& all) {
+  const bool serves = Files::Path(TextAt(object, "Path")).filename() == "etcd-warden" &&
+                      std::ranges::count(FindStrings(object, "Args"), "serve") > 0;
+  const auto is_in_project = [&](const EtcdContainer& each) {
+    return !ProjectOf(object).empty() && ProjectOf(each.object) == ProjectOf(object);
+  };
+  return serves && ShareANetwork(object, members.front().object) &&
+         (std::ranges::any_of(members, is_in_project) || std::ranges::none_of(all, is_in_project));
 }
 
 Result<ParsedJson> InspectAll(const Client& engine) {
@@ -176,15 +235,12 @@ std::vector<ContainerCluster> GroupContainers(Files& files, const std::string& e
   for (const ParsedJson& object : containers) {
     if (auto found = ReadEtcdContainer(files, object)) left.push_back(*std::move(found));
   }
+  const std::vector<EtcdContainer> all = left;
   std::vector<ContainerCluster> clusters;
   while (!left.empty()) {
-    ContainerCluster cluster{.engine = engine, .members = TakeCluster(left)};
+    ContainerCluster cluster{.engine = engine, .members = TakeCluster(left, all)};
     for (const ParsedJson& object : containers) {
-      const Words arguments = FindStrings(object, "Args");
-      const bool serves = Files::Path(TextAt(object, "Path")).filename() == "etcd-warden" &&
-                          std::ranges::count(arguments, "serve") > 0;
-      if (serves && ShareANetwork(object, cluster.members.front().object))
-        cluster.daemons.push_back(object);
+      if (IsDaemonOf(object, cluster.members, all)) cluster.daemons.push_back(object);
     }
     clusters.push_back(std::move(cluster));
   }

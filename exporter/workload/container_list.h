@@ -18,6 +18,7 @@ struct EtcdContainer {
   machine::InstalledEtcd etcd = {};  // with the paths of this machine; `unknown` can be set
   std::string network = {};          // "host", or a network that the members share
   std::string published = {};        // "127.0.0.1:12379"; empty: the client port is not published
+  std::vector<std::string> shared_aliases = {};  // in this network, another etcd has them too
 };
 
 struct ContainerCluster {

@@ -166,8 +166,9 @@ class Containers final : public Workload {
     const std::string service =
         FindString(At(member.object, "Config/Labels"), "com.docker.compose.service").value_or("");
     const auto has_it = [&](const EtcdContainer& each) { return HasAddress(each, service); };
-    const bool is_unique =
-        !service.empty() && has_it(member) && std::ranges::count_if(cluster_.members, has_it) == 1;
+    const bool is_unique = !service.empty() && has_it(member) &&
+                           std::ranges::count_if(cluster_.members, has_it) == 1 &&
+                           std::ranges::count(member.shared_aliases, service) == 0;
     return is_unique ? service : member.name;
   }
 
@@ -175,6 +176,13 @@ class Containers final : public Workload {
     if (At(member.object, "HostConfig/AutoRemove") == true) {
       return {Code::kFailedPrecondition,
               "a stop would delete the container; create it without --rm"};
+    }
+    for (const std::string& url : member.etcd.client_urls) {
+      const Result<machine::HostAndPort> own = machine::ParseHostAndPort(url);
+      if (!own.ok() || std::ranges::count(member.shared_aliases, own->host) == 0) continue;
+      return {Code::kFailedPrecondition, "another etcd in the network " + member.network +
+                                             " also has the name " + own->host +
+                                             "; connect the members to a network of their own"};
     }
     if (HasNames(member) || (cluster_.members.size() == 1 && !member.published.empty())) return {};
     return {Code::kFailedPrecondition,

@@ -69,6 +69,30 @@ TEST(ContainerList, ChoosesTheNetworkOfAllMembers) {
   EXPECT_EQ(clusters[0].members[0].network, "prod_default");
 }
 
+TEST(ContainerList, KeepsProjectsWithTheSameServicesInOneNetworkApart) {
+  const std::string both = "a=http://a:2380,b=http://b:2380";
+  ParsedJson all = ParsedJson::array();
+  for (const std::string project : {"pay", "web"}) {
+    for (const std::string name : {"a", "b"}) {
+      ParsedJson member = DockerContainer(project, name, both, "");
+      member["Config"]["Labels"]["com.docker.compose.project"] = project;
+      member["State"]["Running"] = true;
+      member["NetworkSettings"]["Networks"]["monitoring"]["Aliases"].push_back(name);
+      all.push_back(member);
+    }
+  }
+  all.push_back(*ParseJson(R"({"Path": "etcd-warden", "Args": ["serve"],
+    "Config": {"Labels": {"com.docker.compose.project": "pay"}},
+    "NetworkSettings": {"Networks": {"monitoring": {}}}})"));
+  PosixFiles files;
+  const auto clusters = GroupContainers(files, "docker", all);
+  ASSERT_EQ(clusters.size(), 2U);
+  EXPECT_EQ(clusters[0].members[1].network, "pay_default");
+  EXPECT_TRUE(clusters[0].members[1].shared_aliases.empty());
+  EXPECT_EQ(clusters[0].daemons.size(), 1U);
+  EXPECT_TRUE(clusters[1].daemons.empty());
+}
+
 TEST(ContainerList, FindsTheDaemonInAnyNetworkOfTheMember) {
   ParsedJson member = DockerContainer("prod", "a", "", "2379");
   member["NetworkSettings"]["Networks"]["prod_storage"] = ParsedJson::object();
