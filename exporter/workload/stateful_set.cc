@@ -125,6 +125,11 @@ class StatefulSet final : public Workload {
           "meanwhile. Then run the same command again.");
     }
     const Result<ParsedJson> container = FindEtcdContainer(At(object_, "spec/template/spec"));
+    if (container.ok() && TextAt(*container, "imagePullPolicy") == "Always") {
+      risks.emplace_back(
+          "The pods have imagePullPolicy: Always, so a stopped member starts again only if its "
+          "registry answers.");
+    }
     if (container.ok() && HasStopHook(*container)) {
       risks.emplace_back(
           "The pods have a preStop hook, so `--undo` is refused until you take it out.");
