@@ -27,6 +27,12 @@ Status AwaitMember(Fleet& fleet, std::size_t index, SteadyTime end, const Env& e
     if (is_late) {
       std::string why = live == nullptr ? view.failure : live->fault;
       if (why.empty()) why = "no read goes through it; read the log of its etcd";
+      if (why.find("user name is empty") != std::string::npos) {
+        return {Code::kUnauthenticated,
+                member.Label() +
+                    " runs, but it is unknown whether it works, because it needs a login; start "
+                    "etcd-warden if it has the login, or add --user, and run the command again"};
+      }
       return {Code::kDeadlineExceeded, member.Label() + " does not work: " + why};
     }
     Pause(Milliseconds(300), env.stop);
