@@ -64,9 +64,14 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   if (!flags.ok()) return flags.error();
   InstalledEtcd etcd;
   etcd.data_dir = datadir::Shortest(launch.directory / flags->at("data-dir") / "server/db/etcd");
+  // K3s with SQLite also creates the directory of etcd, but leaves it without a member.
+  const auto exists = [&](const Files::Path& path) { return files.files().Stat(path).ok(); };
+  const bool has_data =
+      exists(etcd.data_dir / "member") ||
+      (exists(etcd.data_dir) && !exists(etcd.data_dir.parent_path() / "state.db"));
   const bool has_etcd = launch.Program() == kRke2 || flags->contains("cluster-init") ||
                         flags->contains("server") || launch.environment.contains("K3S_URL") ||
-                        files.files().Stat(etcd.data_dir).ok();
+                        has_data;
   if (!has_etcd) return std::nullopt;
   const Result<std::string> name = files.Read(etcd.data_dir / "name");
   if (name.ok()) etcd.name = Trim(*name);

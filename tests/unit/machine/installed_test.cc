@@ -106,6 +106,9 @@ TEST_F(InstalledTest, IsWithinK3sAndRke2) {
       "[Service]\nExecStart=/usr/local/bin/k3s \\\n    server \\\n\n");
   EXPECT_TRUE(Find().empty()) << "it has another database";
   Put(disk_, "/var/lib/rancher/k3s/server/db/etcd/name", "node-1a2b3c4d");
+  Put(disk_, "/var/lib/rancher/k3s/server/db/state.db", "");
+  EXPECT_TRUE(Find().empty()) << "it has SQLite";
+  ASSERT_TRUE(disk_.Remove("/var/lib/rancher/k3s/server/db/state.db").ok());
   InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.name, "node-1a2b3c4d");
   EXPECT_EQ(etcd.data_dir, "/var/lib/rancher/k3s/server/db/etcd");
