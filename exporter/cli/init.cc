@@ -266,10 +266,12 @@ int RunInit(Console& console, const InitFlags& flags) {
              {"checks", ChecksToJson(*checks)},
              {"next_steps", steps}});
   if (WorstOf(*checks) != Severity::kError) return kSuccess;
-  return Fail(console, kFailed,
-              {Code::kFailedPrecondition,
-               "the files are written, but a check has failed; correct the error, and run "
-               "`etcd-warden doctor`"});
+  return Fail(
+      console, kFailed,
+      {Code::kFailedPrecondition,
+       "the files are written, but a check has failed; correct the error, and run "
+       "`etcd-warden doctor`. To begin again with other flags, such as --user root, remove " +
+           plan->config_file.string()});
 }
 
 }  // namespace

@@ -63,7 +63,8 @@ Status CheckIsNew(Files& files, Installation& plan) {
   return {Code::kAlreadyExists,
           plan.config_file.string() +
               " exists, and `init` overwrites nothing; run `etcd-warden doctor` to check this "
-              "file, or write a new configuration elsewhere with --directory"};
+              "file, remove it to begin again, or write a new configuration elsewhere with "
+              "--directory"};
 }
 
 void NoteExisting(Files& files, NewFile& file) {
