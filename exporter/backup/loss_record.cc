@@ -66,6 +66,26 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory) {
           "cluster has had"};
 }
 
+Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const Manifest& newest,
+                              const Manifest& copy) {
+  const bool is_certain = newest.revision <= 1 || newest.attestation.voters == 1 ||
+                          newest.attestation.verdict == snapshot::Verdict::kAttested;
+  const bool is_earlier = copy.created + kLagOfMember < newest.started ||
+                          (copy.created < newest.started && newest.revision <= 1);
+  if (!is_certain || !is_earlier || copy.cluster_id != newest.cluster_id || !copy.revision ||
+      !newest.revision || newest.is_assembled()) {
+    return {};
+  }
+  WARDEN_ASSIGN_OR_RETURN(LossRecord record, LoadLossRecord(files, directory));
+  const diagnosis::DataMark before{
+      .cluster_id = copy.cluster_id, .revision = *copy.revision, .at = copy.created};
+  if (record.loss || !record.Counts(before)) return {};
+  record.loss = diagnosis::FindLoss(
+      before,
+      {.cluster_id = newest.cluster_id, .revision = *newest.revision, .at = newest.started});
+  return record.loss ? SaveLossRecord(files, directory, record) : Status();
+}
+
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory) {
   const Result<LossRecord> record = LoadLossRecord(files, directory);
   if (record.ok() && !record->loss) return {};

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "exporter/backup/manifest.h"
 #include "exporter/base/files.h"
 #include "exporter/diagnosis/data_loss.h"
 
@@ -27,6 +28,11 @@ Status SaveLossRecord(Files& files, const Files::Path& directory, const LossReco
 // Records a loss that the newest backup shows against the earlier ones, and ends one that a restore
 // has ended. Without a daemon, nothing else does this.
 Status UpdateLossRecord(Files& files, const Files::Path& directory);
+
+// Records a loss that the newest backup shows against the copy of a backup that this directory has
+// not taken: the directory can have been lost together with the data.
+Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const Manifest& newest,
+                              const Manifest& copy);
 
 // kFailedPrecondition with the reason, while a loss is open or its record cannot be read.
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory);

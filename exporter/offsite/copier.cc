@@ -275,6 +275,7 @@ Status DestinationCopier::Prepare(const backup::Summary& local, CopyState& state
     round.ledger.inspected.reset();
     return admitted;
   }
+  if (state.remote.empty()) WARDEN_RETURN_IF_ERROR(CompareWithEarlierInstallation(local, round));
   // A destination that has lost its description has probably lost its copies, too.
   if (round.destination.can_read() && round.destination.records().descriptions.empty())
     round.ledger.inspected.reset();

@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/loss_record.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/copier.h"
+#include "exporter/offsite/rebuild.h"
 
 namespace warden::offsite {
 namespace {
@@ -23,6 +25,16 @@ std::string DestinationCopier::DescriptionDigest(std::uint64_t cluster_id) const
   Sha256 digest;
   digest.Add(text);
   return FormatHex(digest.Digest());
+}
+
+Status DestinationCopier::CompareWithEarlierInstallation(const backup::Summary& local,
+                                                         const Round& round) const {
+  if (!local.newest_good || round.destination.records().descriptions.empty()) return {};
+  const Result<CopiesThere> there = AskForCopies(destination_, Limit(round, 0));
+  // A destination that cannot be read must still get its copies.
+  if (!there.ok() || !there->newest) return {};
+  return backup::CompareWithEarlierCopy(context_.env.files, source_.directory,
+                                        local.newest_good.value(), there->newest.value().manifest);
 }
 
 bool DestinationCopier::IsInspectionDue(const Ledger& ledger) const {

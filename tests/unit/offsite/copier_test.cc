@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "exporter/backup/loss_record.h"
 #include "exporter/offsite/mounted.h"
 #include "tests/unit/offsite/copies.h"
 
@@ -111,6 +112,18 @@ TEST_F(CopierTest, TheFirstRoundNoticesAnEmptiedDestination) {
   std::filesystem::remove_all(dir_ / "far");
   EXPECT_FALSE(Copy().ok());
   EXPECT_FALSE(TheStore().ReadLedger().can_read);
+}
+
+TEST_F(CopierTest, ANewInstallationLearnsFromTheDestinationThatDataIsLost) {
+  for (const auto& [number, revision] : {std::pair(1, 50), std::pair(900, 1)}) {
+    std::filesystem::remove_all(source_.directory);
+    backup::Manifest manifest = Store(number);
+    manifest.started = manifest.created;
+    manifest.revision = revision;
+    ASSERT_TRUE(backup::WriteManifest(posix_, source_.directory, manifest).ok());
+    ASSERT_TRUE(Copy().ok());
+  }
+  EXPECT_TRUE(backup::LoadLossRecord(posix_, source_.directory)->loss);
 }
 
 TEST_F(CopierTest, AMistypedPlaceDoesNotEraseTheRecords) {
