@@ -11,8 +11,8 @@
 #include "exporter/machine/etcd_end.h"
 #include "exporter/mvcc/cluster_state.h"
 #include "exporter/mvcc/history_summary.h"
+#include "exporter/recover/journal.h"
 #include "exporter/restore/run/plan.h"
-#include "exporter/restore/stages.h"
 
 namespace warden::recover {
 
@@ -27,27 +27,6 @@ bool IsSameMember(const Member& one, const Member& other);
 // nullptr: the list does not have this member.
 const Member* FindIn(const Members& list, const Member& member);
 std::vector<std::uint64_t> IdsOf(const Members& list);
-
-// The stage that all machines have reached. A stage is recorded on all before it begins on any.
-using restore::Stage;
-using restore::StageName;
-
-// The restore of all members. Each machine keeps a copy, so any machine can continue or undo it.
-struct Journal {
-  std::string id;  // of the plan
-  Stage stage = Stage::kPrepared;
-  WallTime updated{};
-  std::uint64_t cluster_id = 0;  // of the new cluster
-  std::uint64_t old_cluster_id = 0;
-  std::string plan;          // the text of its file
-  std::string choice;        // the flags that have chosen the state; may be empty
-  bool was_running = false;  // the etcd of this machine, before the restore
-
-  bool is_unfinished() const {
-    return stage != Stage::kPrepared && stage != Stage::kDone && stage != Stage::kUndone;
-  }
-  void ListFields(RecordFields& fields);
-};
 
 // Members that a recovery removes from the cluster in order to add them again. Each machine keeps
 // the list, so that the next run does not forget them.
@@ -97,15 +76,6 @@ struct Readiness {
 struct StartResult {
   bool has_ended = false;
   std::optional<machine::EtcdEnd> end = {};
-
-  void ListFields(RecordFields& fields);
-};
-
-// The last run of a restore on a machine, as its receipt tells.
-struct RestoreReceipt {
-  std::uint64_t cluster_id = 0;  // that the restore has made
-  std::int64_t revision = 0;     // with which this cluster began
-  std::optional<WallTime> undone = {};
 
   void ListFields(RecordFields& fields);
 };
