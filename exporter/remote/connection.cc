@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "exporter/base/environment.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
@@ -76,6 +77,11 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
 Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> command,
                                                       Milliseconds patience,
                                                       const OwnProgram& program) {
+  if (command.front() == "ssh" && !FindProgram("ssh")) {
+    return Status(Code::kNotFound,
+                  "ssh is not in PATH; install it. If the members are pods or containers, run "
+                  "`recover statefulset/NAME` where kubectl works, or `recover` on their host");
+  }
   WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(command)));
   auto connection = std::make_unique<Connection>(std::move(process), patience);
   WARDEN_RETURN_IF_ERROR(connection->Greet(program));
