@@ -116,10 +116,36 @@ class AbandonedRestore(Scenario):
         report.judge("undo", None if found == [{BEFORE, SINCE}] * len(members) else f"{found}")
 
 
+@dataclass(frozen=True)
+class UndoToEmptyMembers(Scenario):
+    """The backup after the undo is empty, and must not hide the backup with the data."""
+
+    title = "an undo that leads back to empty members"
+    installation = Installation(runs_as="apart", destination="none")
+
+    def play(self, report: Report) -> None:
+        world = World(self.installation, report)
+        members, [warden] = world.cluster.members, world.wardens
+        warden.set_up()
+        put(members[0], BEFORE)
+        warden.run("backup", "take")
+        for member in members:
+            member.kill()
+            member.erase()
+        for member in members:
+            member.start()
+        report.judge("undo", "the members have data" if read_keys(members[0]) else None)
+        expect(report, warden.run("recover", "--yes"), 0, "The cluster works")
+        expect(report, warden.run("recover", "--yes", "--undo"), 0, "The restore is undone")
+        expect(report, warden.run("recover", "--yes"), 0, "The cluster works")
+        found = [read_keys(each) for each in members]
+        report.judge("undo", None if found == [{BEFORE}] * len(members) else f"{found}")
+
+
 class UndoTest(unittest.TestCase):
     def test_a_failed_undo_is_taken_back(self) -> None:
         service = Installation(runs_as="apart", destination="none")
         pods = replace(service, installer="kubeadm", tls=True)
-        scenarios = [FailingUndo(service), FailingUndo(pods), AbandonedRestore()]
+        scenarios = [FailingUndo(service), FailingUndo(pods), AbandonedRestore(), UndoToEmptyMembers()]
         for outcome in runner.check_all(self, scenarios, 3, known.load()):
             self.assertIn("undo", outcome.report.passed)
