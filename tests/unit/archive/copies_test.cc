@@ -3,6 +3,8 @@
 
 #include <filesystem>
 
+#include "exporter/archive/deleted.h"
+#include "exporter/offsite/store.h"
 #include "tests/unit/archive/recorded.h"
 #include "tests/unit/support/recording_logger.h"
 #include "tests/unit/support/temp_dir.h"
@@ -22,9 +24,9 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
     destination_.name = "far";
     MoveTo("far");
     history_.Play(10);
-    const backup::Manifest base = AddBackup(history_, clock_.Now());
+    base_ = AddBackup(history_, clock_.Now());
     history_.Play(12);
-    Record(history_, *base.revision - 1, 1);
+    Record(history_, *base_.revision - 1, 1);
     segments_ = store_.List()->segments;
     EXPECT_GE(segments_.size(), 3U);
     Copy();
@@ -94,6 +96,7 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
   StandingBoard board_;
   config::DestinationConfig destination_;
   testing::History history_{3};
+  backup::Manifest base_;
   std::vector<SegmentFile> segments_;
 };
 
@@ -101,6 +104,25 @@ TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
   MoveTo("other");
   Copy();
   EXPECT_EQ(*RestoreFromThere(), history_.last());
+}
+
+TEST_F(ArchiveCopiesTest, DeletedSegmentsStayThereUntilANewerBackupIsCopied) {
+  offsite::DestinationStore copies(files_, catalogue_, destination_.name);
+  const auto prune_with_copy_of = [&](backup::Manifest base) {
+    base.stored =
+        backup::StoredForm{base.file, "none", "none", base.size_bytes, base.sha256, "hash"};
+    ASSERT_TRUE(copies.Record(base).ok());
+    ASSERT_TRUE(backup::WriteManifest(files_, destination_.remote, base).ok());
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    CopiedArchive state = there.LoadState();
+    ASSERT_EQ(there.RemoveOld(state, InAMinute()).message(), "");
+  };
+  ASSERT_TRUE(NoteDeleted(store_, segments_).ok());
+  prune_with_copy_of(base_);
+  EXPECT_TRUE(std::filesystem::exists(There(segments_.size() - 1)));
+  clock_.Advance(Seconds(60));
+  prune_with_copy_of(AddBackup(history_, clock_.Now()));
+  EXPECT_FALSE(std::filesystem::exists(There(segments_.size() - 1)));
 }
 
 TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
