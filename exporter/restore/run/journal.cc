@@ -59,13 +59,20 @@ Result<Journal> LoadJournal(Files& files, const Path& file) {
   return journal;
 }
 
+// A neighbour of the data directory can be a share that hangs, so ask only about matching names.
+bool IsRegularFile(Files& files, const Path& path) {
+  const Result<DirectoryEntry> entry = files.Stat(path);
+  return entry.ok() ? entry->is_regular : entry.error().code() != Code::kNotFound;
+}
+
 // Best effort: what cannot be removed stands in nobody's way.
 void RemoveWhere(Files& files, const Path& directory,
                  const std::function<bool(std::string_view name)>& is_half) {
-  const auto entries = files.List(directory);
+  const auto entries = files.ListNames(directory);
   if (!entries.ok()) return;
   for (const DirectoryEntry& entry : *entries) {
-    if (entry.is_regular && is_half(entry.name)) files.Remove(directory / entry.name).ok();
+    if (is_half(entry.name) && IsRegularFile(files, directory / entry.name))
+      files.Remove(directory / entry.name).ok();
   }
 }
 
@@ -175,13 +182,15 @@ Result<std::vector<Journal>> FindJournals(Files& files, const Path& data_dir) {
   std::vector<Journal> journals;
   for (const bool inside : {false, true}) {
     const Path directory = DirectoryOf(data_dir, inside);
-    const Result<std::vector<DirectoryEntry>> entries = files.List(directory);
+    const Result<std::vector<DirectoryEntry>> entries = files.ListNames(directory);
     if (!entries.ok()) {
       if (inside) continue;  // it may be gone
       return entries.error();
     }
     for (const DirectoryEntry& entry : *entries) {
-      if (!entry.is_regular || !IsJournal(entry.name, Prefix(data_dir, inside), kEnd)) continue;
+      if (!IsJournal(entry.name, Prefix(data_dir, inside), kEnd) ||
+          !IsRegularFile(files, directory / entry.name))
+        continue;
       WARDEN_ASSIGN_OR_RETURN(Journal journal, LoadJournal(files, directory / entry.name));
       const bool is_of_other = journal.data_dir != data_dir;
       // The disk can have been mounted at another path.
