@@ -146,6 +146,11 @@ class UndoTest(unittest.TestCase):
     def test_a_failed_undo_is_taken_back(self) -> None:
         service = Installation(runs_as="apart", destination="none")
         pods = replace(service, installer="kubeadm", tls=True)
-        scenarios = [FailingUndo(service), FailingUndo(pods), AbandonedRestore(), UndoToEmptyMembers()]
+        scenarios = [
+            FailingUndo(service),
+            FailingUndo(pods),
+            AbandonedRestore(),
+            UndoToEmptyMembers(),
+        ]
         for outcome in runner.check_all(self, scenarios, 3, known.load()):
             self.assertIn("undo", outcome.report.passed)
