@@ -10,7 +10,7 @@ VARYING = (
     (r"(?m)^[0-9a-f]{8}  .*", ""),  # the row of a backup
     (r"; the newest backup has.*", ""),
     (r"\b(leader|follower)\b", "role"),
-    (r"\S*\d\S*|\b[a-f]{4,8}\b", ""),
+    (r"\S*\d\S*|\b[a-f]{4,8}\b\S*", ""),
     (r"\b([kMG]?B|ms|s|min|ago|just|now)\b\S*", ""),
     (r"(?<=[a-z])(s|ies|y)\b", ""),
     (r"[\s\\]+", " "),
