@@ -344,9 +344,10 @@ class ServingSlim(Serving):
     def test_backups_are_copied_and_drilled(self) -> None:
         """Not here: what they need is missing, and that is said."""
         config = "--config.file=/etc/etcd-warden/etcd-warden.yaml"
+        self.await_true(lambda: any((self.backups / "prod").glob("2*.json")), "a backup")
         done = self.execute("etcd-warden", "drill", config)
-        self.assertEqual(1, done.returncode)
-        self.assertIn("etcd", done.stderr)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertIn("the files are verified, but no etcd was started", done.stderr)
 
 
 if __name__ == "__main__":
