@@ -22,7 +22,7 @@ PACKAGES = (
     " iputils-ping mtr-tiny netcat-openbsd procps sysstat"
 ).split()
 # The shell's own process: not every root may change the limits of another user's, nor go beyond his own.
-VARIABLES = {"PEER_HOST": "127.0.0.1", "PID": "$$"}
+VARIABLES = {"PEER_HOST": "127.0.0.1", "PID": "$$", "DATA_DIR": "/var/lib/etcd/default"}
 WANTED_FILES = "65536:65536"
 # They watch for seconds, and may do so at once.
 WATCHING = calls("iostat mtr pidstat ping vmstat".split())
