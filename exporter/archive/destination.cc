@@ -104,9 +104,9 @@ Status ArchiveDestination::RemoveOld(CopiedArchive& state, const Deadline& deadl
   const offsite::DestinationStore copies(store_.files(), catalogue_, destination_.name);
   const Result<backup::SummaryPtr> bases = copies.summary().Read(backup::Freshness::kRecent);
   const auto is_newest = [&](const SegmentFile& segment) {
-    return bases.ok() && !(*bases)->backups.empty() &&
-           segment.chain == state.until.rbegin()->first &&
-           segment.last > (*bases)->backups.front().revision;
+    if (segment.chain != state.until.rbegin()->first) return false;
+    if (!bases.ok()) return true;  // no copy is known to replace the segment
+    return !(*bases)->backups.empty() && segment.last > (*bases)->backups.front().revision;
   };
   // Files of other etcd-wardens stay.
   const auto is_old = [&](const std::string& name) {
