@@ -57,6 +57,13 @@ Status Delete(Files& files, const Files::Path& directory, const std::string& id)
   return RemoveRest(files, directory, id);
 }
 
+// All operators pin under one name, so only the reason tells their pins apart.
+bool ReplacesHold(const Hold& added, const Hold& earlier) {
+  const bool lasts_longer = added.until && (!earlier.until || *earlier.until > *added.until);
+  const bool has_other_reason = !earlier.reason.empty() && earlier.reason != added.reason;
+  return earlier.by == added.by && !(lasts_longer && has_other_reason);
+}
+
 }  // namespace
 
 std::string DeletedManifestName(std::string_view id) {
@@ -117,7 +124,7 @@ Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, cons
 Result<Manifest> Pin(Files& files, const Files::Path& directory, const std::string& id,
                      const Hold& hold) {
   return ChangeManifest(files, directory, id, [&](Manifest& manifest) {
-    std::erase_if(manifest.holds, [&](const Hold& each) { return each.by == hold.by; });
+    std::erase_if(manifest.holds, [&](const Hold& each) { return ReplacesHold(hold, each); });
     manifest.holds.push_back(hold);
   });
 }

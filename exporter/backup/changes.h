@@ -42,7 +42,7 @@ Status PublishBackup(Files& files, const Files::Path& directory, const Manifest&
 Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, const std::string& id,
                                 const std::function<void(Manifest&)>& change);
 
-// Adds the hold, and removes earlier holds with the same `by`. Returns the new manifest.
+// Adds the hold, which replaces those with the same `by`, except a longer one with another reason.
 Result<Manifest> Pin(Files& files, const Files::Path& directory, const std::string& id,
                      const Hold& hold);
 // Removes every pin of the backup, also those of alerts. Returns the new manifest.

@@ -34,13 +34,6 @@ std::string DescribeEndOfPins(const std::vector<backup::Hold>& holds) {
   return "is pinned until " + Absolute(end) + " UTC";
 }
 
-// All operators pin under one name, so only the reason tells their pins apart.
-bool Replaces(const backup::Hold& added, const backup::Hold& earlier) {
-  const bool lasts_longer = added.until && (!earlier.until || *earlier.until > *added.until);
-  const bool has_other_reason = !earlier.reason.empty() && earlier.reason != added.reason;
-  return earlier.by == added.by && !(lasts_longer && has_other_reason);
-}
-
 // Pins the backup with a hold, and unpins it without.
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
                 const std::optional<backup::Hold>& hold) {
@@ -61,11 +54,7 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
                          {{"id", backup->id}, {"pinned", backup->pinned(command.clock().Now())}});
     return kSuccess;
   }
-  const auto pin = [&](backup::Manifest& manifest) {
-    std::erase_if(manifest.holds, [&](const backup::Hold& each) { return Replaces(*hold, each); });
-    manifest.holds.push_back(*hold);
-  };
-  const auto changed = hold ? backup::ChangeManifest(command.files(), directory, backup->id, pin)
+  const auto changed = hold ? backup::Pin(command.files(), directory, backup->id, *hold)
                             : backup::Unpin(command.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
   const bool is_pinned = changed->pinned(command.clock().Now());

@@ -201,6 +201,14 @@ TEST_F(ChangesTest, FinishesNothingThatIsNotADeletion) {
   EXPECT_EQ(WholeBackups(disk_, kDirectory).size(), 3U);
 }
 
+TEST_F(ChangesTest, APinWithAnotherReasonDoesNotShortenAPin) {
+  const Hold shorter{.by = kHold.by, .since = kNow, .until = kNow + Seconds(60), .reason = "test"};
+  for (const Hold& hold : {kHold, shorter}) {
+    ASSERT_TRUE(Pin(files_, kDirectory, ids_[0], hold).ok());
+  }
+  EXPECT_EQ(ReadManifest(disk_, kDirectory, ids_[0])->holds, (std::vector{kHold, shorter}));
+}
+
 TEST_F(ChangesTest, APinReplacesOnlyThePinOfTheSameOrigin) {
   const Hold alert{.by = "alert etcdNoLeader", .since = kNow, .until = {}, .reason = ""};
   Hold shorter = kHold;
