@@ -24,7 +24,7 @@ NULL_POINTER = """int Read() {
   return *number;
 }
 """
-# For each file: its text, and the only tool that rejects it. clang-tidy rejects a whole folder.
+# For each file: its text, and the only tool that rejects it.
 FAULTY = {
     "exporter/layout.cc": ("int   Answer( ) ;\n", "clang-format"),
     "exporter/naming/a.cc": ("int wrong_name();\n", "clang-tidy"),
@@ -72,16 +72,19 @@ class LintTest(unittest.TestCase):
         rejected = re.findall(
             r"^tests/checks/lint: (\S+) rejects (\S+):$", done.stdout, re.MULTILINE
         )
-        return done.returncode, {(name, tool) for tool, name in rejected}
+        # clang-tidy rejects a group of files, and its findings name the faulty ones.
+        named = re.findall(
+            r"^\S*?((?:exporter|tests)/\S+):\d+:\d+: error: .*-warnings-as-errors\]$",
+            done.stdout,
+            re.MULTILINE,
+        )
+        others = {(name, tool) for tool, name in rejected if tool != "clang-tidy"}
+        return done.returncode, others | {(name, "clang-tidy") for name in named}
 
     def test_each_tool_rejects_a_new_file_before_and_after_the_commit(self) -> None:
         for name, (text, _) in FAULTY.items():
             self.write(name, text)
-        rejected = {
-            (str(Path(name).parent) if tool == "clang-tidy" else name, tool)
-            for name, (_, tool) in FAULTY.items()
-        }
-        expected = (1, rejected)
+        expected = (1, {(name, tool) for name, (_, tool) in FAULTY.items()})
         self.assertEqual(self.lint(), expected)
         self.commit()
         self.assertEqual(self.lint(), expected)
@@ -108,7 +111,7 @@ class LintTest(unittest.TestCase):
         self.write("exporter/new.h", "#pragma once\n\nint wrong_name();  // NOLINT\n")
         self.assertEqual(self.lint(), (0, set()))
         self.write("exporter/new.h", "#pragma once\n\nint wrong_name();\n")
-        self.assertEqual(self.lint(), (1, {("exporter", "clang-tidy")}))
+        self.assertEqual(self.lint(), (1, {("exporter/new.h", "clang-tidy")}))
 
     def test_a_missing_history_is_not_a_pass(self) -> None:
         self.assertEqual(self.lint(since="0123abc"), (3, set()))
