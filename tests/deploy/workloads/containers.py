@@ -13,7 +13,7 @@ from deploy.kubernetes.images import write_image
 
 from . import command
 from .buckets import BUCKET, empty_bucket, serve_buckets
-from .page import commands_of
+from .page import WITHOUT_STATUS, commands_of
 from .place import PATIENCE, Place
 from .warden_image import REPOSITORY, tag_of, write_warden_image
 from lab import ROOT, podman
@@ -208,7 +208,10 @@ class Project(Containers):
     def install_warden(self) -> None:
         self._type(commands_of("compose", 0, {"CHECKOUT": str(ROOT)}))
         files = self._own / "etcd-warden"
-        if not self._key.exists():
+        replacements = {"compose exec": "compose exec --no-TTY"}
+        if self._key.exists():
+            replacements |= WITHOUT_STATUS
+        else:
             shutil.copy(files / "recovery.key", self._key)
         (files / "recovery.key").write_text(self._key.read_text())
         config = yaml.safe_load((files / "etcd-warden.yaml").read_text())
@@ -219,7 +222,7 @@ class Project(Containers):
         variables = self.operator.environment.items()
         lines = [f"{name}={value}\n" for name, value in variables if name.startswith("AWS_")]
         (files / "s3.env").write_text("".join(lines))
-        self._type(commands_of("compose", 1, {"compose exec": "compose exec --no-TTY"}))
+        self._type(commands_of("compose", 1, replacements))
 
     def recover_arguments(self) -> list[str]:
         return commands_of("compose", 2, {"sudo etcd-warden recover": ""}).split()

@@ -6,6 +6,9 @@ from collections.abc import Mapping
 from lab import ROOT
 from lab.waiting import LabError
 
+# An installation ends with `status`, which fails after a loss of data. The disaster checks that.
+WITHOUT_STATUS = {"etcd-warden status": "etcd-warden --version"}
+
 
 def commands_of(page: str, number: int, replacements: Mapping[str, str]) -> str:
     """The shell block with this index, with the lab's names in place of those of the example."""

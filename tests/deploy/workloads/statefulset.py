@@ -9,7 +9,7 @@ from . import command
 from .buckets import BUCKET, S3_KEYS, empty_bucket
 from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Bitnami, Object
 from .nodes import boot, provide_image
-from .page import commands_of
+from .page import WITHOUT_STATUS, commands_of
 from .place import PATIENCE, Place
 from .warden_image import REPOSITORY
 from lab import ROOT, pods
@@ -103,6 +103,7 @@ class StatefulSet(Place):
         }
         if self._key.exists():  # a new installation gets the old key
             replacements["openssl rand -hex 32 >recovery.key"] = ""
+            replacements |= WITHOUT_STATUS
         script = commands_of("statefulset", 0, replacements)
         self.operator.must("sh", "-ec", f'cd "$0"\n{script}', self._state)
 
