@@ -19,7 +19,7 @@ class Place(ABC):
     mount: str  # of the volume, in the container
     data: str = "."  # the data directory, in the volume
     has_warden_inside = True  # next to the members, and not on the host
-    replaces_members = False  # that have lost their data
+    may_heal_members = False  # that have lost their data
     has_hook = False  # that removes a member when it is stopped
 
     @abstractmethod

@@ -34,7 +34,7 @@ class StatefulSet(Place):
         self._state, self._key = state, state / "recovery.key"
         self._layout = LAYOUTS[layout](state)
         self.mount, self.data = self._layout.mount, self._layout.data
-        self.replaces_members = isinstance(self._layout, Bitnami)
+        self.may_heal_members = isinstance(self._layout, Bitnami)
         self.has_hook = self._layout.has_hook
         self._tag = provide_image(state, self._nodes)
         self._kubectl = partial(self.operator.must, "kubectl", f"--namespace={NAMESPACE}")

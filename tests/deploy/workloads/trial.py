@@ -7,6 +7,7 @@ import shlex
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 from .ledger import Ledger
@@ -16,6 +17,7 @@ from lab.waiting import LabError, wait_until
 
 COMMAND_LIMIT = 900
 CRASHES = 15  # seconds in which members without data start and fail
+HEALING = 45  # more seconds, in which such a member may catch up
 # A running etcd writes these.
 ETCD_FILES = re.compile(r"member/(snap/db|wal/[^/]*\.(wal|tmp))$")
 
@@ -73,10 +75,14 @@ class Trial:
         time.sleep(CRASHES)
 
     def lose_member(self, member: str) -> None:
-        """Bitnami's scripts replace a member without data. Then its log is damaged."""
+        """Under Bitnami's scripts, it can catch up instead of crashing. Then its log is damaged."""
         self.lose_volumes([member])
-        if self.place.replaces_members:
-            self.ledger.check()
+        if not self.place.may_heal_members:
+            return
+        with suppress(LabError):
+            answer = partial(self.place.etcdctl, member, "get", "/last")
+            wait_until(answer, HEALING, f"{member} has caught up", interval=1)
+            print("  etcd has healed itself, so the log is damaged instead", flush=True)
             self.place.damage_logs([member])
             time.sleep(CRASHES)
 
