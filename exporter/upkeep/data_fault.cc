@@ -12,13 +12,15 @@
 namespace warden::upkeep {
 namespace {
 
-// Whether etcd has begun the database after the loss of its data: it has only a small part of the
-// revisions, and it knows no other member. Before 3.6, good databases can lack members, too.
+// Whether etcd has begun the database after the loss of its data: it has none of the cluster's
+// writes, or it has only a small part of the revisions and knows no other member. A founder takes
+// the members from its flags, and before 3.6, good databases can lack them.
 bool IsBegunAnew(const mvcc::Inspection& inspection, const Look& look, std::uint64_t id) {
   std::int64_t newest = 0;
   for (const auto& [member, endpoint] : etcd::StatusByMember(look.view)) {
     if (member != id) newest = std::max(newest, endpoint->status.value->revision);
   }
+  if (inspection.revision() <= 1) return newest > 1;  // Every cluster is empty at revision 1.
   return inspection.revision() < newest / 2 && !KnowsOthers(inspection.contents.members, look, id);
 }
 

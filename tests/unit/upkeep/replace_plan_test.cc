@@ -3,10 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 
+#include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
 #include "tests/unit/support/bolt_builder.h"
 #include "tests/unit/support/memory_files.h"
@@ -88,6 +90,19 @@ TEST_F(ReplacePlanTest, DataIsLostWithoutDatabaseOrLog) {
 TEST_F(ReplacePlanTest, DataIsLostIfEtcdHasBegunAnew) {
   SetRevision(4242);
   EXPECT_EQ(FaultNow(), Fault::kDataLost);
+}
+
+// A founder writes the members of --initial-cluster, and ends at the leader's first heartbeat.
+TEST_F(ReplacePlanTest, DataIsLostIfAFounderHasNoneOfTheWrites) {
+  testing::BoltBuckets buckets = testing::EtcdBuckets();
+  buckets["key"].values.clear();
+  const std::uint64_t other = testing::MakeMember(1).id;
+  buckets["members"].values = {
+      {FormatId(other), R"({"name":"m1","id":)" + std::to_string(other) + "}"}};
+  Put(kLostDatabase, testing::BoltFile(buckets).bytes());
+  EXPECT_EQ(FaultNow(), Fault::kDataLost);
+  SetRevision(1);
+  EXPECT_EQ(FaultNow(), Fault::kStopped);
 }
 
 TEST_F(ReplacePlanTest, AnEtcdThatEndsSoonIsJudgedByItsFiles) {
