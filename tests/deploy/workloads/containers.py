@@ -167,6 +167,8 @@ class Containers(Place):
         return [*self._target(), "--config.file", str(self._config)]
 
     def destination_arguments(self, *, has_warden: bool) -> list[str]:
+        if has_warden:
+            return self.recover_arguments()
         # `init` has added the name of the cluster to the directory.
         [copies] = self._far.iterdir()
         return [*self._target(), "--destination", str(copies), "--key-file", str(self._key)]
