@@ -148,7 +148,8 @@ class RestoreCheck(RestoreTest):
         code, checks, _ = self.look(self.snapshot, plan=plan)
         self.assert_results(checks)
         self.assertEqual(0, code)
-        done = self.restore("check", f"--plan={plan}", f"--snapshot={self.later}")
+        flags = self.cluster.client_flags()
+        done = self.restore("check", f"--plan={plan}", f"--snapshot={self.later}", *flags)
         self.assertEqual(2, done.returncode, done.stderr)
         self.assertIn("is not the snapshot of", done.stderr)
 
