@@ -134,11 +134,12 @@ class Estate:
         self._complete.unlink()
         # It fails, as the metrics say then.
         self.warden.command.run("drill", f"--config.file={self.warden.config}", "--cluster=billing")
-        for alert in (
-            "EtcdMemberUnreachable", "EtcdNoFaultTolerance", "EtcdAlarmNoSpace", "EtcdBackupTooOld",
-            "EtcdRestoreDrillFailed",
-        ):  # fmt: skip
+        for alert in ("EtcdAlarmNoSpace", "EtcdBackupTooOld", "EtcdRestoreDrillFailed"):
             self.wait_for(f'ALERTS{{alertname="{alert}", alertstate="firing"}}')
+        # An incident has one alert, which becomes critical because `prod` has no tolerance left.
+        self.wait_for(
+            'ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}'
+        )
 
     def _fill(self, name: str) -> None:
         client = Client(self.clusters[name], self.clusters[name].members[0])
