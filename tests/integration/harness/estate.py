@@ -121,7 +121,8 @@ class Estate:
     def bring_trouble(self) -> None:
         """A member of `prod` is killed, `staging` is full, and of `billing` the backup is overdue and
         the drill fails. Returns once Prometheus knows, and the alerts fire."""
-        self.clusters["prod"].follower().kill()
+        self._killed = self.clusters["prod"].follower()
+        self._killed.kill()
         self._fill("staging")
         newest = self.warden.page().value(
             "backup_last_success_timestamp_seconds", etcd_cluster="billing"
@@ -140,6 +141,11 @@ class Estate:
         self.wait_for(
             'ALERTS{alertname="EtcdMemberUnreachable", severity="critical", alertstate="firing"}'
         )
+
+    def end_incident(self) -> None:
+        """Starts the member that `bring_trouble` has killed, and waits for the end of its incident."""
+        self._killed.start()
+        self.wait_for('etcdwarden_incident_ended_timestamp_seconds{etcd_cluster="prod"}')
 
     def _fill(self, name: str) -> None:
         client = Client(self.clusters[name], self.clusters[name].members[0])
