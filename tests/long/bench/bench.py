@@ -16,6 +16,7 @@ import age_scale  # noqa: E402
 import archive  # noqa: E402
 import archive_deletion  # noqa: E402
 import burst  # noqa: E402
+import diff  # noqa: E402
 import fetch  # noqa: E402
 import fleet  # noqa: E402
 import history  # noqa: E402
@@ -44,6 +45,7 @@ BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
     "burst": burst.run,
     "snapshot": snapshot.run,
     "proof": proof.run,
+    "diff": diff.run,
     "puts": puts.run,
     "restore": restore.run,
     "fetch": fetch.run,

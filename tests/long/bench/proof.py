@@ -1,4 +1,4 @@
-"""Snapshots taken, proven and compared, each against the tool that does the same or less."""
+"""Snapshots taken and proven, each against the tool that does the same or less."""
 
 import os
 import shutil
@@ -24,7 +24,6 @@ SEED = 1
 TRAILER_BYTES = 32
 SAVE_MEMORY_MB = 48
 VERIFY_MEMORY_MB = 64
-DIFF_SECONDS = 6.0
 SAVE_MAX, SMALL_SAVE_MAX = 0.9, 1.1
 
 
@@ -112,14 +111,11 @@ def run(lab: Laboratory) -> list[Row]:
     # Megabytes to write, and rounds. A database becomes larger, because it has free pages.
     # On a virtual machine, equal runs differ by a third, so a median needs seven rounds or more.
     plan = {16: 2} if lab.short else {50: 21, 800: 9, 3200: 7}
-    middle = list(plan)[len(plan) // 2]
     for megabytes, rounds in plan.items():
         with Laboratory(lab.state, lab.short) as own:
             subject = Subject(own, megabytes)
             rows += _save(subject, rounds, SMALL_SAVE_MAX if megabytes == min(plan) else SAVE_MAX)
             rows += _verify(subject, rounds)
-            if megabytes == middle:
-                rows += _diff(subject, rounds)
     return rows
 
 
@@ -156,22 +152,6 @@ def _verify(subject: Subject, rounds: int) -> list[Row]:
             _seconds(walk), _seconds(stock), f"{to_status:.2f}", "<= 0.8", to_status <= 0.8),
         Row("verify", "peak memory", f"{peak:.0f} MB", f"{status.peak_bytes / MEGABYTE:.0f} MB", "",
             f"<= {VERIFY_MEMORY_MB} MB", peak <= VERIFY_MEMORY_MB),
-    ]  # fmt: skip
-
-
-def _diff(subject: Subject, rounds: int) -> list[Row]:
-    before = subject.directory / "before.db"
-    subject.ours.rename(before)
-    subject.load.ask(f"write {max(1, before.stat().st_size // MEGABYTE // 20)}")
-    subject.etcd_warden()()
-    diff = Timed("diff", [str(BINARY), "snapshot", "diff", str(before), str(subject.ours)])
-    diff()
-    times = Times([diff() for _ in range(rounds)])
-    before.unlink()
-    return [
-        Row("diff", f"two snapshots of {subject.size}, in memory", _seconds(times), "", "",
-            f"<= {DIFF_SECONDS:g} s", times.p50 <= DIFF_SECONDS),
-        Row("diff", "peak memory", f"{diff.peak_bytes / MEGABYTE:.0f} MB"),
     ]  # fmt: skip
 
 

@@ -1,0 +1,29 @@
+"""Two snapshots compared, against etcd's tool, which only reads each record of both."""
+
+from harness.support import BINARY
+from laboratory import Laboratory
+from measure import Row, interleave, ratio
+from proof import MEGABYTE, Subject, Timed
+
+RATIO_MAX = 2
+
+
+def run(lab: Laboratory) -> list[Row]:
+    subject = Subject(lab, 16 if lab.short else 800)
+    save, before, after = subject.etcd_warden(), subject.directory / "before.db", subject.ours
+    save()
+    after.rename(before)
+    subject.load.ask(f"write {max(1, before.stat().st_size // MEGABYTE // 20)}")
+    save()
+    subject.cluster.stop()
+    ours = Timed("diff", [str(BINARY), "snapshot", "diff", str(before), str(after)])
+    stock = [subject.stock_status(file) for file in (before, after)]
+    ours()  # The files are in memory from now on.
+    mine, theirs = interleave(2 if lab.short else 9, ours, lambda: sum(each() for each in stock))
+    share = ratio(mine, theirs)
+    return [
+        Row("diff", f"two snapshots of {subject.size}, against snapshot status of both",
+            f"{mine.p50:.2f} s", f"{theirs.p50:.2f} s", f"{share:.2f}", f"<= {RATIO_MAX:g}",
+            share <= RATIO_MAX),
+        Row("diff", "peak memory", f"{ours.peak_bytes / MEGABYTE:.0f} MB"),
+    ]  # fmt: skip
