@@ -143,7 +143,7 @@ class Estate:
         )
 
     def end_incident(self) -> None:
-        """Starts the member that `bring_trouble` has killed, and waits for the end of its incident."""
+        """Starts the member that `bring_trouble` has killed, and waits until its incident ends."""
         self._killed.start()
         self.wait_for('etcdwarden_incident_ended_timestamp_seconds{etcd_cluster="prod"}')
 
