@@ -46,7 +46,7 @@ class Trouble(LabTest):
         cls.estate.bring_trouble()
 
     def test_every_expression_finds_its_series(self) -> None:
-        self.estate.end_incident()  # Only then has an incident a duration.
+        self.estate.end_incident()  # The board shows the duration of ended incidents only.
         faults = check_expressions(self.estate.prometheus, self.state / "rules", self.begun)
         self.assertEqual([], faults, "\n".join(faults))
 
