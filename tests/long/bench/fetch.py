@@ -40,7 +40,8 @@ def run(lab: Laboratory) -> list[Row]:
         )
 
     plan = ["restore", "plan", "latest", f"--destination={far}", f"--output={target}/plan.json"]
-    ours = Timed("etcd-warden", [str(BINARY), *plan], clear)
+    # The command keeps the fetched snapshot in TMPDIR, for the restore.
+    ours = Timed("etcd-warden", ["env", f"TMPDIR={target}", str(BINARY), *plan], clear)
     bare = pipeline("rclone and zstd", '>"$2"')
     hashed = pipeline("rclone, zstd and openssl", '| tee "$2" | openssl dgst -sha256')
     mine, bare_times, hashed_times = interleave(2 if lab.short else 5, ours, bare, hashed)
