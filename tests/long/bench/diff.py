@@ -1,11 +1,11 @@
-"""Two snapshots compared, against etcd's tool, which only reads each record of both."""
+"""Two snapshots compared, against tools that only read each record and compute the digests."""
 
 from harness.support import BINARY
 from laboratory import Laboratory
 from measure import Row, interleave, ratio
 from proof import MEGABYTE, Subject, Timed
 
-RATIO_MAX = 2
+RATIO_MAX = 1
 
 
 def run(lab: Laboratory) -> list[Row]:
@@ -18,11 +18,12 @@ def run(lab: Laboratory) -> list[Row]:
     subject.cluster.stop()
     ours = Timed("diff", [str(BINARY), "snapshot", "diff", str(before), str(after)])
     stock = [subject.stock_status(file) for file in (before, after)]
+    stock.append(Timed("openssl", ["openssl", "dgst", "-sha256", str(before), str(after)]))
     ours()  # The files are in memory from now on.
     mine, theirs = interleave(2 if lab.short else 9, ours, lambda: sum(each() for each in stock))
     share = ratio(mine, theirs)
     return [
-        Row("diff", f"two snapshots of {subject.size}, against snapshot status of both",
+        Row("diff", f"two snapshots of {subject.size}, against snapshot status and SHA-256",
             f"{mine.p50:.2f} s", f"{theirs.p50:.2f} s", f"{share:.2f}", f"<= {RATIO_MAX:g}",
             share <= RATIO_MAX),
         Row("diff", "peak memory", f"{ours.peak_bytes / MEGABYTE:.0f} MB"),
