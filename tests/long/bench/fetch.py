@@ -10,7 +10,7 @@ from proof import MEGABYTE, Subject, Timed
 from lab.loopback import Command
 
 MEMORY_MB = 150
-RATIO_MAX = 1.5
+RATIO_MAX = 2  # etcd-warden computes two digests, and the pipeline one
 
 
 def run(lab: Laboratory) -> list[Row]:

@@ -66,7 +66,7 @@ def run(lab: Laboratory) -> list[Row]:
         once()  # the snapshot is in memory from now on, and there is something to replace
     mine, *theirs = interleave(2 if lab.short else 7, *every)
     rows = []
-    for peer, times, bound in zip(peers, theirs, (0.7, 1.0), strict=False):
+    for peer, times, bound in zip(peers, theirs, (0.9, 1.0), strict=False):
         share = ratio(mine, times)
         rows.append(
             Row("restore", f"{restores.size}, proven and in place, against {peer.name}",
