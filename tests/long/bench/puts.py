@@ -22,6 +22,7 @@ PUT_PAUSE = 0.003  # of load.cc
 SCHEDULED_RATE = 50_000_000  # of exporter/snapshot/pace.cc
 LIMITED_RATE = "3MB"
 LIMITED_MAX = 1.2
+SAVE_MAX = 1.5  # The long stall during etcdctl's sync is a single put, which p99 leaves out.
 
 
 class Situation:
@@ -74,8 +75,8 @@ def _urgent(subject: Subject, rounds: int) -> list[Row]:
                 save()
     longest = [milliseconds(max(each.puts.seconds)) for each in (ours, theirs)]
     return [
-        _compare(f"save of {subject.size} against etcdctl", ours.puts, theirs.puts, 1),
-        _compare("save: clients at a steady rate", ours.steady_puts(), theirs.steady_puts()),
+        _compare(f"save of {subject.size} against etcdctl", ours.puts, theirs.puts, SAVE_MAX),
+        _compare("save: clients at a steady rate", ours.steady_puts(), theirs.steady_puts(), 1),
         Row("puts", "save: the longest put", longest[0], longest[1]),
     ]
 
