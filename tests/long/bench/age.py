@@ -109,8 +109,8 @@ def _write_each_second(cluster: EtcdCluster, ended: threading.Event) -> None:
 
 
 def _time_page(warden: WarmWarden) -> float:
-    """The daemon keeps its look at the cluster for five seconds."""
-    time.sleep(2.6)
+    """A daemon keeps its look at the cluster for five seconds, and can have two turns in a row."""
+    time.sleep(5.2)
     return warden.time_scrape("/")
 
 
@@ -141,7 +141,7 @@ def _measure_daemons(lab: Laboratory, both: list[Installation]) -> list[Row]:
     time.sleep(window)
     idle = [(processor_seconds(w.pid) - b) / window for w, b in zip(wardens, before, strict=True)]
     scrapes = interleave(200, *(warden.time_scrape for warden in wardens))
-    pages = interleave(1 if lab.short else 41, *(partial(_time_page, each) for each in wardens))
+    pages = interleave(1 if lab.short else 21, *(partial(_time_page, each) for each in wardens))
     with ThreadPoolExecutor(4) as pool:
         for warden in wardens:
             list(pool.map(warden.time_scrape, ["/metrics"] * 40))
