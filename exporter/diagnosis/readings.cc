@@ -9,8 +9,9 @@
 namespace warden::diagnosis {
 namespace {
 
-// The newest readings are all kept; of the older ones, about one for each minute.
-constexpr std::size_t kDenseReadings = 4;
+constexpr std::ptrdiff_t kNewestKept = 4;
+constexpr Seconds kDenseSpan{30};
+constexpr Seconds kDenseSpacing{1};
 constexpr Seconds kSparseSpacing{50};
 constexpr Milliseconds kIntervalMin{500};
 constexpr Seconds kRecentMax{60};
@@ -24,6 +25,18 @@ bool IsSameProcess(const etcd::MemberMetrics& before, const etcd::MemberMetrics&
   const bool has_restarted =
       std::abs(now.started - before.started) > 1 || now.syncs.count < before.syncs.count;
   return before.member_id == now.member_id && !has_restarted;
+}
+
+// Keeps the newest readings, one for each second of the last half minute, and about one for each
+// minute before that. In an incident, the newest readings alone can lie within one slow sync.
+void Downsample(std::deque<etcd::MetricsReading>& readings) {
+  auto each = std::next(readings.begin());
+  while (readings.end() - each > kNewestKept) {
+    const bool is_young = readings.back().finished - each->finished <= kDenseSpan;
+    const Seconds spacing = is_young ? kDenseSpacing : kSparseSpacing;
+    const bool is_too_close = each->finished - std::prev(each)->finished < spacing;
+    each = is_too_close ? readings.erase(each) : std::next(each);
+  }
 }
 
 }  // namespace
@@ -76,9 +89,7 @@ void Readings::Add(const etcd::MetricsReading& reading) {
   watchers_.Add(now.watchers, reading.finished);
   leases_.Add(now.Leases(), reading.finished);
   kept_.push_back(reading);
-  if (kept_.size() < kDenseReadings + 2) return;
-  const auto leaving = kept_.end() - kDenseReadings - 1;
-  if (leaving->finished - std::prev(leaving)->finished < kSparseSpacing) kept_.erase(leaving);
+  Downsample(kept_);
 }
 
 void Readings::NotePort(bool is_closed, SteadyTime at) {
@@ -153,6 +164,7 @@ etcd::Durations Readings::RecentDurations(etcd::Durations etcd::MemberMetrics::*
     const Interval interval = Since(*before);
     if (++steps > 2 && interval.span > kRecentMax) break;
     found = interval.now.*field - interval.before.*field;
+    if (found.sluggish >= 2) break;  // older readings may be from before the disk became slow
   }
   return found;
 }
