@@ -185,6 +185,11 @@ std::optional<Finding> FindStuckReplication(const Context& context, const Subjec
       .advice = "the network probably loses large packets; check the MTU between the members"};
 }
 
+bool HasFinishedSlowWrite(const Readings& readings) {
+  return readings.RecentDurations(&etcd::MemberMetrics::syncs).slow >= 1 ||
+         readings.RecentDurations(&etcd::MemberMetrics::commits).slow >= 1;
+}
+
 std::optional<Finding> ExplainByPage(const Context& context, const Subject& subject) {
   if (!context.IsFresh(subject) || subject.metrics() == nullptr)
     return FindCutLinks(context, subject);
@@ -209,10 +214,13 @@ std::optional<Finding> ExplainByPage(const Context& context, const Subject& subj
     found = FindHungDisk(context, subject, *recent);
     if (!found) found = FindStuckReplication(context, subject, *recent);
   }
-  std::optional<Finding> slow = FindSlowDisk(context, subject);
-  if (!slow || (found && idle >= kStandstill)) return found;
-  slow->found = "it " + slow->found;
-  return slow;
+  if (found && idle >= kStandstill) return found;
+  if (std::optional<Finding> slow = FindSlowDisk(context, subject)) {
+    slow->found = "it " + slow->found;
+    return slow;
+  }
+  // After a slow write to the disk, a short pause may only be the next slow write.
+  return HasFinishedSlowWrite(*subject.readings) ? std::nullopt : found;
 }
 
 Finding ExplainByCalls(const Context& context, const Subject& subject) {
