@@ -70,6 +70,12 @@ std::optional<Seconds> ForecastByLastHour(const Context& context, const MemberVe
 std::optional<Seconds> ForecastByLastMinutes(const Context& context, const MemberVerdict& member);
 // disks.cc. Returns nullopt if the disk of the member is not known to be slow.
 std::optional<Finding> FindSlowDisk(const Context& context, const Subject& subject);
+// Returns nullopt unless the disk is so slow that calls can time out.
+std::optional<Finding> FindBlockingDisk(const Context& context, const Subject& subject);
+// Whether two of the last syncs or commits were slow, even if most were fast.
+bool HasFinishedSlowWrites(const Subject& subject);
+// Explains a timeout by the disk of the member, of its leader, or of the voters that it needs.
+std::optional<Finding> ExplainBySlowDisks(const Context& context, const Subject& subject);
 void CheckDisks(const Context& context);
 // load.cc: requests, leaks, memory, descriptors and the clock.
 void CheckLoad(const Context& context);

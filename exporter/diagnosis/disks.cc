@@ -7,6 +7,7 @@
 #include "exporter/config/limits_config.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
+#include "exporter/etcd/errors.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -16,6 +17,17 @@ using etcd::MemberMetrics;
 
 constexpr const char* kDiskAdvice =
     "look for other users of this disk with `iostat -x 1`; etcd needs a sync within 10 ms";
+constexpr const char* kHasSlowDisk = "has a slow disk: ";
+constexpr Seconds kBlockedPageAgeMax{60};
+
+// A slow commit also holds up the page, so the last reading still counts after a timeout.
+bool AreDurationsKnown(const Context& context, const Subject& subject) {
+  if (subject.metrics() != nullptr) return true;
+  if (!subject.member.figures.read) return false;
+  const etcd::MetricsReading& attempt = subject.readings->attempt();
+  return attempt.was_connected && attempt.metrics.status().code() == Code::kDeadlineExceeded &&
+         context.evidence.view.began - subject.readings->last()->finished <= kBlockedPageAgeMax;
+}
 
 // One stall can dominate the mean, so at least half of the samples must be sluggish.
 bool IsSlow(const Durations& durations, double mean) {
@@ -25,7 +37,7 @@ bool IsSlow(const Durations& durations, double mean) {
 
 Finding MakeDiskFinding(std::string text, std::string alert) {
   return {.cause = Cause::kDiskSlow,
-          .found = "has a slow disk: " + std::move(text),
+          .found = kHasSlowDisk + std::move(text),
           .advice = kDiskAdvice,
           .alert = std::move(alert)};
 }
@@ -66,10 +78,37 @@ Finding BlameProcessor(const Finding& disk) {
       .alert = "EtcdMemberAtRisk"};
 }
 
+// A command sees too few syncs of a very slow disk, but a running daemon has seen more.
+std::optional<Finding> FindRememberedDisk(const Context& context, const Subject& subject) {
+  for (Finding finding : context.evidence.remembered) {
+    const std::size_t begin = finding.found.find(kHasSlowDisk);
+    const bool fits = finding.cause == Cause::kDiskSlow && finding.severity == Severity::kError &&
+                      finding.member == subject.member.Label();
+    if (!fits || begin == std::string::npos) continue;
+    finding.found = finding.found.substr(begin, finding.found.find(". ", begin) - begin);
+    return finding;
+  }
+  return std::nullopt;
+}
+
+// Returns no names if the leader and a majority of the voters have usable disks.
+std::vector<std::string> NameBlockingVoters(const Context& context) {
+  std::vector<std::string> names;
+  bool has_leader = false;
+  for (const Subject& each : context.subjects) {
+    if (!each.member.is_voter() || !FindBlockingDisk(context, each)) continue;
+    names.push_back(each.member.Label());
+    has_leader = has_leader || each.member.id == context.verdict.leader_id;
+  }
+  if (!has_leader && 2 * std::ssize(names) < context.verdict.voters) return {};
+  std::ranges::sort(names, ComesBefore);
+  return names;
+}
+
 }  // namespace
 
 std::optional<Finding> FindSlowDisk(const Context& context, const Subject& subject) {
-  if (subject.metrics() == nullptr) return std::nullopt;
+  if (!AreDurationsKnown(context, subject)) return std::nullopt;
   const Durations syncs = subject.readings->RecentDurations(&MemberMetrics::syncs);
   if (IsSlow(syncs, ToSeconds(context.limits().mean_sync))) {
     Finding finding = MakeDiskFinding(
@@ -88,13 +127,48 @@ std::optional<Finding> FindSlowDisk(const Context& context, const Subject& subje
   return std::nullopt;
 }
 
+std::optional<Finding> FindBlockingDisk(const Context& context, const Subject& subject) {
+  if (std::optional<Finding> slow = FindSlowDisk(context, subject)) {
+    const double sync = subject.readings->RecentDurations(&MemberMetrics::syncs).Mean();
+    const double commit = subject.readings->RecentDurations(&MemberMetrics::commits).Mean();
+    if (sync >= kDiskCriticalSeconds || commit >= kDiskCriticalSeconds) return slow;
+  }
+  return FindRememberedDisk(context, subject);
+}
+
+bool HasFinishedSlowWrites(const Subject& subject) {
+  return subject.metrics() != nullptr &&
+         (subject.readings->RecentDurations(&MemberMetrics::syncs).slow >= 2 ||
+          subject.readings->RecentDurations(&MemberMetrics::commits).slow >= 2);
+}
+
+std::optional<Finding> ExplainBySlowDisks(const Context& context, const Subject& subject) {
+  const auto& read = subject.answer->read;
+  const bool has_timed_out = !etcd::IsAnswered(subject.answer->status) ||
+                             (read && read->error && etcd::SaysNoAnswer(*read->error));
+  const Verdict& verdict = context.verdict;
+  const bool is_majority_gone =
+      verdict.has_quorum != true && 2 * verdict.voters_answering <= verdict.voters;
+  if (!has_timed_out || is_majority_gone) return std::nullopt;
+  if (std::optional<Finding> own = FindBlockingDisk(context, subject)) {
+    own->found = "it " + own->found;
+    return own;
+  }
+  const std::vector<std::string> names = NameBlockingVoters(context);
+  if (names.empty()) return std::nullopt;
+  const std::string disks = (names.size() == 1 ? "disk of " : "disks of ") + Join(names, " and ");
+  return Finding{.cause = verdict.has_quorum == true ? Cause::kReadFails : Cause::kNoQuorum,
+                 .found = "it probably waits for the slow " + disks,
+                 .advice = "look for other users of the " + disks + " with `iostat -x 1`"};
+}
+
 void CheckDisks(const Context& context) {
   std::vector<std::pair<const Subject*, Finding>> slow;
   for (const Subject& subject : context.subjects) {
     // A member that does not work has its cause already. A slow disk can also prevent the check.
     const bool is_unexplained =
         subject.member.works() || subject.member.state == MemberState::kUnknown;
-    if (!is_unexplained || subject.metrics() == nullptr || subject.is_stranger) continue;
+    if (!is_unexplained || !AreDurationsKnown(context, subject) || subject.is_stranger) continue;
     std::optional<Finding> finding = FindSlowDisk(context, subject);
     const bool is_steady = finding.has_value();
     if (!is_steady) finding = FindOccasionalStalls(context, subject);

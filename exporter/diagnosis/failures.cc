@@ -85,6 +85,10 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
       finding.cause = link->cause;
       finding.found += ": " + link->found;
       finding.advice = link->advice;
+    } else if (const auto disk = FindBlockingDisk(context, subject)) {
+      finding.cause = disk->cause;
+      finding.found += ": it " + disk->found;
+      finding.advice = disk->advice;
     }
   }
   return finding;
@@ -185,11 +189,6 @@ std::optional<Finding> FindStuckReplication(const Context& context, const Subjec
       .advice = "the network probably loses large packets; check the MTU between the members"};
 }
 
-bool HasFinishedSlowWrite(const Readings& readings) {
-  return readings.RecentDurations(&etcd::MemberMetrics::syncs).slow >= 1 ||
-         readings.RecentDurations(&etcd::MemberMetrics::commits).slow >= 1;
-}
-
 std::optional<Finding> ExplainByPage(const Context& context, const Subject& subject) {
   if (!context.IsFresh(subject) || subject.metrics() == nullptr)
     return FindCutLinks(context, subject);
@@ -219,8 +218,9 @@ std::optional<Finding> ExplainByPage(const Context& context, const Subject& subj
     slow->found = "it " + slow->found;
     return slow;
   }
-  // After a slow write to the disk, a short pause may only be the next slow write.
-  return HasFinishedSlowWrite(*subject.readings) ? std::nullopt : found;
+  // After slow writes to a disk, a short pause may only be the next slow write.
+  if (HasFinishedSlowWrites(subject) || ExplainBySlowDisks(context, subject)) return std::nullopt;
+  return found;
 }
 
 Finding ExplainByCalls(const Context& context, const Subject& subject) {
@@ -297,6 +297,7 @@ void AddFailure(const Context& context, const Subject& subject) {
   } else if (!context.verdict.is_kine) {
     by_page = ExplainByPage(context, subject);
   }
+  if (!by_page) by_page = ExplainBySlowDisks(context, subject);
   Finding finding = by_page ? *std::move(by_page) : ExplainByCalls(context, subject);
   finding.found = "does not work: " + finding.found;
   if (finding.cause == Cause::kNoQuorum) {  // the cluster has the one finding for all members

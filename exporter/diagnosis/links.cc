@@ -101,9 +101,12 @@ bool WasRunning(const Subject& subject, WallTime time) {
 
 std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject) {
   // A slow disk delays the page, so its counters cannot be compared with those of other members.
-  const bool are_counters_current = !FindSlowDisk(context, subject);
+  const auto is_late = [&](const Subject& each) {
+    return HasFinishedSlowWrites(each) || FindSlowDisk(context, each) ||
+           FindBlockingDisk(context, each);
+  };
   const auto is_cut = [&](const Subject& from, const Subject& to) {
-    return HasLost(from, to) || (are_counters_current && LosesMessages(from, to));
+    return HasLost(from, to) || (!is_late(from) && !is_late(to) && LosesMessages(from, to));
   };
   std::vector<const Subject*> peers;
   for (const Subject& other : context.subjects) {

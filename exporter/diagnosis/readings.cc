@@ -164,7 +164,7 @@ etcd::Durations Readings::RecentDurations(etcd::Durations etcd::MemberMetrics::*
     const Interval interval = Since(*before);
     if (++steps > 2 && interval.span > kRecentMax) break;
     found = interval.now.*field - interval.before.*field;
-    if (found.sluggish >= 2) break;  // older readings may be from before the disk became slow
+    if (found.slow >= 2) break;  // older readings may be from before the disk became slow
   }
   return found;
 }

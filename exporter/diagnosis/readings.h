@@ -69,7 +69,7 @@ class Readings {
   // The time of the oldest reading with waiting writes after which no entry was committed; nullopt
   // if no write waits or fails any more.
   std::optional<SteadyTime> StalledSince() const;
-  // The newest syncs or commits of the last minute, until they are three, or two are sluggish.
+  // The newest syncs or commits of the last minute, until they are three, or two are slow.
   etcd::Durations RecentDurations(etcd::Durations etcd::MemberMetrics::*field) const;
 
   // For how long the readings have shown no new sync, and no newly applied entry.

@@ -1,8 +1,8 @@
-// A slow disk whose member is read several times during one sync, as the daemon does in an
-// incident.
+// Slow disks, and the causes that they must not be taken for.
 #include <gtest/gtest.h>
 
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "tests/unit/support/incident.h"
@@ -12,6 +12,7 @@ namespace {
 
 using CauseNames = std::set<std::string_view>;
 
+// The member is read several times during one sync, as in an incident.
 // The parameter is the duration of a sync in milliseconds.
 class SlowDisk : public ::testing::TestWithParam<int>, public testing::Incident {
  protected:
@@ -21,6 +22,7 @@ class SlowDisk : public ::testing::TestWithParam<int>, public testing::Incident 
     Pass(Seconds(30));
     testing::FailRead(view.endpoints[1]);
     pages[1].syncs.count += 100;  // the fast syncs between the last reading and the fault
+    FinishSync();
     FinishSync();
   }
 
@@ -56,7 +58,7 @@ class SlowDisk : public ::testing::TestWithParam<int>, public testing::Incident 
   }
 };
 
-TEST_P(SlowDisk, IsNamedFromItsThirdSyncOn) {
+TEST_P(SlowDisk, KeepsItsCauseAfterTwoMoreSyncs) {
   WatchSyncs(2);
   EXPECT_EQ(WatchSyncs(100), CauseNames{"disk_slow"});
 }
@@ -77,6 +79,80 @@ TEST_P(SlowDisk, HangsAfterTenSecondsWithoutASync) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Syncs, SlowDisk, ::testing::Values(1200, 3000, 9000));
+
+class Disks : public ::testing::Test, public testing::Incident {
+ protected:
+  Disks() { Pass(Seconds(30)); }
+
+  CauseNames CausesOf(const std::string& member) const {
+    CauseNames causes;
+    for (const Finding& finding : verdict.findings) {
+      if (finding.member == member && finding.severity >= Severity::kWarning)
+        causes.insert(CauseName(finding.cause));
+    }
+    return causes;
+  }
+
+  void FailAllReads() {
+    for (etcd::EndpointView& each : view.endpoints) testing::FailRead(each);
+  }
+};
+
+TEST_F(Disks, ABlockedPageKeepsTheCauseForAMinute) {
+  testing::FailRead(view.endpoints[1]);
+  sync_seconds[1] = 3;
+  Pass(Seconds(15));
+  for (const char* cause : {"disk_slow", "read_fails"}) {
+    view.began += Seconds(40);
+    history.readings[view.endpoints[1].endpoint.url].Add(
+        {.finished = view.began,
+         .metrics = Status(Code::kDeadlineExceeded, "no answer"),
+         .was_connected = true});
+    verdict = DiagnoseNow();
+    EXPECT_EQ(CausesOf("m2"), CauseNames{cause});
+  }
+}
+
+TEST_F(Disks, TheSlowDiskOfTheDaemonReplacesTheGuessOfACommand) {
+  testing::FailRead(view.endpoints[1]);
+  sync_seconds[1] = 7;
+  Pass(Seconds(15));
+  const Finding of_daemon = verdict.findings.at(0);
+  history = {};
+  sync_seconds[1] = 0;
+  Pass(Seconds(15));
+  verdict =
+      Diagnose({.view = view, .members = &members, .history = &history, .remembered = {of_daemon}});
+  EXPECT_EQ(CausesOf("m2"), CauseNames{"disk_slow"});
+  EXPECT_EQ(verdict.findings.at(0).found, of_daemon.found);
+}
+
+TEST_F(Disks, TheLeaderIsNotBlamedForTwoSlowFollowers) {
+  FailAllReads();
+  sync_seconds = {0.002, 2, 2};
+  Pass(Seconds(15), [&] { pages[0].peers[testing::kMemberIds[2]].sent_bytes += 7000; });
+  EXPECT_EQ(CausesOf("m1"), CauseNames{});
+  EXPECT_EQ(CausesOf("m2"), CauseNames{"disk_slow"});
+  EXPECT_EQ(verdict.Find(testing::kMemberIds[1])->faults.at(0),
+            "does not work: it probably waits for the slow disks of m2 and m3");
+}
+
+TEST_F(Disks, FollowersAreNotBlamedForASlowLeader) {
+  FailAllReads();
+  sync_seconds[0] = 1.2;
+  Pass(Seconds(60));
+  EXPECT_EQ(CausesOf("m1"), CauseNames{"disk_slow"});
+  EXPECT_EQ(CausesOf("m2"), CauseNames{});
+}
+
+TEST_F(Disks, OneSlowFollowerDoesNotExplainTheFailureOfAnother) {
+  testing::FailRead(view.endpoints[2]);
+  sync_seconds[1] = 2;
+  Pass(Seconds(15));
+  EXPECT_TRUE(verdict.Find(testing::kMemberIds[3])
+                  ->faults.at(0)
+                  .starts_with("does not work: a read through it"));
+}
 
 }  // namespace
 }  // namespace warden::diagnosis
