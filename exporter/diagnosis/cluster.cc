@@ -80,6 +80,18 @@ void CheckQuorum(const Context& context) {
   }
 }
 
+// Whether the view shows that a stall has ended after the last reading of the page.
+bool HasResumed(const Context& context, const Subject& subject) {
+  // A read that has waited may have succeeded only because the stall ended meanwhile.
+  constexpr Seconds kPromptRead{1};
+  if (subject.answer->read && subject.answer->read->duration > kPromptRead) return true;
+  // A read through the member has succeeded, so it has all that any member had committed.
+  return std::ranges::any_of(context.subjects, [&](const Subject& each) {
+    return !each.is_stranger && each.member.status &&
+           static_cast<double>(each.member.status->raft_index) > subject.metrics()->committed;
+  });
+}
+
 // Heartbeats and reads can pass while entries do not, for example if large packets are lost.
 void CheckWrites(const Context& context) {
   constexpr Seconds kStallMin{3};
@@ -88,7 +100,7 @@ void CheckWrites(const Context& context) {
     const auto& status = subject.member.status;
     if (!subject.member.works() || metrics == nullptr || !status || subject.is_stranger) continue;
     const std::optional<SteadyTime> since = subject.readings->StalledSince();
-    if (!since || static_cast<double>(status->raft_index) > metrics->committed) continue;
+    if (!since || HasResumed(context, subject)) continue;
     // One reading can show a write in the moment before its end.
     const SteadyTime now = subject.readings->last()->finished;
     if (now - *since < kStallMin) {

@@ -154,5 +154,17 @@ TEST_F(Disks, OneSlowFollowerDoesNotExplainTheFailureOfAnother) {
                   .starts_with("does not work: a read through it"));
 }
 
+TEST_F(Disks, TheEndOfAStallIsNoLossOfPackets) {
+  pages[1].pending = 3;
+  Pass(Seconds(30));
+  ASSERT_TRUE(verdict.Has(Cause::kWritesStall));
+  const etcd::ClusterView stalled = view;
+  view.endpoints[0].status.value->raft_index += 10;
+  EXPECT_FALSE(DiagnoseNow().Has(Cause::kWritesStall)) << "the leader has committed more";
+  view = stalled;
+  view.endpoints[1].read->duration = Seconds(2);
+  EXPECT_FALSE(DiagnoseNow().Has(Cause::kWritesStall)) << "the read has waited, too";
+}
+
 }  // namespace
 }  // namespace warden::diagnosis
