@@ -64,6 +64,17 @@ std::optional<Finding> FindOccasionalStalls(const Context& context, const Subjec
                          "EtcdBackendCommitSlow");
 }
 
+// A busy member makes so many fast syncs that its stalls stay below any share.
+std::optional<Finding> FindRepeatedStalls(const Subject& subject) {
+  const std::optional<Interval> lately = subject.readings->Lately();
+  if (!lately) return std::nullopt;
+  const Durations syncs = lately->now.syncs - lately->before.syncs;
+  if (syncs.stalls < 3 || syncs.slow < 3) return std::nullopt;
+  return MakeDiskFinding(
+      FormatCount(syncs.stalls) + " syncs in " + Span(lately->span) + " took more than 2 s",
+      "EtcdMemberAtRisk");
+}
+
 // The probes between members touch no disk, and a sync needs no network. If both are slow, the
 // process itself waits.
 Finding BlameProcessor(const Finding& disk) {
@@ -171,7 +182,8 @@ void CheckDisks(const Context& context) {
     if (!is_unexplained || !AreDurationsKnown(context, subject) || subject.is_stranger) continue;
     std::optional<Finding> finding = FindSlowDisk(context, subject);
     const bool is_steady = finding.has_value();
-    if (!is_steady) finding = FindOccasionalStalls(context, subject);
+    if (!finding) finding = FindRepeatedStalls(subject);
+    if (!finding) finding = FindOccasionalStalls(context, subject);
     if (!finding) continue;
     if (IsSlowForAllPeers(context, subject)) {
       context.Add(subject, BlameProcessor(*finding));

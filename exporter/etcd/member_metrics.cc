@@ -138,8 +138,11 @@ class PageParser {
       durations.count = sample.value;
       durations.slow = sample.value - fast_;
       durations.sluggish = sample.value - brisk_;
+      durations.stalls = sample.value - unstalled_.value_or(sample.value);
       bound_ = fast_ = brisk_ = 0;
+      unstalled_.reset();
     }
+    if (sample.Label("le") == "2.048") unstalled_ = sample.value;
     if (!sample.name.ends_with("_bucket") || bound_ >= limit) return;
     const std::optional<double> bound = ParseNumber<double>(sample.Label("le"));
     if (!bound || *bound <= bound_) return;
@@ -172,6 +175,7 @@ class PageParser {
   double bound_ = 0;
   double fast_ = 0;
   double brisk_ = 0;  // the samples that are not sluggish
+  std::optional<double> unstalled_;
 };
 
 }  // namespace

@@ -24,11 +24,12 @@ struct Durations {
   double seconds = 0;
   double slow = 0;      // above the limit; interpolated within a bucket, as Prometheus does
   double sluggish = 0;  // above 64 ms, which is the bound of a bucket
+  double stalls = 0;    // above 2.048 s; 0 if the histogram lacks this bucket
 
   double Mean() const { return count > 0 ? seconds / count : kAbsent; }
   friend Durations operator-(const Durations& now, const Durations& before) {
     return {now.count - before.count, now.seconds - before.seconds, now.slow - before.slow,
-            now.sluggish - before.sluggish};
+            now.sluggish - before.sluggish, now.stalls - before.stalls};
   }
 };
 

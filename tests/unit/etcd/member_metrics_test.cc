@@ -45,6 +45,7 @@ TEST(MemberMetrics, CountSlowSamplesAsPrometheusInterpolates) {
       ParseLines(R"(etcd_disk_wal_fsync_duration_seconds_bucket{le="0.064"} 70
 etcd_disk_wal_fsync_duration_seconds_bucket{le="0.25"} 80
 etcd_disk_wal_fsync_duration_seconds_bucket{le="0.75"} 90
+etcd_disk_wal_fsync_duration_seconds_bucket{le="2.048"} 96
 etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} 100
 etcd_disk_wal_fsync_duration_seconds_sum 20
 etcd_disk_wal_fsync_duration_seconds_count 100
@@ -52,6 +53,7 @@ etcd_disk_wal_fsync_duration_seconds_count 100
   EXPECT_EQ(page.syncs.Mean(), 0.2);
   EXPECT_EQ(page.syncs.slow, 15);
   EXPECT_EQ(page.syncs.sluggish, 30);
+  EXPECT_EQ(page.syncs.stalls, 4);
 }
 
 TEST(MemberMetrics, SkipDamagedLines) {
