@@ -68,11 +68,15 @@ std::optional<Finding> FindOccasionalStalls(const Context& context, const Subjec
 std::optional<Finding> FindRepeatedStalls(const Subject& subject) {
   const std::optional<Interval> lately = subject.readings->Lately();
   if (!lately) return std::nullopt;
-  const Durations syncs = lately->now.syncs - lately->before.syncs;
-  if (syncs.stalls < 3 || syncs.slow < 3) return std::nullopt;
-  return MakeDiskFinding(
-      FormatCount(syncs.stalls) + " syncs in " + Span(lately->span) + " took more than 2 s",
-      "EtcdMemberAtRisk");
+  for (const auto& [field, name] :
+       {std::pair(&MemberMetrics::syncs, "syncs"), std::pair(&MemberMetrics::commits, "commits")}) {
+    const Durations all = lately->now.*field - lately->before.*field;
+    if (all.stalls < 3 || all.slow < 3) continue;
+    return MakeDiskFinding(
+        FormatCount(all.stalls) + " " + name + " in " + Span(lately->span) + " took more than 2 s",
+        "EtcdMemberAtRisk");
+  }
+  return std::nullopt;
 }
 
 // The probes between members touch no disk, and a sync needs no network. If both are slow, the

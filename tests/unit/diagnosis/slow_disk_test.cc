@@ -166,21 +166,22 @@ TEST_F(Disks, TheEndOfAStallIsNoLossOfPackets) {
   EXPECT_FALSE(DiagnoseNow().Has(Cause::kWritesStall)) << "the read has waited, too";
 }
 
-TEST_F(Disks, RepeatedStallsCountAmongAnyNumberOfFastSyncs) {
-  const auto stall = [&] {
-    etcd::Durations& syncs = pages[1].syncs;
-    syncs.count += 5000;
-    syncs.seconds += 12;
-    ++syncs.sluggish;
-    ++syncs.slow;
-    ++syncs.stalls;
-  };
-  Pass(Seconds(30), stall);
-  EXPECT_EQ(CausesOf("m2"), CauseNames{});
-  Pass(Seconds(15), stall);
-  EXPECT_EQ(CausesOf("m2"), CauseNames{"disk_slow"});
-  Pass(Seconds(180));
-  EXPECT_EQ(CausesOf("m2"), CauseNames{});
+TEST_F(Disks, RepeatedStallsCountAmongAnyNumberOfFastWrites) {
+  for (etcd::Durations* writes : {&pages[1].syncs, &pages[1].commits}) {
+    const auto stall = [&] {
+      writes->count += 5000;
+      writes->seconds += 12;
+      ++writes->sluggish;
+      ++writes->slow;
+      ++writes->stalls;
+    };
+    Pass(Seconds(30), stall);
+    EXPECT_EQ(CausesOf("m2"), CauseNames{});
+    Pass(Seconds(15), stall);
+    EXPECT_EQ(CausesOf("m2"), CauseNames{"disk_slow"});
+    Pass(Seconds(180));
+    EXPECT_EQ(CausesOf("m2"), CauseNames{});
+  }
 }
 
 }  // namespace
