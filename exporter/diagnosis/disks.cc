@@ -68,15 +68,17 @@ std::optional<Finding> FindOccasionalStalls(const Context& context, const Subjec
 std::optional<Finding> FindRepeatedStalls(const Subject& subject) {
   const std::optional<Interval> lately = subject.readings->Lately();
   if (!lately) return std::nullopt;
-  for (const auto& [field, name] :
-       {std::pair(&MemberMetrics::syncs, "syncs"), std::pair(&MemberMetrics::commits, "commits")}) {
-    const Durations all = lately->now.*field - lately->before.*field;
-    if (all.stalls < 3 || all.slow < 3) continue;
+  const auto find = [&](const Durations& all, const char* what,
+                        const char* alert) -> std::optional<Finding> {
+    if (all.stalls < 3 || all.slow < 3) return std::nullopt;
     return MakeDiskFinding(
-        FormatCount(all.stalls) + " " + name + " in " + Span(lately->span) + " took more than 2 s",
-        "EtcdMemberAtRisk");
-  }
-  return std::nullopt;
+        FormatCount(all.stalls) + " " + what + " in " + Span(lately->span) + " took more than 2 s",
+        alert);
+  };
+  // These alerts wait longer than the findings of a single spell can last.
+  if (auto syncs = find(lately->now.syncs - lately->before.syncs, "syncs", "EtcdWalFsyncSlow"))
+    return syncs;
+  return find(lately->now.commits - lately->before.commits, "commits", "EtcdBackendCommitSlow");
 }
 
 // The probes between members touch no disk, and a sync needs no network. If both are slow, the

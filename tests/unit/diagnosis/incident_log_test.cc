@@ -58,6 +58,16 @@ TEST_F(IncidentLogTest, AMemberThatIsDownHasOneCompleteMessage) {
   EXPECT_EQ(All()[0].worst.severity, Severity::kError) << "the page shows the alert's severity";
 }
 
+TEST_F(IncidentLogTest, OneSpellOfStallsEndsBeforeItsAlertHasWaited) {
+  Pass(10 * kMinute);
+  pages[1].syncs.slow += 3;
+  pages[1].syncs.stalls += 3;
+  Pass(5 * kMinute);
+  EXPECT_EQ(DueAlerts(), "EtcdWalFsyncSlow") << "EtcdMemberAtRisk would fire after five minutes";
+  Pass(2 * kMinute);
+  EXPECT_EQ(DueAlerts(), "");
+}
+
 TEST_F(IncidentLogTest, TheConsequencesOfASlowDiskAreNeverDue) {
   sync_seconds[1] = 0.7;
   etcd::CallMetrics& calls = pages[0].calls["Txn"];
