@@ -5,6 +5,8 @@
 #   {"revision": 7, "put": KEY, "value": VALUE, "lease": "0"}
 #   {"revision": 8, "delete": PREFIX}
 #   {"mark": NAME, "time": TIME}      a time at which no write was in progress
+#   {"mark": NAME, "backup": ID}      the state that a backup must have
+#   {"pin": ID} or {"unpin": ID}
 : "${here:?}" "${commit:?}"
 
 # Usage: time_of MARK
@@ -38,11 +40,14 @@ compare_keys() {
 
 # Usage: compare_directory DATA-DIR MARK [FIELDS]
 # Starts an etcd on restored data of `prod` and compares it.
-compare_directory() {
+compare_directory() { compare_restored prod "$@"; }
+
+# Usage: compare_restored LOG DATA-DIR MARK [FIELDS]
+compare_restored() {
   local code=0
-  [[ -d $1/member ]] || { echo "$1 has no data of etcd" && return 1; }
-  start_etcd 0 "$1"
-  wait_for_etcd 0 && compare_keys 0 prod "${@:2}" || code=$?
+  [[ -d $2/member ]] || { echo "$2 has no data of etcd" && return 1; }
+  start_etcd 0 "$2"
+  wait_for_etcd 0 && compare_keys 0 "$1" "${@:3}" || code=$?
   stop etcd-0
   return "$code"
 }
@@ -130,4 +135,37 @@ scrape_discovered() {
     | "http://\(.targets[0])\(.labels.__metrics_path__)?" + (.labels | to_entries
       | map(select(.key | startswith("__param_")) | "\(.key[8:])=\(.value | @uri)") | join("&"))') &&
     curl --silent --show-error --fail --globoff "$target"
+}
+
+# Usage: backup_of LOG MARK
+backup_of() { jq --raw-output --arg mark "$2" 'select(.mark == $mark).backup' "logs/$1.jsonl"; }
+
+# Usage: compare_pins LOG. Compares the JSON of `backup list` on standard input with the log.
+compare_pins() {
+  local listed
+  listed=$(jq --sort-keys 'map({(.id): (.holds | length > 0)}) | add') &&
+    diff <(echo "$listed") <(jq --slurp --sort-keys \
+      'map({(.backup // .pin // .unpin // empty): has("pin")}) | add' "logs/$1.jsonl") &&
+    echo "the backups match the log; pinned: $(grep --count true <<<"$listed")"
+}
+
+# Usage: compare_listed DIRECTORY. Compares the JSON of `backup list` on standard input with the files.
+compare_listed() {
+  jq --raw-output '.[].id' | sort | diff - <(basename --suffix .json "$1"/2*.json) &&
+    echo "the list matches the directory"
+}
+
+# Usage: compare_prefix PREFIX MARK. Compares the values below a prefix in `prod` with the log.
+compare_prefix() {
+  local logged pairs="map(select(.key | @base64d | startswith(\"$1\")) | {key, value}) | sort"
+  logged=$(logged_keys prod "$2" | jq "$pairs") &&
+    diff <(echo "$logged") <(ctl 0 get --prefix "$1" --write-out json | jq ".kvs | $pairs") &&
+    echo "$(jq length <<<"$logged") values match the log"
+}
+
+# Usage: compare_time LOG FROM-MARK TO-MARK. One of the JSON times on standard input must be in between.
+compare_time() {
+  jq --slurp --exit-status --slurpfile log "logs/$1.jsonl" --arg from "$2" --arg to "$3" '
+    def time($mark): $log[] | select(.mark == $mark).time;
+    any(. > time($from) and . < time($to))' >/dev/null && echo "between the marks $2 and $3"
 }

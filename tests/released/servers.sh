@@ -142,3 +142,19 @@ begin() {
   pid_of[$1]=$!
 }
 finish() { wait "${pid_of[$1]}"; }
+
+# Usage: restore_into NAME PLAN-ARGUMENTS... Restores the member etcd-0 into restored/NAME.
+# Without a configuration, the plan leaves the fetched snapshot in TMPDIR.
+restore_into() {
+  TMPDIR=$place/restored warden restore plan "${@:2}" --data-dir "$place/restored/$1" --output "$1.json" &&
+    warden restore run --plan "$1.json" --member etcd-0
+}
+
+# The listen address of a daemon that runs beside the one of check-released.
+daemon_address() { echo "$address:22421"; }
+
+# Prints what this daemon reports about its cluster after a scrape.
+cluster_status() {
+  curl --silent --fail --output /dev/null "http://$(daemon_address)/metrics" &&
+    curl --silent --fail "http://$(daemon_address)/api/v1/status" | jq --exit-status '.clusters[0]'
+}

@@ -19,6 +19,7 @@ clusters:
       archive:
         keep_within: 100y
         merge_after: 10s
+        mass_deletion: 5
       retention:
         rules:
           - class: scheduled

@@ -1,0 +1,13 @@
+# The keys that neither the example nor the files of the first record have.
+clusters:
+  - name: prod
+    endpoints: [http://10.0.0.11:2379]
+    backup:
+      directory: catalogue
+    space:
+      every: 7d
+webhook:
+  bearer_token_file: secret
+  rules:
+    - match: ['alertname="EtcdAlarmNoSpace"']
+      action: free-space
