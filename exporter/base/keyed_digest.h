@@ -21,6 +21,8 @@ class DigestKeys {
   // The first key makes digests, every key can match, so keys can be replaced. An empty path gives
   // no keys. An error names the file and never contains a key. If lines begin with kKeyLabel, as in
   // the key file of `init`, only these lines have keys.
+  // A line that starts with '#' is a comment and never makes digests. Earlier versions signed with
+  // comments, so one that is long enough still matches, like a retired key.
   static Result<DigestKeys> Read(const std::filesystem::path& file);
 
   // Only the key that makes digests.
@@ -29,12 +31,15 @@ class DigestKeys {
 
   bool empty() const { return keys_.empty(); }
   const std::vector<std::string>& keys() const { return keys_; }
+  // The warning, with its remedy, if a comment can match; otherwise empty.
+  const std::string& warning() const { return warning_; }
   // Returns the digest in hex. Needs a key.
   std::string Make(std::string_view text) const;
   bool Match(std::string_view text, std::string_view digest) const;
 
  private:
-  std::vector<std::string> keys_;
+  std::vector<std::string> keys_;  // comments come last
+  std::string warning_;
 };
 
 // 32 random bytes as hex digits, for keys and tokens.

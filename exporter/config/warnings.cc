@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "exporter/base/keyed_digest.h"
+
 namespace warden::config {
 namespace {
 
@@ -10,6 +12,11 @@ void WarnAboutCluster(const ClusterConfig& cluster, Findings& warnings) {
     warnings.push_back(
         {.severity = Severity::kWarning, .found = std::move(what), .cluster = cluster.name});
   };
+  if (cluster.backup) {
+    // The loader reports a key file that cannot be read.
+    const Result<DigestKeys> keys = DigestKeys::Read(cluster.backup->manifest_key_file);
+    if (keys.ok() && !keys->warning().empty()) warn("manifest_key_file: " + keys->warning());
+  }
   const bool has_password = cluster.auth || cluster.backup_auth;
   if (cluster.tls.insecure_skip_verify) {
     warn("insecure_skip_verify: the certificates of the servers are not verified" +

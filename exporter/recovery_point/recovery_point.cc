@@ -253,6 +253,11 @@ Result<Location> Locate(const Request& request, const Env& env) {
   }
   WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, env, found)
                                                      : LocateFile(request, env, found));
+  if (const Result<DigestKeys> keys = DigestKeys::Read(found.manifest_key_file);
+      keys.ok() && !keys->warning().empty()) {
+    found.remarks.push_back(
+        {.severity = Severity::kWarning, .subject = "origin", .found = keys->warning()});
+  }
   return found;
 }
 

@@ -127,7 +127,10 @@ Result<offsite::SavedSettings> ReadPlace(const PlaceOptions& options, Files& fil
   const auto newest = std::find_if(all.rbegin(), all.rend(), [&](const offsite::Description& each) {
     return offsite::ShareAnId(each.Ids(), own);
   });
-  if (newest == all.rend() || newest->proof != ManifestProof::kForged) return facts.settings;
+  if (newest == all.rend() || newest->proof != ManifestProof::kForged) {
+    if (options.warn && !keys.warning().empty()) options.warn(keys.warning());
+    return facts.settings;
+  }
   const std::string stale = "the newest records at " + remote + " are signed with a key that " +
                             options.key_file.string() +
                             " lacks, so the newest backups cannot be proven; if the key was "

@@ -121,6 +121,32 @@ class WhatDestinationsSay(CopiesTest):
         self.fail_with("manifest_key_file", self.backup("rebuild", new))
         self.fail_with("has no known copy", self.backup("fetch", new, manifest["id"], "--unproven"))
 
+    def test_copies_signed_with_a_comment_stay_usable(self) -> None:
+        # Alone in the file, this word signs, as any leading comment did in earlier versions.
+        comment, secret = "#key-of-the-cluster\n", "0123456789abcdef\n"
+        key = self.directory / "key"
+        key.write_text(comment)
+        config = self.configure(self.there, manifest_key_file=str(key))
+        old = self.take(config)
+        self.succeed("copy", config)
+        key.write_text(comment + secret)
+        new = self.take(config)
+        self.succeed("copy", config)
+        place = (f"--destination={self.there['remote']}", f"--key-file={key}")
+        plan = ("restore", "plan", "--data-dir=/var/lib/nowhere", "--dry-run")
+        for arguments in (
+            ("check-config", f"--config.file={config}"),
+            ("backup", "list", *place),
+            (*plan, old["id"], *place),
+            (*plan, old["id"], f"--config.file={config}"),
+        ):
+            done = self.command.run(*arguments)
+            self.assertEqual(GOOD, done.returncode, done.stderr)
+            self.assertIn("contains a comment", done.stdout + done.stderr, arguments)
+        key.write_text(secret)
+        self.command.output(*plan, new["id"], *place)
+        self.assertNotEqual(GOOD, self.command.run(*plan, old["id"], *place).returncode)
+
     def test_what_is_not_encrypted_is_refused_where_copies_are(self) -> None:
         identity = AgeKey(self.directory / "identity.txt")
         self.there["age_recipients"] = [identity.recipient]

@@ -40,6 +40,33 @@ TEST_F(DigestKeysTest, MatchesByEachKeyAndMakesByTheFirst) {
   EXPECT_FALSE(DigestKeys().Match("text", digest));
 }
 
+TEST_F(DigestKeysTest, NeverSignsWithAComment) {
+  const std::string expected = Read("0123456789abcdef")->Make("text");
+  for (const char* before : {"# key of the cluster prod\n", "#\n# prod\n",
+                             "  #key-of-the-cluster\r\n", "\xEF\xBB\xBF# key of the cluster prod\n",
+                             "# manifest key: # key of the cluster prod\n# manifest key: ",
+                             "## manifest key: fedcba9876543210\n# manifest key: "}) {
+    const auto keys = Read(std::string(before) + "0123456789abcdef\n");
+    ASSERT_TRUE(keys.ok()) << before;
+    EXPECT_EQ(keys->Make("text"), expected) << before;
+  }
+  EXPECT_FALSE(Read("# key of the cluster prod\n").ok());
+  EXPECT_TRUE(Read("#a-generated-password\n").ok());
+}
+
+TEST_F(DigestKeysTest, AcceptsOldSignaturesByACommentWithAWarning) {
+  const std::string old = "9c7c3c04a8a61c68074589564796655476de526011b8dcea559c97694a445fa5";
+  const auto plain = Read("# key of the cluster prod\n0123456789abcdef\n");
+  const auto labelled = Read("# key of the cluster prod\n# manifest key: 0123456789abcdef\n");
+  ASSERT_TRUE(plain.ok() && labelled.ok());
+  EXPECT_TRUE(plain->Match("text", old));
+  EXPECT_FALSE(plain->First().Match("text", old));
+  EXPECT_NE(plain->warning(), "");
+  EXPECT_EQ(plain->warning().find("cluster prod"), std::string::npos);
+  EXPECT_FALSE(labelled->Match("text", old));
+  EXPECT_EQ(labelled->warning(), "");
+}
+
 TEST_F(DigestKeysTest, RefusesAFileWithoutAGoodKeyAndNeverQuotesIt) {
   for (const std::string content : {"", "\n \n", "short", "the old key of all\nshort\n"}) {
     const auto keys = Read(content);
