@@ -1,3 +1,8 @@
+#include "exporter/config/destinations.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <set>
 
 #include "exporter/base/text_file.h"
@@ -9,15 +14,39 @@ namespace {
 constexpr int kLevelMax = 19;  // above, zstd needs more memory to unpack than it takes by itself
 constexpr std::size_t kRecipientsBytesMax = 1 << 20;
 
-// rclone's own notation of a remote within a path would put its secrets here and into our output.
+// ":TYPE:PATH" or "NAME,OPTION=VALUE:PATH".
+bool IsConnectionString(std::string_view remote) {
+  const std::string_view head = remote.substr(0, remote.find('/'));
+  const std::size_t end = head.find_first_of(":=");
+  return head.starts_with(':') || (end != std::string_view::npos && head.find(',') < end);
+}
+
+// An AWS secret can contain slashes, so after "KEY:" the '@' can be anywhere. Without that colon,
+// an '@' after the bucket is part of the path.
+bool HasUserInfo(std::string_view remote) {
+  const std::size_t scheme = remote.find("://");
+  const bool is_url = scheme != std::string_view::npos;
+  if (!is_url && !remote.starts_with("s3:")) return false;
+  const std::string_view rest = remote.substr(is_url ? scheme + 3 : remote.find(':') + 1);
+  return rest.find('@') != std::string_view::npos &&
+         rest.find_first_of(is_url ? ":@" : ":") < rest.find('/');
+}
+
+// rclone takes a query as part of the path, so a harmless one may already lead to backups.
+bool HasSecretInQuery(std::string_view remote) {
+  const std::size_t mark = remote.find('?', remote.find("://"));
+  if (mark == std::string_view::npos) return false;
+  std::string query(remote.substr(mark));
+  for (char& c : query) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return std::ranges::any_of(
+      std::array{"key", "secret", "token", "pass", "sig"},
+      [&](const char* word) { return query.find('=', query.find(word)) != std::string::npos; });
+}
+
 void ReadRemote(Reading& reading, const TreeNode& node, DestinationConfig& destination) {
   const auto text = ReadText(reading, node);
-  if (!text) return;
-  const std::size_t colon = text->find(':');
-  if (text->front() == ':' || text->find(',') < colon) {
-    reading.Fail(node,
-                 "must be a remote of the configuration file of rclone, such as s3:bucket/path");
-  } else if (colon == std::string::npos && text->front() != '/') {
+  if (!text || !reading.Check(node, CheckNoCredentials(*text))) return;
+  if (text->find(':') == std::string::npos && text->front() != '/') {
     reading.Fail(node, Quoted(*text) + " is not remote:path or an absolute path");
   } else if (text->front() == '-') {
     reading.Fail(node, Quoted(*text) + " is not a remote");
@@ -147,6 +176,20 @@ void CheckDestination(Reading& reading, const TreeNode& node,
 }
 
 }  // namespace
+
+Status CheckNoCredentials(std::string_view remote) {
+  if (remote.starts_with('/')) return {};
+  if (IsConnectionString(remote)) {
+    return {Code::kInvalidArgument,
+            "must not be a connection string; create a remote with `rclone config`"};
+  }
+  if (HasUserInfo(remote) || HasSecretInQuery(remote)) {
+    return {Code::kInvalidArgument,
+            "must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or "
+            "create a remote with `rclone config`"};
+  }
+  return {};
+}
 
 void ReadDestinations(Reading& reading, const TreeNode& node, BackupConfig& backup) {
   if (IsEmptyList(node) || !Expect(reading, node, Kind::kList)) return;

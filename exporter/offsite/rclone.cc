@@ -10,6 +10,7 @@
 #include "exporter/base/json.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
+#include "exporter/config/destinations.h"
 #include "exporter/offsite/rclone_errors.h"
 #include "exporter/offsite/share.h"
 #include "exporter/offsite/url.h"
@@ -167,6 +168,7 @@ std::string AsDirectory(const std::string& remote) {
 }
 
 Status CheckRemote(std::string_view remote) {
+  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(remote).WithContext("remote"));
   const std::string context = "remote " + ToSingleLine(remote, 128);
   const auto refuse = [&](const char* why) {
     return Status(Code::kInvalidArgument, context + ": " + why);
@@ -175,8 +177,6 @@ Status CheckRemote(std::string_view remote) {
   if (remote.starts_with('/')) return {};
   const std::string_view name = remote.substr(0, remote.find(':'));
   if (name.size() == remote.size()) return refuse("not NAME:PATH or an absolute path");
-  // A comma would begin settings, among them passwords, which everybody could read in the process
-  // list.
   if (name.empty() || name[0] == '-' || name[0] == ' ' || !HasOnly(name, "_-. +@")) {
     return refuse(
         "the part before the colon is not a valid name of a section in the configuration of "

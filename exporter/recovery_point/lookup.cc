@@ -6,6 +6,7 @@
 #include "exporter/backup/id_part.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
+#include "exporter/config/destinations.h"
 #include "exporter/offsite/store.h"
 #include "exporter/offsite/url.h"
 
@@ -156,6 +157,7 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
   }
   if (name.empty() && all.size() == 1) return &all.front();
   if (const auto* named = FindDestination(*cluster.backup, name)) return named;
+  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(name).WithContext(label));
   const std::string remote = offsite::RemoteOfPlace(name);
   if (const auto found = std::ranges::find(all, remote, &config::DestinationConfig::remote);
       found != all.end()) {

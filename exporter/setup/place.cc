@@ -7,6 +7,7 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/environment.h"
 #include "exporter/base/text.h"
+#include "exporter/config/destinations.h"
 #include "exporter/config/loader.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
@@ -97,11 +98,7 @@ Result<offsite::SavedSettings> ReadPlace(const PlaceOptions& options, Files& fil
                                               .remote = offsite::RemoteOfPlace(options.place),
                                               .rclone_config = options.rclone_config};
   const std::string& remote = destination.remote;
-  if (remote.find("://") != std::string::npos && remote.find('@') != std::string::npos) {
-    return Status(Code::kInvalidArgument,
-                  "--destination must not have credentials; give them in AWS_ACCESS_KEY_ID and "
-                  "AWS_SECRET_ACCESS_KEY, or in a remote of rclone");
-  }
+  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(options.place).WithContext("--destination"));
   if (!FindProgram("rclone"))
     return Status(Code::kNotFound, "rclone reads destinations, and is not in PATH; install it");
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,

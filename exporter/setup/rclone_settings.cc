@@ -7,6 +7,7 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/config/destinations.h"
 #include "exporter/offsite/rclone.h"
 #include "exporter/offsite/url.h"
 
@@ -123,6 +124,7 @@ void ApplyAwsVariables(Section& section) {
 
 Result<std::string> MakeRcloneConfig(Files& files, const std::string& remote,
                                      const Files::Path& file) {
+  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(remote).WithContext("--destination"));
   Result<std::string> text = ReadTextFile(files, file, kIniBytesMax);
   // Only rclone can read a file that it has encrypted.
   if (text.ok() && text->find("RCLONE_ENCRYPT_V0:") != std::string::npos) return text;

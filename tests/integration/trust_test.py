@@ -44,6 +44,21 @@ class WriteOnly(BaseHTTPRequestHandler):
 
 
 class WhatProgramsSay(CopiesTest):
+    def test_credentials_in_a_destination_are_rejected_and_not_shown(self) -> None:
+        config = self.configure({"name": "far", "remote": str(self.directory / "far")})
+        # No such remote exists, so rclone contacts nothing even if the check fails.
+        for remote in (f"absent://key:{SIGNATURE}/x@bucket", f"absent,pass={SIGNATURE}:bucket"):
+            for arguments in (
+                ("backup", "list"),
+                ("backup", "copy", f"--config.file={config}"),
+                ("init", f"--directory={self.directory}/new", *self.cluster.client_flags()),
+            ):
+                with self.subTest(remote=remote, arguments=arguments):
+                    done = self.command.run(*arguments, f"--destination={remote}")
+                    self.assertNotEqual(GOOD, done.returncode)
+                    self.assertIn("`rclone config`", done.stderr)
+                    self.assertNotIn(SIGNATURE, done.stdout + done.stderr)
+
     def test_no_signature_of_a_store_is_ever_shown(self) -> None:
         """Azure's signature is a part of the URL, which rclone names when it is refused."""
         store = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), WriteOnly))

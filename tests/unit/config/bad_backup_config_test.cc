@@ -123,11 +123,13 @@ TEST_F(BadBackupConfigFile, HasBadDestinations) {
        {"[{name: f, remote: mnt}]",
         {"61" + remote + "\"mnt\" is not remote:path or an absolute path"}},
        {"[{name: f, remote: ':s3,key=x:b'}]",
-        {"61" + remote +
-         "must be a remote of the configuration file of rclone, such as s3:bucket/path"}},
+        {"61" + remote + "must not be a connection string; create a remote with `rclone config`"}},
        {"[{name: f, remote: 's3,key=x:b'}]",
+        {"61" + remote + "must not be a connection string; create a remote with `rclone config`"}},
+       {"[{name: f, remote: 's3://k:x@b'}]",
         {"61" + remote +
-         "must be a remote of the configuration file of rclone, such as s3:bucket/path"}},
+         "must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or "
+         "create a remote with `rclone config`"}},
        {"[{name: f, remote: '-:x'}]", {"61" + remote + "\"-:x\" is not a remote"}},
        {far(", compression: gzip"),
         {"80: " + item + ".compression: must be none or zstd, not \"gzip\""}},

@@ -236,6 +236,19 @@ TEST(Rclone, RefusesNamesThatLeaveTheDirectory) {
   }
 }
 
+TEST(Rclone, RejectsCredentialsInARemoteWithoutQuotingThem) {
+  for (const char* bad :
+       {"s3://key:hunter2@bucket", "s3://key:a/hunter2@bucket/x", "s3://hunter2@bucket",
+        "s3:key:hunter2@bucket", "s3:https://key:hunter2@host/bucket",
+        "s3://bucket?region=x&secretKey=hunter2", ":s3,key=hunter2:b", "s3,key=a/hunter2:b"}) {
+    EXPECT_EQ(CheckRemote(bad).code(), Code::kInvalidArgument) << bad;
+    EXPECT_EQ(CheckRemote(bad).message().find("hunter2"), std::string::npos) << bad;
+  }
+  for (const char* good : {"s3://bucket/admin@prod", "s3://tenant:bucket/x", "me@nas:a,b=c"}) {
+    EXPECT_TRUE(CheckRemote(good).ok()) << good;
+  }
+}
+
 TEST(Rclone, TakesRemotesThatHoldNoSecrets) {
   for (const char* good : {"s3eu:bucket/etcd", "s3eu:", "my remote:x", "a.b-c_d:x:y", "/mnt/etcd",
                            "/mnt/with:colon"}) {
