@@ -7,6 +7,7 @@ route:
   group_interval: 5m
   repeat_interval: 4h
   routes:
+    # Every route has `continue`, so none of them hides an alert from your own routes.
     # The heartbeat is an alert that always fires. If it no longer arrives at the webhook, the alert
     # EtcdWardenHeartbeatMissing fires.
     - matchers: [alertname="Watchdog"]
@@ -22,6 +23,7 @@ route:
       group_wait: 0s
       group_interval: 1m
       repeat_interval: 5m
+      continue: true
     # Alerts that ask etcd-warden for a backup. With `continue`, people receive these alerts as well. If
     # several etcd-wardens watch different clusters, write a route and a receiver for each etcd-warden,
     # and add its clusters to the matchers: etcd_cluster=~"prod|test".
@@ -32,15 +34,23 @@ route:
       group_interval: 1m
       repeat_interval: 4h
       continue: true
+    # Yours: your own routes go here. Watchdog always fires, so keep it from your pager.
+
     # Recommendations. People receive them once a day.
     - matchers: [severity="info", alertname=~"Etcd.+"]
       receiver: people
       group_by: [etcd_cluster]
       group_wait: 5m
       repeat_interval: 24h
-    # All other alerts, and the alerts of the routes with `continue`: Alertmanager does not send these to
-    # the receiver at the top. Yours: remove this route if your own routes below take every alert.
-    - receiver: people
+      continue: true
+    # An alert that matched any route skips the default receiver. These two routes send the remaining
+    # etcd alerts, and your own alerts that request a backup, to people.
+    - matchers: [severity!="info", alertname=~"Etcd.+"]
+      receiver: people
+      continue: true
+    - matchers: [backup="true", etcd_cluster=~".+", alertname!~"Etcd.+"]
+      receiver: people
+      continue: true
 
 receivers:
   - name: etcd-warden

@@ -62,6 +62,7 @@ std::string AlertmanagerSnippet(const Served& served,
   for (const config::ClusterConfig& cluster : clusters) names += cluster.name + "|";
   const std::string own =
       clusters.size() > kClustersOnOnePage ? "" : ", 'etcd_cluster=~\"" + names + "\"'";
+  // Every route has `continue`, so it hides nothing from the user's routes wherever it is pasted.
   return "# `etcd-warden help alertmanager.yml` has a full example.\n"
          "route:\n"
          "  receiver: people\n"
@@ -76,8 +77,11 @@ std::string AlertmanagerSnippet(const Served& served,
          "      group_interval: 1m\n"
          "      repeat_interval: 5m\n"
          "      continue: true\n"
-         "    - matchers: ['alertname!=\"Watchdog\"']   # yours: people get these alerts, too\n"
+         "    # Your own routes go here. Watchdog always fires, so keep it from your pager.\n"
+         "    # An alert that matched above skips the default receiver. This sends it there.\n"
+         "    - matchers: ['alertname=~\"Etcd.+\"']\n"
          "      group_by: [alertname, etcd_cluster]   # so that a worse alert does not wait\n"
+         "      continue: true\n"
          "receivers:\n"
          "  - name: people   # yours; `etcd-warden help alerts` has the text for Slack\n"
          "  - name: etcd-warden\n"

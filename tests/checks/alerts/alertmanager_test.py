@@ -3,6 +3,7 @@
 
 import re
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
@@ -26,8 +27,8 @@ def alert_labels() -> dict[str, dict[str, str]]:
     return labels
 
 
-def receivers_of(labels: dict[str, str]) -> list[str]:
-    command = ["amtool", "config", "routes", "test", f"--config.file={EXAMPLE}"]
+def receivers_of(labels: dict[str, str], config: Path = EXAMPLE) -> list[str]:
+    command = ["amtool", "config", "routes", "test", f"--config.file={config}"]
     command += [f"{name}={value}" for name, value in labels.items()]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     return done.stdout.strip().split(",")
@@ -87,6 +88,24 @@ class Example(unittest.TestCase):
             {"alertname": "SomebodyElsesBackup", "backup": "true"},
         ):
             self.assertEqual([PEOPLE], receivers_of(stranger))
+
+    def test_a_custom_backup_alert_also_reaches_people(self) -> None:
+        labels = {"alertname": "UpgradeStarted", "backup": "true", "etcd_cluster": "prod"}
+        self.assertEqual([WARDEN, PEOPLE], receivers_of(labels))
+
+    def test_later_routes_still_get_their_alerts(self) -> None:
+        config = yaml.safe_load(EXAMPLE.read_text())
+        config["route"]["routes"].append({"receiver": "pager"})
+        config["receivers"].append({"name": "pager"})
+        merged = Path(self.enterContext(tempfile.TemporaryDirectory())) / "merged.yml"
+        merged.write_text(yaml.safe_dump(config))
+        self.assertEqual(["pager"], receivers_of({"alertname": "DatabaseDown"}, merged))
+        for labels in (
+            self.labels["Watchdog"],
+            self.labels["EtcdQuorumLost"],
+            {"alertname": "EtcdOfAnotherTeam", "severity": "info"},
+        ):
+            self.assertIn("pager", receivers_of(labels, merged), labels)
 
     def test_every_name_in_it_is_an_alert(self) -> None:
         alerts = list(self.labels)
