@@ -27,7 +27,7 @@ Status CheckNoMemberIsMissed(const Situation& situation, const restore::Plan& pl
       return IsSameMember(each.member, member) || each.member.name == member.name;
     });
     if (is_known || member.name.empty()) continue;
-    const std::string name = ToSingleLine(member.name, 64);
+    const std::string name = MemberFacts{.member = member}.Label();
     return {Code::kFailedPrecondition,
             Join({"the snapshot has the member ", name, ", whose machine is unknown; add --host ",
                   name, "=SSH-TARGET, and also --gone ", name, " if the machine is lost"},

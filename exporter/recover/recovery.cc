@@ -105,7 +105,8 @@ Status Recovery::FindParticipants(bool is_undo) {
   const Members planned = ParseMembers(plan_->InitialCluster());
   std::size_t gone = 0;
   for (const Member& member : planned) {
-    const auto found = std::ranges::find(all, member.name, &MemberFacts::Label);
+    const auto found = std::ranges::find_if(
+        all, [&](const MemberFacts& each) { return each.member.name == member.name; });
     const bool is_reached = found != all.end() && found->machine;
     if (is_reached && found->machine->journal && found->machine->journal->id == journal_.id) {
       participants_.push_back(static_cast<std::size_t>(found - all.begin()));

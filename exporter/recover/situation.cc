@@ -24,7 +24,9 @@ void EmptyPlace::ListFields(RecordFields& fields) {
 }
 
 std::string MemberFacts::Label() const {
-  if (!member.name.empty()) return ToSingleLine(member.name, 64);
+  // Never shortened: users pass the label to --host, --gone and --from-member, and two long names
+  // may differ only at the end.
+  if (!member.name.empty()) return ToSingleLine(member.name, member.name.size());
   return member.id != 0 ? FormatId(member.id) : host;
 }
 

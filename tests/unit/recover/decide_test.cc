@@ -359,6 +359,17 @@ TEST_F(DecideTest, AMemberThatAnInterruptedRunHasRemovedIsNotForgotten) {
   EXPECT_EQ(Choose(), "replace");
 }
 
+TEST_F(DecideTest, LongNamesThatDifferOnlyAtTheEndIdentifyTheirMembers) {
+  Harm({0, 2}, Damage::kErased);
+  const std::string prefix(600, 'x');
+  for (MemberFacts& each : Look().members) {
+    each.member.name.insert(0, prefix);
+    EXPECT_EQ(each.Label(), each.member.name);
+  }
+  EXPECT_EQ(Choose({.from_member = prefix + "b"}), "rebuild");
+  EXPECT_EQ(decision().source, 1U);
+}
+
 TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   Harm({0, 1, 2}, Damage::kErased);
   EXPECT_EQ(Choose(), "none");
