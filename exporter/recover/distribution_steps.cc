@@ -48,9 +48,18 @@ class RestoreSteps {
   void Do(const MemberFacts& member, const std::string& task) {
     steps_.push_back("For " + member.Label() + ", " + task);
   }
+  // Moves the contents, because the directory can be a mount point or a symlink to another disk.
+  // That includes lost+found: etcd restores only into an empty directory.
   std::string MoveAside(const Files::Path& from, const Files::Path& beside) const {
     const std::string path = ShellWord(from.string());
-    return "test ! -e " + path + " || mv " + path + " " + ShellWord(beside.string() + aside_);
+    const std::string aside = ShellWord(beside.string() + aside_);
+    return "mkdir -p -m 700 " + aside + " && ( test ! -e " + path + " || find -H " + path +
+           " -mindepth 1 -maxdepth 1 -exec mv -t " + aside + " {} + )";
+  }
+  // A start is never a step of its own. After a failed step, servers would start on their old data
+  // and could form the old quorum.
+  std::string ThenStart(const MemberFacts& member) const {
+    return " && systemctl start " + UnitOf(member);
   }
 
   Files::Path DataDirOf(const MemberFacts& member) const {
@@ -72,20 +81,18 @@ class RestoreSteps {
       On(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
     }
     const Files::Path top = DataDirOf(first_).parent_path().parent_path().parent_path();
-    Do(first_, "add the flags and variables of " + UnitOf(first_) +
-                   " to the next command, if it has any. A new machine also needs --token with "
-                   "the token of the old cluster.");
+    Do(first_, "add the flags and variables of " + UnitOf(first_) + " to `" + name_ +
+                   " server` in the next command, if it has any. A new machine also needs --token "
+                   "with the token of the old cluster.");
     On(first_, name_ + " server --cluster-reset --cluster-reset-restore-path=" +
                    ShellWord(snapshot_.string()) + " --data-dir=" + ShellWord(top.string()) +
-                   " --etcd-s3=false --server=");
-    On(first_, "systemctl start " + UnitOf(first_));
+                   " --etcd-s3=false --server=" + ThenStart(first_));
     for (const MemberFacts& each : others_) {
       Do(each, "check that its settings have the token and `server: https://" +
                    config::Format({NodeAddressOf(first_), is_rke2 ? kRke2Port : kK3sPort}) +
                    "` or a load balancer. Without a server, it founds an empty cluster.");
       const Files::Path database = DataDirOf(each).parent_path();
-      On(each, MoveAside(database, database));
-      On(each, "systemctl start " + UnitOf(each));
+      On(each, MoveAside(database, database) + ThenStart(each));
     }
   }
 
@@ -101,13 +108,13 @@ class RestoreSteps {
                    ". If it has none, write the output of `k0s config create` there.");
     On(first_,
        "cd " + directory_ + " && tar -czf k0s.tar.gz k0s.yaml " + snapshot_.filename().string());
-    On(first_, MoveAside(DataDirOf(first_), top(first_)));
-    On(first_, "cd " + directory_ + " && k0s restore" + flag(first_) +
-                   " --config-out=restored.yaml k0s.tar.gz");
-    On(first_, "systemctl start " + UnitOf(first_));
+    On(first_, MoveAside(DataDirOf(first_), top(first_)) + " && cd " + directory_ +
+                   " && k0s restore" + flag(first_) + " --config-out=restored.yaml k0s.tar.gz" +
+                   ThenStart(first_));
     for (const MemberFacts& each : others_) {
-      On(each, MoveAside(DataDirOf(each), top(each)));
-      On(each, "k0s reset" + flag(each));
+      On(each, MoveAside(DataDirOf(each), top(each)) + " && k0s reset" + flag(each));
+      Do(each, "if " + ShellWord(DataDirOf(each).string()) +
+                   " was a mount point or a symlink, set it up again: the reset removes it.");
       Do(each, "make a token on " + first_.Label() + " with `k0s token create --role=controller" +
                    flag(first_) +
                    "`. Then install the controller as before, with this token in --token-file.");

@@ -90,7 +90,8 @@ Status ProposeHandover(const Situation& situation, const Decision& decision,
   proposal.action = "Write the state to " + file.string() + ", and print the commands of " + title +
                     ". No member is changed.";
   proposal.outcome = "The state is in " + file.string() +
-                     ". The cluster is NOT restored until you have taken these steps, as root:";
+                     ". The cluster is NOT restored until you have taken these steps, as root. "
+                     "Stop if one fails:";
   proposal.next_steps.clear();
   // Only the distribution can add a machine that comes back.
   for (std::string& risk : proposal.risks) {

@@ -1,10 +1,13 @@
 // Which way a recovery chooses, and when it refuses.
 #include <gtest/gtest.h>
 
+#include "exporter/base/process.h"
 #include "exporter/base/text.h"
+#include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/progress_of_restore.h"
 #include "exporter/remote/connection.h"
 #include "tests/unit/recover/world.h"
+#include "tests/unit/support/temp_dir.h"
 
 namespace warden::recover {
 namespace {
@@ -375,6 +378,67 @@ TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("no backup was found"));
 }
+
+// Executes the printed steps of one member, with shell functions in place of the distribution.
+// The data is behind a symlink: as with a mount point, renaming the path does not empty the disk.
+class PrintedSteps : public ::testing::TestWithParam<std::string> {
+ protected:
+  PrintedSteps() {
+    std::filesystem::create_directories(dir_ / "disk/old");
+    dir_.Write("disk/.hidden", "");
+    std::filesystem::create_directories(link_.parent_path());
+    std::filesystem::create_directory_symlink(dir_ / "disk", link_);
+  }
+
+  // Whether the member was started or reset. Like a paste, this continues after a failed step.
+  bool Proceeds(const std::string& name, const std::string& overrides = "") {
+    std::vector<MemberFacts> members = {{.member = {.name = "a"}}, {.member = {.name = "b"}}};
+    for (MemberFacts& each : members) {
+      each.machine.emplace().data_dir = is_k0s_ ? link_ : link_ / "etcd";
+    }
+    std::string script =
+        "systemctl() { [ $1 = stop ] || touch proceeded; }\n"
+        "k0s() { [ $1 = restore ] || touch proceeded; }\n"
+        "k3s() { :; }; rke2() { :; }; rke2-killall.sh() { :; }\n" +
+        overrides;
+    const std::string prefix = "On " + name + ": ";
+    for (const std::string& step : ListRestoreSteps(GetParam(), members, dir_ / "s.db", "1")) {
+      if (step.starts_with(prefix)) script += "\n" + step.substr(prefix.size());
+    }
+    Command command;
+    command.argv = {"bash", "-c", script};
+    command.directory = dir_.path();
+    EXPECT_TRUE(RunProgram(command, {.at = SystemClock().Steady() + Seconds(60), .stop = {}}).ok());
+    return std::filesystem::remove(dir_ / "proceeded");
+  }
+
+  const warden::testing::TempDir dir_;
+  const bool is_k0s_ = GetParam() == "k0s";
+  const Files::Path link_ = dir_ / (is_k0s_ ? "data dir/etcd" : "data dir/server/db");
+  const Files::Path aside_ = (is_k0s_ ? link_.parent_path() : link_).string() + ".pre-restore-1";
+};
+
+TEST_P(PrintedSteps, EmptyTheDiskAndKeepTheOldData) {
+  EXPECT_TRUE(Proceeds("b"));
+  EXPECT_TRUE(std::filesystem::is_symlink(link_));
+  EXPECT_TRUE(std::filesystem::is_empty(dir_ / "disk"));
+  EXPECT_TRUE(std::filesystem::exists(aside_ / "old"));
+}
+
+TEST_P(PrintedSteps, StartNothingAfterAFailure) {
+  std::filesystem::create_directories(aside_ / "old/in the way");
+  EXPECT_FALSE(Proceeds("b"));
+  std::filesystem::remove_all(aside_);
+  EXPECT_FALSE(Proceeds("a", GetParam() + "() { false; }"));
+}
+
+TEST_P(PrintedSteps, WorkOnAHostWithoutData) {
+  std::filesystem::remove_all(dir_ / "data dir");
+  EXPECT_TRUE(Proceeds("a"));
+  EXPECT_TRUE(Proceeds("b"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2", "k0s"));
 
 TEST(AgentCommand, HasTheHostAsOneArgumentAndLeavesHostKeysToTheUser) {
   const std::string line = Join(remote::AgentCommand({"a; b"}, {.sha256 = "00"}), "\n");
