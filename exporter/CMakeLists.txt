@@ -317,13 +317,13 @@ warden_module(doctor
   USES archive backup base collector config diagnosis drill etcd health http http_client machine mvcc offsite
        snapshot upkeep
   SOURCES access.cc backups.cc certificates.cc checkup.cc cluster.cc daemon.cc examine.cc members.cc overview.cc
-          repository.cc running_daemon.cc setup.cc snippets.cc)
+          credentials.cc installed_service.cc repository.cc running_daemon.cc setup.cc snippets.cc)
 
 warden_module(setup
   LAYER faces
   USES backup base config datadir doctor drill etcd machine manual offsite workload
   SOURCES config_text.cc copies_plan.cc default_target.cc first_look.cc installation.cc installation_plan.cc
-          key_file.cc place.cc rclone_settings.cc service_plan.cc)
+          key_file.cc place.cc rclone_settings.cc service_plan.cc credential_watcher.cc watcher_unit.cc)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              ${service_files}/etcd-warden.service ${service_files}/sysusers.conf)
@@ -368,7 +368,7 @@ warden_module(cli
           screen.cc screen_buffer.cc
           serve.cc snapshot_diff.cc snapshot_get.cc snapshot_keys.cc snapshot_output.cc snapshot_restore.cc
           snapshot_save.cc snapshot_status.cc snapshot_verify.cc source_flags.cc spelling.cc status.cc
-          status_screen.cc version.cc visible_output.cc workload_flags.cc
+          status_screen.cc version.cc visible_output.cc watch_credentials.cc workload_flags.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

@@ -82,6 +82,7 @@ Run DeclareSnapshotStatus(CLI::App& app);
 Run DeclareSnapshotVerify(CLI::App& app);
 Run DeclareStatus(CLI::App& app);
 Run DeclareVersion(CLI::App& app);
+Run DeclareWatchCredentials(CLI::App& app);
 
 // The output of `version`, without the last line break.
 std::string VersionText();

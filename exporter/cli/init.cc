@@ -21,6 +21,7 @@
 #include "exporter/setup/first_look.h"
 #include "exporter/setup/installation.h"
 #include "exporter/setup/place.h"
+#include "exporter/setup/service_plan.h"
 
 namespace warden::cli {
 namespace {
@@ -43,6 +44,7 @@ struct InitFlags {
   bool encrypts = false;
   bool is_put_only = false;
   bool adopts = false;
+  bool updates_service = false;
 };
 
 Deadline InTime(const std::stop_token& stop) {
@@ -234,7 +236,31 @@ Result<Findings> InstallAndCheck(Console& console, const InitFlags& flags,
   return take_back({Code::kFailedPrecondition, error->subject + ": " + error->found});
 }
 
+int RunServiceUpdate(Console& console, const InitFlags& flags) {
+  const bool is_dry_run = flags.dry_run.given();
+  if (!is_dry_run && !IsRoot()) {
+    return Fail(console, kUsage,
+                {Code::kInvalidArgument, "only root can update the service; run it with sudo"});
+  }
+  PosixFiles files(PosixFiles::NewFiles::kOfCaller);
+  const auto drop_ins = setup::PlanServiceUpdate(files);
+  if (!drop_ins.ok()) return Fail(console, kFailed, drop_ins.error());
+  const Status updated = is_dry_run ? Status() : setup::UpdateService(files, *drop_ins, InTime({}));
+  if (!updated.ok()) return Fail(console, kFailed, updated);
+  std::string text;
+  Json listed = Json::array();
+  for (const setup::NewFile& file : *drop_ins) {
+    text += (is_dry_run ? "would write " : "wrote ") + file.path.string() + "\n";
+    listed.push_back({{"path", file.path.string()}, {"existed", false}});
+  }
+  text += is_dry_run ? "would start the certificate watcher if the service is running"
+                     : "The service now picks up renewed certificates automatically.";
+  PrintLine(console, flags.format.format(), text, {{"dry_run", is_dry_run}, {"files", listed}});
+  return kSuccess;
+}
+
 int RunInit(Console& console, const InitFlags& flags) {
+  if (flags.updates_service) return RunServiceUpdate(console, flags);
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const auto options = GatherOptions(console, flags, interruption.token());
@@ -314,6 +340,9 @@ Run DeclareInit(CLI::App& app) {
   app.add_option("--web.listen-address", flags->listen_address,
                  "Address on which the daemon will listen")
       ->capture_default_str();
+  app.add_flag("--update-service", flags->updates_service,
+               "Only make an existing systemd service pick up renewed certificates")
+      ->excludes("--destination", "--directory", "--key-file", "--web.listen-address");
   flags->endpoints.Declare(app);
   flags->dry_run.Declare(app, "Print the configuration and the names of the files");
   flags->format.Declare(app, kTextFormats);

@@ -28,7 +28,7 @@ constexpr std::string_view kFiles = "Commands for snapshot files";
 constexpr std::string_view kEtcdctl = "Commands with the flags and the output of etcdctl";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 60> kCommands = {{
+constexpr std::array<Command, 61> kCommands = {{
     {kBegin, "status", "Check every member and the backups, and name the cause of each fault",
      DeclareStatus},
     {kBegin, "init", "Set up backups for the cluster of this machine", DeclareInit},
@@ -122,6 +122,8 @@ constexpr std::array<Command, 60> kCommands = {{
     {"", "complete-words", "Print suggestions for the scripts of `completion`",
      DeclareCompleteWords},
     {"", "remote-agent", "Run the steps of `recover` on this machine", DeclareRemoteAgent},
+    {"", "watch-credentials", "Restart the systemd service when its certificates are renewed",
+     DeclareWatchCredentials},
     {"", "man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
 }};
 

@@ -179,6 +179,7 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
                                   : "the configuration has no backups for this cluster";
   Findings lines = config.backup ? doctor::SummarizeBackups(sources)
                                  : Findings{{.subject = "backups", .found = unknown}};
+  lines.insert(lines.end(), result.credentials.begin(), result.credentials.end());
   lines.insert(lines.end(), result.unseen.begin(), result.unseen.end());
   console.out << FormatBackupScreen(lines, console.columns);
 }
@@ -280,10 +281,14 @@ int RunStatus(Console& console, const StatusFlags& flags) {
       PrintScreen(console, target.cluster, view, result, clock);
     } else {
       PrintMembers(console, format, verdict);
+      for (const Finding& each : result.credentials) {
+        if (each.severity >= Severity::kWarning) Note(console, each.found + "; " + each.advice);
+      }
     }
     const bool are_healthy =
         std::ranges::all_of(verdict.members, &diagnosis::MemberVerdict::is_healthy);
     exit_code = are_healthy && !verdict.Has(Cause::kDataLost) ? kSuccess : kFailed;
+    if (WorstOf(result.credentials) == Severity::kError) exit_code = kFailed;
     if (flags.watches && format != Format::kJson)
       console.out << "\nchecked at " << Absolute(clock.Now()) << " UTC\n";
     if (!flags.watches || console.out.flush().fail()) break;
@@ -304,8 +309,9 @@ Run DeclareStatus(CLI::App& app) {
       "The summary has the verdict, the members, and the backups. The table has more columns of "
       "the\n"
       "members. Both add the findings of the daemon that runs with the same configuration.\n"
-      "Exit code 1: a member is faulty or cannot be checked, or the cluster has lost data. For an\n"
-      "exit code that also covers the backups, use `doctor`.");
+      "Exit code 1: a member is faulty or cannot be checked, the cluster has lost data, or the\n"
+      "daemon still uses an expired copy of a renewed certificate. For an exit code that also\n"
+      "covers the backups, use `doctor`.");
   return [flags](Console& console) { return RunStatus(console, *flags); };
 }
 

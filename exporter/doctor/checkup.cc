@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "exporter/doctor/credentials.h"
 #include "exporter/health/data_watch.h"
 #include "exporter/health/facts.h"
 #include "exporter/offsite/share.h"
@@ -37,6 +38,7 @@ FullCheckup::FullCheckup(const config::ClusterConfig& config,
                          const Deadline& deadline)
     : config_(config),
       clock_(clock),
+      flags_(daemon.value_or(DaemonFlags())),
       own_(config, clock, deadline),
       daemon_(std::async(std::launch::async, AskDaemon, daemon, config.name,
                          Deadline{.at = deadline.at + kDaemonPatience, .stop = deadline.stop})) {}
@@ -55,8 +57,9 @@ CheckupResult FullCheckup::Finish(const etcd::ClusterView& view) {
   };
   take(daemon_.get(), "trends");
   if (config_.backup) take(ReadLostData(config_.backup->directory, view), "data");
+  PosixFiles files;
+  result.credentials = CheckCredentialCopies(files, config_.tls, flags_, clock_.Now());
   const auto describe_largest = [&] {
-    PosixFiles files;
     return health::DescribeLargest(config_, files, clock_.Now());
   };
   result.verdict = own_.Finish(view, describe_largest, std::move(remembered));

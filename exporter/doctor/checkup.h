@@ -13,7 +13,8 @@ namespace warden::doctor {
 
 struct CheckupResult {
   diagnosis::Verdict verdict;
-  Findings unseen;  // says what could not be checked, and why
+  Findings unseen;       // says what could not be checked, and why
+  Findings credentials;  // problems with the daemon's copies of the TLS files
 };
 
 // Not thread-safe. `config` and `clock` outlive the object.
@@ -30,6 +31,7 @@ class FullCheckup {
  private:
   const config::ClusterConfig& config_;
   const Clock& clock_;
+  const DaemonFlags flags_;
   collector::Checkup own_;
   std::future<Result<Findings>> daemon_;
 };

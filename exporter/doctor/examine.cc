@@ -11,6 +11,7 @@
 #include "exporter/doctor/backups.h"
 #include "exporter/doctor/checkup.h"
 #include "exporter/doctor/cluster.h"
+#include "exporter/doctor/credentials.h"
 #include "exporter/doctor/members.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/errors.h"
@@ -121,7 +122,12 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   if (!facts.health.is_kine) Append(checks, CheckCoverage(facts));
   Append(checks, CheckHealth(facts));
   Append(checks, std::move(result.unseen));
-  Append(checks, CheckCertificates(facts));
+  Findings expiry = CheckCertificates(facts);
+  // An "ok" for files that the daemon does not use would be misleading.
+  if (WorstOf(result.credentials) < Severity::kWarning || WorstOf(expiry) != Severity::kOk)
+    Append(checks, std::move(expiry));
+  Append(checks, std::move(result.credentials));
+  if (daemon) Append(checks, CheckCredentialWatcher(env.files, cluster.tls, *daemon));
   if (facts.health.is_kine) return checks;  // it has no users, snapshots or data directory
   if (cluster.auth) Append(checks, CheckLogin(facts, TryLogin(*etcd, in_time())));
   Append(checks, CheckRights(facts, TrySnapshot(*etcd, view, in_time(), timeout)));

@@ -63,7 +63,15 @@ std::optional<DaemonFlags> ReadServiceFlags(Files& files) {
   for (const std::string_view line : Split(*text, '\n')) {
     if (line.starts_with("ARGS=")) arguments = Split(Trim(line.substr(5)), ' ');
   }
-  return ParseDaemonFlags(arguments, "/");
+  DaemonFlags flags = ParseDaemonFlags(arguments, "/");
+  flags.has_installed_config = true;
+  return flags;
+}
+
+Files::Path ReadCredentialsDirectory(Files& files, const Files::Path& process) {
+  const Result<std::string> variables = files.ReadAll(process / "environ", kArgumentBytesMax);
+  if (!variables.ok()) return {};
+  return FindFlag(Split(*variables, '\0'), "CREDENTIALS_DIRECTORY").value_or("");
 }
 
 std::optional<Finding> ParseDaemonFinding(const ParsedJson& json) {
@@ -120,7 +128,11 @@ std::optional<DaemonFlags> FindDaemon(Files& files, const Files::Path& config_fi
     const std::optional<std::string> file = FindFlag(arguments, "--config.file");
     const bool is_ours = file ? IsSameFile(files, process / "cwd" / *file, config_file)
                               : is_installed_config && arguments[0].ends_with("etcd-warden");
-    if (is_ours) return ParseDaemonFlags(arguments, process / "cwd");
+    if (!is_ours) continue;
+    DaemonFlags flags = ParseDaemonFlags(arguments, process / "cwd");
+    flags.credentials_directory = ReadCredentialsDirectory(files, process);
+    flags.has_installed_config = is_installed_config;
+    return flags;
   }
   return is_installed_config ? ReadServiceFlags(files) : std::nullopt;
 }

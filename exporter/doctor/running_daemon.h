@@ -11,11 +11,13 @@
 
 namespace warden::doctor {
 
-// The flags of `serve` that say how to reach it.
+// The flags of `serve` that say how to reach it, and where its TLS files come from.
 struct DaemonFlags {
   std::string listen_address = ":12379";
   std::string web_config_file = {};
   std::string route_prefix = {};
+  Files::Path credentials_directory = {};  // of the running process; empty: none, or unknown
+  bool has_installed_config = false;
 };
 
 // Reads the flags of the running process or, for the installed configuration, those that the

@@ -9,7 +9,9 @@
 #include "exporter/base/process.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/temporary_directory.h"
+#include "exporter/doctor/installed_service.h"
 #include "exporter/machine/installed.h"
+#include "exporter/machine/systemd.h"
 #include "exporter/setup/shipped.h"
 
 namespace warden::setup {
@@ -122,6 +124,20 @@ Status Install(Files& files, const Installation& installation, const Deadline& d
   if (!service) return {};
   WARDEN_RETURN_IF_ERROR(CheckServiceReads(files, installation, *service));
   return ReloadSystemd(deadline);
+}
+
+Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins, const Deadline& deadline) {
+  std::vector<Files::Path> made;
+  for (const NewFile& file : drop_ins)
+    WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, std::nullopt, made));
+  WARDEN_RETURN_IF_ERROR(ReloadSystemd(deadline));
+  constexpr Seconds kLimit{60};
+  if (!machine::ReadOutput({"systemctl", "is-active", doctor::kServiceName}, kLimit).ok())
+    return {};
+  // No restart here: the watcher restarts the service only if that is needed and safe.
+  WARDEN_ASSIGN_OR_RETURN(const auto service, doctor::ReadInstalledService(files));
+  return machine::ReadOutput({service.binary, doctor::kWatcherCommand, "--detach"}, kLimit)
+      .status();
 }
 
 Status Uninstall(Files& files, const Installation& installation,

@@ -69,6 +69,9 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
 Status Install(Files& files, const Installation& installation, const Deadline& deadline,
                std::vector<Files::Path>& made);
 
+// Writes the drop-ins from PlanServiceUpdate, and starts the watcher if the service is running.
+Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins, const Deadline& deadline);
+
 // Removes what Install has made, except the user, and puts the sample of a package back.
 Status Uninstall(Files& files, const Installation& installation,
                  const std::vector<Files::Path>& made, const Deadline& deadline);

@@ -12,6 +12,7 @@
 #include "exporter/base/service_manager.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/doctor/installed_service.h"
 #include "exporter/drill/programs.h"
 #include "exporter/machine/installed.h"
 #include "exporter/machine/processes.h"
@@ -29,15 +30,6 @@ constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
 // root.
 constexpr int kSystemdWithCredentials = 247;
 constexpr int kSystemdWithRootCommands = 231;
-
-// Reads "systemd 239 (239-82.el8)".
-std::optional<int> FindSystemdVersion() {
-  const Result<std::string> output = machine::ReadOutput({"systemctl", "--version"}, Seconds(20));
-  constexpr std::string_view kLabel = "systemd ";
-  if (!output.ok() || !output->starts_with(kLabel)) return std::nullopt;
-  const std::string rest = output->substr(kLabel.size());
-  return ParseNumber<int>(rest.substr(0, rest.find_first_not_of("0123456789")));
-}
 
 std::string FormatCredentials(const std::set<Path>& paths) {
   std::string text;
@@ -74,8 +66,7 @@ Result<std::string> FormatKeySettings(const config::TlsConfig& tls) {
                       "--directory, and start `etcd-warden serve` as a user who can read them");
   }
   const bool has_credentials = version && *version >= kSystemdWithCredentials;
-  return "# systemd copies these files at each start: restart the service after they are "
-         "renewed.\n" +
+  return "# systemd copies these files at each start. A renewal restarts the service.\n" +
          (has_credentials ? FormatCredentials(paths) : FormatCopyCommands(paths)) +
          "# systemd 252 hides the copies from `check-config`, so only the daemon checks a reload.\n"
          "ExecReload=\n"
@@ -121,7 +112,44 @@ Status PlanEtcdCopy(Files& files, const config::ClusterConfig& cluster, Installa
   return {};
 }
 
+NewFile WatcherDropIn(const doctor::InstalledService& service) {
+  return {std::string(kUnitFile) + ".d/watch-credentials.conf",
+          "# Restarts the service when its certificates are renewed.\n[Service]\nExecStartPost=-+" +
+              service.binary.string() + " " + doctor::kWatcherCommand + " --detach\n"};
+}
+
 }  // namespace
+
+// Reads "systemd 239 (239-82.el8)".
+std::optional<int> FindSystemdVersion() {
+  const Result<std::string> output = machine::ReadOutput({"systemctl", "--version"}, Seconds(20));
+  constexpr std::string_view kLabel = "systemd ";
+  if (!output.ok() || !output->starts_with(kLabel)) return std::nullopt;
+  const std::string rest = output->substr(kLabel.size());
+  return ParseNumber<int>(rest.substr(0, rest.find_first_not_of("0123456789")));
+}
+
+Result<std::vector<NewFile>> PlanServiceUpdate(Files& files) {
+  const Result<doctor::InstalledService> service = doctor::ReadInstalledService(files);
+  if (service.status().code() == Code::kNotFound)
+    return Status(Code::kNotFound, service.error().message() + "; run `sudo etcd-warden init`");
+  WARDEN_RETURN_IF_ERROR(service.status());
+  const std::string binary = service->binary;
+  if (!service->binary.is_absolute()) {
+    return Status(Code::kFailedPrecondition,
+                  "the service does not run `etcd-warden serve` by an absolute path; correct "
+                  "ExecStart= with `systemctl edit etcd-warden`");
+  }
+  if (!machine::ReadOutput({binary, doctor::kWatcherCommand, "--probe"}, Seconds(20)).ok()) {
+    WARDEN_ASSIGN_OR_RETURN(const Path own, files.ReadLink("/proc/self/exe"));
+    return Status(Code::kFailedPrecondition,
+                  "the service's binary is too old or does not run; upgrade the package or run "
+                  "`sudo install " +
+                      own.string() + " " + binary + "`, and then repeat this command");
+  }
+  if (service->starts_watcher) return std::vector<NewFile>();
+  return std::vector{WatcherDropIn(*service)};
+}
 
 Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
   const bool has_unit =
@@ -135,11 +163,11 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
       program = kProgramCopy;
       plan.files.push_back({program, std::move(bytes), NewFile::Kind::kProgram});
     }
-    constexpr std::string_view kPackaged = "=/usr/bin/etcd-warden";
+    constexpr std::string_view kPackaged = "/usr/bin/etcd-warden";
     std::string unit(ServiceUnit());
     for (std::size_t at = unit.find(kPackaged); at != unit.npos;
-         at = unit.find(kPackaged, at + 1)) {
-      unit.replace(at, kPackaged.size(), "=" + program.string());
+         at = unit.find(kPackaged, at + program.string().size())) {
+      unit.replace(at, kPackaged.size(), program.string());
     }
     plan.files.push_back({kUnitFile, std::move(unit)});
   }
@@ -156,6 +184,10 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
   WARDEN_ASSIGN_OR_RETURN(const std::string keys, FormatKeySettings(tls));
   const std::string drop_in = FormatDropIn(keys, plan);
   if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
+  // An existing unit is kept, and can be from an earlier version.
+  const Result<doctor::InstalledService> kept = doctor::ReadInstalledService(files);
+  if (has_unit && !keys.empty() && kept.ok() && !kept->starts_watcher && kept->binary.is_absolute())
+    plan.files.push_back(WatcherDropIn(*kept));
   return PlanEtcdCopy(files, options.cluster, plan);
 }
 

@@ -10,4 +10,9 @@ inline constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
 // Adds the files to the plan, whose data directories are known. Changes nothing.
 Status PlanService(Files& files, const InitOptions& options, Installation& plan);
 
+// Returns the drop-ins that a unit from an earlier version lacks. Changes nothing.
+Result<std::vector<NewFile>> PlanServiceUpdate(Files& files);
+
+std::optional<int> FindSystemdVersion();
+
 }  // namespace warden::setup

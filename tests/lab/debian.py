@@ -11,6 +11,7 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -28,6 +29,8 @@ PATIENCE = 180.0
 APT_LIMIT = 300
 ETCD_VERSION = "3.4"  # of the package etcd-server
 ETCD_DATA = "/var/lib/etcd/default"
+
+_reboots: dict[Machine, Callable[[], None]] = {}
 
 
 @functools.cache
@@ -70,18 +73,34 @@ def boot(name: str) -> Machine:
         nspawn.start()
         cleanup.callback(nspawn.wait, 60)
         cleanup.callback(nspawn.signal, signal.SIGTERM)  # asks for an orderly shutdown
-        pid = wait_until(
-            lambda: child_of(nspawn.pid, "systemd"), PATIENCE, "systemd runs", [nspawn]
-        )
+
+        def find_systemd() -> int:
+            return wait_until(
+                lambda: child_of(nspawn.pid, "systemd"), PATIENCE, "systemd runs", [nspawn]
+            )
+
         environment = {"DEBIAN_FRONTEND": "noninteractive"}
-        machine = Machine(name, "127.0.0.1", pid, directory, environment)
+        machine = Machine(name, "127.0.0.1", find_systemd(), directory, environment)
 
         def has_started() -> bool:
             return machine.run("systemctl", "is-system-running").out in ("running\n", "degraded\n")
 
+        def boot_again() -> None:
+            nspawn.signal(signal.SIGTERM)
+            nspawn.wait(PATIENCE)
+            nspawn.start()
+            machine.attach(find_systemd())
+            wait_until(has_started, PATIENCE, f"{name} has rebooted", [nspawn])
+
+        _reboots[machine] = boot_again
         wait_until(has_started, PATIENCE, f"{name} has booted", [nspawn])
         machine.cleanup.push(cleanup.pop_all())
     return machine
+
+
+def reboot(machine: Machine) -> None:
+    """Shuts the machine down and boots it from the same disk."""
+    _reboots[machine]()
 
 
 def _nspawn(name: str, root: Path, cleanup: ExitStack) -> list[str]:

@@ -121,12 +121,16 @@ class Machine:
     ) -> None:
         self.name = name
         self.address = address
-        self.pid = pid
         self.logs = logs
         passed = {key: value for key, value in os.environ.items() if key in PASSED_ON}
         self.environment = ENVIRONMENT | passed | dict(environment or {})
         self.cleanup = cleanup or ExitStack()
         self.is_online = True
+        self.attach(pid)
+
+    def attach(self, pid: int) -> None:
+        """Sets the first process of the machine, which changes with a reboot."""
+        self.pid = pid
         self._namespace = os.readlink(f"/proc/{pid}/ns/pid")
 
     def __repr__(self) -> str:

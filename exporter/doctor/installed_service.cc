@@ -1,0 +1,83 @@
+#include "exporter/doctor/installed_service.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "exporter/machine/unit_files.h"
+#include "exporter/machine/unit_syntax.h"
+
+namespace warden::doctor {
+namespace {
+
+using UnitSettings = std::map<std::string, std::vector<std::string>>;
+
+Result<UnitSettings> ReadUnitSettings(Files& files) {
+  const machine::EditedTexts unedited;
+  const machine::SettingsFiles reader(files, unedited);
+  const auto units = machine::FindUnitFiles(reader);
+  const auto unit = units.find(kServiceName);
+  if (unit == units.end())
+    return Status(Code::kNotFound, std::string(kServiceName) + " is not installed");
+  WARDEN_RETURN_IF_ERROR(unit->second.status());
+  UnitSettings settings;
+  for (const Files::Path& path : *unit->second) {
+    WARDEN_ASSIGN_OR_RETURN(const std::string text, reader.Read(path));
+    for (const auto& [key, value] : machine::ReadSection(text, "[Service]")) {
+      settings[key].push_back(value);
+      if (value.empty()) settings.erase(key);  // an empty assignment resets the list
+    }
+  }
+  return settings;
+}
+
+std::vector<Credential> ListCredentials(UnitSettings& settings) {
+  std::map<Files::Path, Files::Path> sources;  // by copy, because the last assignment wins
+  for (const std::string& value : settings["LoadCredential"]) {
+    const std::size_t colon = value.find(":/");
+    if (colon == std::string::npos || value.find('%') != std::string::npos) continue;
+    sources[Files::Path("/run/credentials") / kServiceName / value.substr(0, colon)] =
+        value.substr(colon + 1);
+  }
+  // Before systemd 247, `init` uses install(1) instead.
+  for (const std::string& value : settings["ExecStartPre"]) {
+    if (!value.starts_with("+/usr/bin/install -T ")) continue;
+    const std::vector<std::string> words = machine::SplitWords(value);
+    sources[words.back()] = words[words.size() - 2];
+  }
+  std::vector<Credential> credentials;
+  credentials.reserve(sources.size());
+  for (const auto& [copy, source] : sources) credentials.push_back({source, copy});
+  return credentials;
+}
+
+}  // namespace
+
+Result<InstalledService> ReadInstalledService(Files& files) {
+  WARDEN_ASSIGN_OR_RETURN(UnitSettings settings, ReadUnitSettings(files));
+  InstalledService service{.credentials = ListCredentials(settings)};
+  for (const std::string& command : settings["ExecStart"]) {
+    std::string previous;
+    for (const std::string& word : machine::SplitWords(command)) {
+      if (word == "serve") service.binary = previous;
+      if (previous == "--config.file") service.config_file = word;
+      if (word.starts_with("--config.file=")) service.config_file = word.substr(word.find('=') + 1);
+      previous = word;
+    }
+  }
+  service.starts_watcher = std::ranges::any_of(settings["ExecStartPost"], [](const auto& command) {
+    return std::ranges::count(machine::SplitWords(command), kWatcherCommand) > 0;
+  });
+  return service;
+}
+
+Status CheckTlsSources(config::TlsConfig tls, const std::vector<Credential>& credentials) {
+  // With kubeadm.conf, the configuration refers to the copies.
+  for (Files::Path* file : {&tls.ca_file, &tls.cert_file, &tls.key_file}) {
+    const auto found = std::ranges::find(credentials, *file, &Credential::copy);
+    if (found != credentials.end()) *file = found->source;
+  }
+  return config::CheckTls(tls);
+}
+
+}  // namespace warden::doctor

@@ -1,0 +1,39 @@
+// Reads the unit files of etcd-warden.service: what it runs, and which files systemd copies for it.
+#pragma once
+
+#include <vector>
+
+#include "exporter/base/files.h"
+#include "exporter/base/result.h"
+#include "exporter/config/config.h"
+
+namespace warden::doctor {
+
+inline constexpr const char* kServiceName = "etcd-warden.service";
+// The unit that restarts the service after a certificate renewal, and the command that it runs.
+inline constexpr const char* kWatcherName = "etcd-warden-credentials.service";
+inline constexpr const char* kWatcherCommand = "watch-credentials";
+inline constexpr std::size_t kCredentialBytesMax = 1 << 20;  // systemd's own limit
+
+// A file that systemd copies when the service starts. The copy exists only while the service runs.
+struct Credential {
+  Files::Path source;
+  Files::Path copy;
+  friend bool operator==(const Credential&, const Credential&) = default;
+};
+
+struct InstalledService {
+  Files::Path binary = {};
+  Files::Path config_file = {};  // empty: ExecStart= does not specify it
+  std::vector<Credential> credentials = {};
+  bool starts_watcher = false;
+};
+
+// Returns kNotFound if the service is not installed.
+Result<InstalledService> ReadInstalledService(Files& files);
+
+// Checks that the service could use these TLS settings with fresh copies. This fails in the middle
+// of a renewal, when the certificate and the key do not match.
+Status CheckTlsSources(config::TlsConfig tls, const std::vector<Credential>& credentials);
+
+}  // namespace warden::doctor
