@@ -1,4 +1,5 @@
 # What is projected of the quota, in steps of five minutes.
+# Above 80% of the quota, EtcdQuotaHigh fires and suppresses the forecast for the whole cluster.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
 group_eval_order: [etcd-warden-records, etcd-warden-storage]
@@ -56,9 +57,9 @@ tests:
     interval: 5m
     input_series:
       - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '990000x120'
+        values: '790000x120'
       - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '500000+6000x72 932000x40'
+        values: '300000+6000x72 732000x40'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
         values: '1000000x120'
       - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a2"}'
@@ -106,9 +107,9 @@ tests:
     interval: 5m
     input_series:
       - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '990000x120'
+        values: '790000x120'
       - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '500000+6000x72 300000x40'
+        values: '300000+6000x72 100000x40'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '1000000x120'
     alert_rule_test:
@@ -125,14 +126,14 @@ tests:
     interval: 5m
     input_series:
       - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '980000x45'
+        values: '78000x45'
       - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '960000+150x45'
+        values: '60000+150x45'
       # The other replica has been started just now.
       - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '_x40 966000x5'
+        values: '_x40 66000x5'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1000000x45'
+        values: '100000x45'
     alert_rule_test:
       - {eval_time: 2h55m, alertname: EtcdQuotaProjected, exp_alerts: []}
       - {eval_time: 3h25m, alertname: EtcdQuotaProjected, exp_alerts: []}
@@ -141,6 +142,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations: *EtcdQuotaProjected3
+
+  - name: the same growth raises no forecast while EtcdQuotaHigh is firing
+    interval: 5m
+    input_series:
+      - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '81000x45'
+      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '60000+150x45'
+      - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '100000x45'
+    promql_expr_test:
+      - expr: count by (alertname, alertstate) (ALERTS{alertname=~"EtcdQuota.+"})
+        eval_time: 3h30m
+        exp_samples:
+          - {labels: '{alertname="EtcdQuotaHigh", alertstate="firing"}', value: 1}
 
   - name: growth that began after six hours, by what it is of the last six
     interval: 5m
