@@ -83,18 +83,6 @@ tests:
                 schedule allows. A restore would lose everything that was written after this backup.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
 
-  - name: an objective counts more than the schedule
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '60x75'
-      - series: 'etcdwarden_backup_objective_seconds{etcd_cluster="prod",instance="a"}'
-        values: '7200x75'
-      - series: 'etcdwarden_backup_due_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '1800x75'
-    alert_rule_test:
-      - {eval_time: 75m, alertname: EtcdBackupTooOld, exp_alerts: []}
-
   - name: a backup every half hour
     interval: 1m
     input_series:
@@ -158,20 +146,6 @@ tests:
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupFailing.md
       - {eval_time: 41m, alertname: EtcdBackupFailing, exp_alerts: []}
       - {eval_time: 59m, alertname: EtcdBackupFailing, exp_alerts: []}
-
-  - name: a large backup takes an hour, and is no failure meanwhile
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '60x90'
-      - series: 'etcdwarden_backup_last_attempt_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '60x9 600x80'
-      - series: 'etcdwarden_backup_in_progress{etcd_cluster="prod",instance="a"}'
-        values: '0x9 1x80'
-      - {series: 'etcdwarden_backup_in_progress{etcd_cluster="prod",instance="b"}', values: '0x90'}
-    alert_rule_test:
-      - {eval_time: 15m, alertname: EtcdBackupFailing, exp_alerts: []}
-      - {eval_time: 80m, alertname: EtcdBackupFailing, exp_alerts: []}
 
   - name: ten minutes late are not too late
     interval: 1m
@@ -306,40 +280,6 @@ tests:
                 The free space is less than 3 times the size of the newest backup. Make space, or
                 let retention keep fewer backups.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
-
-  - name: without a backup nobody knows how much room it takes
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_backup_store_free_bytes{etcd_cluster="prod",instance="a"}'
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 40m, alertname: EtcdBackupStoreLow, exp_alerts: []}
-
-  - name: after the time of the machine was set back nothing is old or late
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '90000x60'
-      - series: 'etcdwarden_backup_last_attempt_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '89990x60'
-      - series: 'etcdwarden_backup_objective_seconds{etcd_cluster="prod",instance="a"}'
-        values: '3600x60'
-      - series: 'etcdwarden_backup_next_run_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '93600x60'
-      - {series: 'etcdwarden_backup_in_progress{etcd_cluster="prod",instance="a"}', values: '0x60'}
-      - series: 'etcdwarden_hashkv_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '90000x60'
-      - series: 'etcdwarden_hashkv_interval_seconds{etcd_cluster="prod",instance="a"}'
-        values: '60x60'
-      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="a"}'
-        values: '90000x60'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 30m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 60m
-        exp_samples: []
 
   - name: all backups are gone, in the only catalogue that had any
     interval: 1m

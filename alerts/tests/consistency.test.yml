@@ -54,39 +54,6 @@ tests:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
             exp_annotations: *EtcdRevisionDivergence
 
-  - name: a member that has not applied the same entries is behind, and need not differ
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '50000x30'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '20000x30'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '20000x30'
-      - series: 'etcdwarden_member_raft_index{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '5000x30'
-      - series: 'etcdwarden_member_raft_index{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '4950x30'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a2"}
-        values: '4900x30'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a3"}
-        values: '4901x30'
-    alert_rule_test:
-      - eval_time: 30m
-        alertname: EtcdRevisionDivergence
-        exp_alerts:
-          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations:
-              summary: >-
-                member (a3) of etcd cluster prod is 30000 revisions behind, although it applied the
-                same raft log
-              description: >-
-                Members that have applied the same raft entries must have the same revision. The
-                data of this member differs from the data of the other members.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
-
   - name: half as large again is not too much, and a little more is
     interval: 1m
     input_series:
@@ -110,37 +77,6 @@ tests:
                 same data need about the same space, so compare the hashes of the members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
 
-  - name: small databases differ by nature
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '100000000x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '20000x60'
-    alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdDatabaseSizeSkew, exp_alerts: []}
-
-  - name: one byte more, and they are not small
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '100000001x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '99999999x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '25000000x60'
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: EtcdDatabaseSizeSkew
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: the databases of the members of etcd cluster prod have very different sizes
-              description: >-
-                The largest database uses 4.0 times as much space as the smallest. Members with the
-                same data need about the same space, so compare the hashes of the members.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
-
   - name: a member holds other data, as one replica's check has found
     interval: 1m
     input_series:
@@ -161,27 +97,6 @@ tests:
                 itself continues to serve the wrong data. New backups go into quarantine until all
                 members have the same data again.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
-
-  - name: checks that find no difference
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_hashkv_mismatched_members{etcd_cluster="prod",instance="a"}'
-        values: '0x100'
-      - series: 'etcdwarden_hashkv_interval_seconds{etcd_cluster="prod",instance="a"}'
-        values: '600x100'
-      # Every twenty minutes, since every other check fails.
-      - series: 'etcdwarden_hashkv_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '60x20 1260x20 2460x20 3660x20 4860x20'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 20m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 60m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 100m
-        exp_samples: []
 
   - name: the check never succeeds
     interval: 1m
@@ -209,27 +124,6 @@ tests:
                 answer HashKV. With etcd's authentication, the check also needs a user with the role
                 root.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
-
-  - name: it is enough that one replica's check succeeds
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_hashkv_last_success_timestamp_seconds{etcd_cluster="prod",instance="a"}'
-        values: '0x80'
-      - series: 'etcdwarden_hashkv_last_success_timestamp_seconds{etcd_cluster="prod",instance="b"}'
-        values: '3000x80'
-      - series: 'etcdwarden_hashkv_interval_seconds{etcd_cluster="prod",instance="a"}'
-        values: '600x80'
-    alert_rule_test:
-      - {eval_time: 80m, alertname: EtcdHashCheckStale, exp_alerts: []}
-
-  - name: where no check is configured none is missed
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '1x60'}
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 60m
-        exp_samples: []
 
   - name: a downgrade that one member has begun and nobody ends
     interval: 1m

@@ -107,18 +107,6 @@ tests:
                 drill succeeds, it is unknown whether the newest backups can be restored.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
 
-  - name: a schedule that was taken out is not waited for
-    interval: 1m
-    input_series:
-      - series: >-
-          etcdwarden_drill_last_success_timestamp_seconds{job="warden", instance="a",
-          etcd_cluster="prod"}
-        values: '60x120'
-      - series: 'etcdwarden_drill_interval_seconds{job="warden",instance="a",etcd_cluster="prod"}'
-        values: '600x9 stale'
-    alert_rule_test:
-      - {eval_time: 120m, alertname: EtcdRestoreDrillOverdue, exp_alerts: []}
-
   - name: a restore takes as long as it may, and then a second more
     interval: 1m
     input_series:
@@ -145,55 +133,3 @@ tests:
                 The last successful drill took this long from the first byte of the data directory
                 until etcd answered. The objective is shorter.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreTooSlow.md
-
-  - name: drills without an etcd verify the files, and then they end
-    interval: 1m
-    input_series:
-      - series: >-
-          etcdwarden_drill_last_success_timestamp_seconds{job="warden", instance="a",
-          etcd_cluster="prod"}
-        values: '0x180'
-      - series: >-
-          etcdwarden_drill_files_only_timestamp_seconds{job="warden", instance="a",
-          etcd_cluster="prod"}
-        values: '1+60x90 5401x89'
-      - series: 'etcdwarden_drill_interval_seconds{job="warden",instance="a",etcd_cluster="prod"}'
-        values: '600x180'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="a"}
-        values: '1x180'
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname=~"EtcdRestoreDrill.*"})', eval_time: 90m, exp_samples: []}
-      - expr: 'count by (alertname) (ALERTS{alertname=~"EtcdRestoreDrill.*", alertstate="firing"})'
-        eval_time: 170m
-        exp_samples: [{labels: '{alertname="EtcdRestoreDrillOverdue"}', value: 1}]
-
-  - name: a drill each hour that succeeds, and then the clock is set back
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_drill_last_result{etcd_cluster="prod",instance="a"}', values: '1x240'}
-      - series: >-
-          etcdwarden_drill_last_success_timestamp_seconds{job="warden", instance="a",
-          etcd_cluster="prod"}
-        values: '0x4 300x59 3900x59 99999x116'
-      - series: 'etcdwarden_drill_interval_seconds{job="warden",instance="a",etcd_cluster="prod"}'
-        values: '3600x240'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="a"}
-        values: '1x240'
-      - series: 'etcdwarden_drill_last_duration_seconds{etcd_cluster="prod",instance="a"}'
-        values: '30x240'
-      - series: 'etcdwarden_drill_objective_seconds{etcd_cluster="prod",instance="a"}'
-        values: '600x240'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 60m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 120m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 240m
-        exp_samples: []

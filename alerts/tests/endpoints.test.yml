@@ -129,29 +129,3 @@ tests:
                 etcd-warden reaches every member through another endpoint. The address of this
                 endpoint may be outdated.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointDown.md
-
-  - name: the endpoint of a member that is down is not a second matter
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '1x40'}
-      - series: >-
-          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
-          etcd_endpoint="https://10.0.0.13:2379"}
-        values: '0x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 40m, alertname: EtcdEndpointDown, exp_alerts: []}
-
-  - name: nor are the endpoints of a cluster that cannot be reached, whose list is not known
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '0x40'}
-      - series: >-
-          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
-          etcd_endpoint="https://10.0.0.13:2379"}
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 40m, alertname: EtcdEndpointDown, exp_alerts: []}

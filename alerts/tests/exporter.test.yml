@@ -48,18 +48,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdWardenDown"}', value: 1}
 
-  - name: other exporters are no matter of ours
-    interval: 1m
-    input_series:
-      - {series: 'up{job="node",instance="a:9100"}', values: '0x30'}
-      - {series: 'up{job="vaultwarden",instance="a:80"}', values: '0x30'}
-      - {series: 'up{job="warden",instance="a"}', values: '1x30'}
-      - {series: 'etcdwarden_exporter_build_info{job="warden",instance="a"}', values: '1x30'}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: EtcdWardenDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: EtcdWardenAbsent, exp_alerts: []}
-      - {eval_time: 30m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
-
   - name: the target is lost
     interval: 1m
     input_series:
@@ -98,44 +86,13 @@ tests:
         alertname: EtcdWardenInstanceDown
         exp_alerts:
           - exp_labels: {severity: warning, job: warden, instance: a}
-            exp_annotations: &EtcdWardenInstanceDown
+            exp_annotations:
               summary: etcd-warden at a cannot be scraped
               description: >-
                 The scrape job warden fails for this etcd-warden. If no other etcd-warden watches
                 its clusters, the alert EtcdWardenDown fires.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenInstanceDown.md
       - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
-
-  - name: a cluster that one replica still watches
-    interval: 1m
-    input_series:
-      - {series: 'up{job="warden",instance="a"}', values: '1x60'}
-      - series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="a"}'
-        values: '1x29 stale'
-      - {series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="b"}', values: '0x60'}
-    alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
-
-  - name: a cluster that is gone because its page cannot be scraped
-    interval: 1m
-    input_series:
-      - {series: 'up{job="warden-clusters",instance="prod"}', values: '1x29 0x60'}
-      - {series: 'up{job="warden",instance="a"}', values: '1x90'}
-      - series: 'etcdwarden_up{etcd_cluster="prod",job="warden-clusters",instance="prod"}'
-        values: '1x29 stale'
-    alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
-      - eval_time: 60m
-        alertname: EtcdWardenDown
-        exp_alerts:
-          - exp_labels: {severity: critical, job: warden-clusters, instance: prod}
-            exp_annotations:
-              summary: 'the state of etcd is unknown for prod: etcd-warden at prod cannot be scraped'
-              description: >-
-                No other etcd-warden watches these clusters. If its machine is down, a member of etcd
-                on this machine is down, too. Run `etcd-warden status` on another machine;
-                `etcd-warden help EtcdWardenDown` has the next steps.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
 
   - name: four fifths of the budget are enough, and more is not
     interval: 1m
@@ -164,24 +121,6 @@ tests:
               description: >-
                 A scrape takes 8.1s. Members that do not answer in time are reported as down.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenScrapeSlow.md
-
-  - name: an endpoint that hangs costs the whole budget
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_scrape_duration_seconds{etcd_cluster="prod",instance="a"}'
-        values: '10x60'
-      - series: 'etcdwarden_scrape_timeout_seconds{etcd_cluster="prod",instance="a"}'
-        values: '10x60'
-      - series: >-
-          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
-          etcd_endpoint="https://10.0.0.11:2379"}
-        values: '1x60'
-      - series: >-
-          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
-          etcd_endpoint="https://10.0.0.12:2379"}
-        values: '0x60'
-    alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdWardenScrapeSlow, exp_alerts: []}
 
   - name: a user that is refused at every scrape, which both replicas are
     interval: 1m

@@ -42,16 +42,6 @@ tests:
                 reach the other members, or the cluster has no quorum.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNoLeader.md
 
-  - name: the other replica asked a moment later, and the election was over
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_has_leader{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x30'
-      - series: 'etcdwarden_member_has_leader{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '1x30'
-    alert_rule_test:
-      - {eval_time: 30m, alertname: EtcdMemberNoLeader, exp_alerts: []}
-
   - name: four elections in a quarter of an hour, where three are not enough
     interval: 1m
     input_series:

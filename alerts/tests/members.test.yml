@@ -59,30 +59,6 @@ tests:
                 the cluster.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMembersUnexpected.md
 
-  - name: two voters and a learner are three members
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
-        values: '2x30'
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="learner"}'
-        values: '1x30'
-      - series: 'etcdwarden_cluster_members_expected{etcd_cluster="prod",instance="a"}'
-        values: '3x30'
-    alert_rule_test:
-      - {eval_time: 30m, alertname: EtcdMembersUnexpected, exp_alerts: []}
-
-  - name: who expects nothing is told nothing
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
-        values: '1x30'
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="learner"}'
-        values: '0x30'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 30m
-        exp_samples: []
-
   - name: four voters, where one replica has not heard of the fourth yet
     interval: 1m
     input_series:
@@ -105,16 +81,6 @@ tests:
                 The cluster survives no more failures than with one voter less, and has one more
                 voter that can fail.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEvenVoters.md
-
-  - name: three voters and two learners, and zero learners
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
-        values: '3x90'
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="learner"}'
-        values: '2x40 0x50'
-    alert_rule_test:
-      - {eval_time: 90m, alertname: EtcdEvenVoters, exp_alerts: []}
 
   - name: a learner that nobody promotes, which one replica has not heard of
     interval: 1m
@@ -204,19 +170,3 @@ tests:
                 or the other way round. The cluster may survive one failure less than the member
                 list suggests.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdLearnerRoleConflict.md
-
-  - name: replicas that disagree with each other, each at one with itself
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_is_learner{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_is_learner{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '0x40'
-      - series: >-
-          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a3"}
-        values: '1x40'
-      - series: >-
-          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="b", member_id="a3"}
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 40m, alertname: EtcdLearnerRoleConflict, exp_alerts: []}

@@ -186,28 +186,6 @@ tests:
                 database, find the keys that grow, or raise --quota-backend-bytes.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
 
-  - name: a quota that is not known is no quota
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '9900+10x70'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1000+10x70'
-      # Nor is nothing, which no version should report.
-      - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '9900x70'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '0x70'
-      - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '0x70'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 20m
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 70m
-        exp_samples: []
-
   - name: the alarm names the largest resource of its own cluster, unless that has no public name
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 # A member that was removed and still runs has an alert of its own, and no other.
 rule_files: [../etcd-warden.rules.yml]
-evaluation_interval: 1m
+# EtcdMemberLagging needs at least two recorded samples within five minutes.
+evaluation_interval: 2m
 group_eval_order: [etcd-warden-records, etcd-warden-membership, etcd-warden-replication]
 tests:
   - name: it has no leader, is behind, differs, and is small

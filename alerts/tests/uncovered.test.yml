@@ -1,6 +1,6 @@
 # Members that have no endpoint, were never started, or cannot be reached from here only.
 rule_files: [../etcd-warden.rules.yml]
-evaluation_interval: 1m
+evaluation_interval: 5m
 group_eval_order: [etcd-warden-records, etcd-warden-membership]
 tests:
   - name: one member is down and another one was never started

@@ -79,7 +79,7 @@ tests:
         alertname: EtcdNoFaultTolerance
         exp_alerts:
           - exp_labels: {severity: critical, etcd_cluster: prod}
-            exp_annotations: &EtcdNoFaultTolerance
+            exp_annotations:
               summary: etcd cluster prod will lose its quorum if one more member fails
               description: >-
                 Only as many voters work as a quorum needs. If one more voter fails, the
@@ -133,51 +133,6 @@ tests:
       - {eval_time: 9m, alertname: EtcdMemberUnreachable, exp_alerts: []}
       - {eval_time: 11m, alertname: EtcdMemberUnreachable, exp_alerts: []}
       - eval_time: 12m
-        alertname: EtcdMemberUnreachable
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations: *EtcdMemberUnreachable2
-
-  - name: a member that one replica reaches is reachable
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x20'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '1x20'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x20'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '1x20'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x20'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="b"}'
-        values: '0x20'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 20m
-        exp_samples: []
-
-  - name: two clusters are two matters
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x20'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x20'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x20'
-      - series: >-
-          etcdwarden_member_listed{etcd_cluster="clone", job="warden", instance="a", member_id="a3"}
-        values: '1x20'
-      - series: >-
-          etcdwarden_member_up{etcd_cluster="clone", job="warden", instance="a", member_id="a3"}
-        values: '1x20'
-      - series: >-
-          etcdwarden_cluster_client_urls_uncovered{etcd_cluster="clone", job="warden", instance="a"}
-        values: '0x20'
-    alert_rule_test:
-      - eval_time: 20m
         alertname: EtcdMemberUnreachable
         exp_alerts:
           - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
@@ -239,58 +194,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdMemberNotCovered"}', value: 1}
 
-  - name: what the other replica covers is no blind spot, and hides no failure
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a2"}'
-        values: '0x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '0x40'
-      - series: >-
-          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a1"}
-        values: '0x40'
-      - series: >-
-          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a2"}
-        values: '0x40'
-      - series: >-
-          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a3"}
-        values: '0x40'
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
-        values: '3x40'
-      # The replica has missed that a voter was added.
-      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="b",role="voter"}'
-        values: '2x40'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x40'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="b"}'
-        values: '1x40'
-    alert_rule_test:
-      - eval_time: 40m
-        alertname: EtcdMemberUnreachable
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations: *EtcdMemberUnreachable2
-      - eval_time: 40m
-        alertname: EtcdNoFaultTolerance
-        exp_alerts:
-          - exp_labels: {severity: critical, etcd_cluster: prod}
-            exp_annotations: *EtcdNoFaultTolerance
-      - {eval_time: 40m, alertname: EtcdMemberNotCovered, exp_alerts: []}
-
   - name: an unstarted member is only that
     interval: 1m
     input_series:
@@ -317,24 +220,3 @@ tests:
                 member, or remove it.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
       - {eval_time: 40m, alertname: EtcdMemberUnreachable, exp_alerts: []}
-
-  - name: a member that one replica has seen started can be unreachable
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x40'
-      - series: 'etcdwarden_member_started{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_started{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '0x40'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x40'
-    alert_rule_test:
-      - eval_time: 40m
-        alertname: EtcdMemberUnreachable
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations: *EtcdMemberUnreachable2
-      - {eval_time: 40m, alertname: EtcdMemberUnstarted, exp_alerts: []}

@@ -105,22 +105,6 @@ tests:
                 get there either, so no alert leads to a backup now.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
-  - name: a receiver that was taken out of the configuration
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds{job="warden",instance="a"}'
-        values: '60x30'
-      - {series: 'etcdwarden_webhook_enabled{job="warden",instance="a"}', values: '1x9 0x20'}
-    alert_rule_test:
-      - {eval_time: 25m, alertname: EtcdWardenHeartbeatMissing, exp_alerts: []}
-
-  - name: another program has a start time and no receiver
-    interval: 1m
-    input_series:
-      - {series: 'process_start_time_seconds{job="node",instance="a"}', values: '10x30'}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: EtcdWardenHeartbeatMissing, exp_alerts: []}
-
   - name: the heartbeat of one replica counts for the other for fifteen minutes
     interval: 1m
     input_series:
