@@ -25,6 +25,7 @@ EXTREME = re.compile(r"\b(?:max|min)(?= by)")
 SET_OPERATOR = re.compile(r"\b(?:and|unless|or)\b")
 MATCHER = re.compile(r"(=~|!~|!=|=)(?=\")")
 ALTERNATIVES = re.compile(r'(?<=~")[^"]*\|[^"]*(?=")')
+ALERT_NAMES = re.compile(r'ALERTS\{alertname=~?"([^"]+)"')
 # alerts/incidents.libsonnet wraps the expression of an alert; incidents.test.yml tests the wrapping.
 WRAPPED = re.compile(r"((?:\A|.*\nor )\(\n)(.*)(\n\)\nunless on \(.*)", re.DOTALL)
 
@@ -153,6 +154,7 @@ class Suite:
             file.name: load(file)
             for file in sorted((alerts / "tests").glob("*.test.yml"))
         }
+        self._subsets: dict[frozenset[str], set[str] | None] = {}
 
     def rules(self) -> list[dict[str, Any]]:
         return [
@@ -165,36 +167,34 @@ class Suite:
     def mutants(self) -> list[Mutant]:
         return [mutant for rule in self.rules() for mutant in mutants_of(rule)]
 
-    def complaint(self, scratch: Path) -> str:
-        """What promtool says against the rules as they are; empty if every test passes.
-
-        Evaluating rules is nearly all of promtool's work. So the tests of a file see only the
-        alerts that it names, and all of the rules meet its data less often, to show that they can
-        be evaluated.
-        """
-        self._write_rules(scratch, None)
-        complaints = [self._run(scratch, self._situations()), self._run(scratch, self._glances())]
-        for file, document in self._tests.items():
-            cases = [_without_situations(case) for case in document["tests"]]
-            names = {test["alertname"] for case in cases for test in case["alert_rule_test"]}
-            queries = " ".join(q["expr"] for case in cases for q in case["promql_expr_test"])
-            self._write_rules(scratch, names | self._records_in(queries))
-            complaints.append(self._run(scratch, {file: document | {"tests": cases}}))
-        return "".join(complaints)
-
     def notices(self, mutant: Mutant, scratch: Path) -> bool:
         """Whether a test fails: first those that name the rule, then those of whole situations."""
         concerned = {mutant.name}
         if "record" in mutant.rule:
             users = (rule for rule in self.rules() if mutant.name in rule["expr"])
             concerned |= {rule["alert"] for rule in users}
-        self._write_rules(scratch, concerned, mutant)
+        self._write_rules(scratch, self._subset(concerned, scratch), mutant)
         if _promtool("check", *(scratch / file for file in self._rules)):
             return True  # promtool takes it for no rule at all
         if self._run(scratch, self._naming(concerned)):
             return True
         self._write_rules(scratch, None, mutant)
         return bool(self._run(scratch, self._situations()))
+
+    def _subset(self, concerned: set[str], scratch: Path) -> set[str] | None:
+        """These rules and the alerts that suppress them, or None if their tests need all rules.
+
+        Evaluating all rules for every mutant would take hours. The subset must pass unmutated,
+        or every mutant would count as noticed.
+        """
+        key = frozenset(concerned)
+        if key not in self._subsets:
+            expressions = " ".join(r["expr"] for r in self.rules() if _name(r) in concerned)
+            causes = re.compile("|".join(ALERT_NAMES.findall(expressions)))
+            subset = concerned | set(filter(causes.fullmatch, map(_name, self.rules())))
+            self._write_rules(scratch, subset)
+            self._subsets[key] = None if self._run(scratch, self._naming(concerned)) else subset
+        return self._subsets[key]
 
     def _write_rules(
         self, scratch: Path, only: set[str] | None, mutant: Mutant | None = None
@@ -250,22 +250,6 @@ class Suite:
                 chosen[file] = document | {"tests": cases}
         return chosen
 
-    def _glances(self) -> dict[str, Any]:
-        """Every tenth evaluation of each test, up to its last one; nothing is expected."""
-        chosen = {}
-        for file, document in self._tests.items():
-            cases = []
-            for case in document["tests"]:
-                tests = [*case.get("alert_rule_test", []), *case.get("promql_expr_test", [])]
-                end = max((str(test["eval_time"]) for test in tests), key=seconds)
-                one = {"labels": "{}", "value": 1}
-                query = {"expr": "vector(1)", "eval_time": end, "exp_samples": [one]}
-                kept = {k: v for k, v in case.items() if k != "alert_rule_test"}
-                cases.append(kept | {"promql_expr_test": [query]})
-            interval = 10 * seconds(document.get("evaluation_interval", "1m"))
-            chosen[file] = document | {"evaluation_interval": f"{interval}s", "tests": cases}
-        return chosen
-
     def _run(self, scratch: Path, documents: dict[str, Any]) -> str:
         """What promtool says of the first that fails; empty if none does."""
         tests = scratch / "tests"
@@ -286,10 +270,12 @@ def _is_same_rule(one: dict[str, Any], other: dict[str, Any]) -> bool:
     return _name(one) == _name(other) and one.get("labels") == other.get("labels")
 
 
-def _without_situations(case: dict[str, Any]) -> dict[str, Any]:
-    """Without what asks which alerts fire at all."""
-    queries = [q for q in case.get("promql_expr_test", []) if "ALERTS" not in q["expr"]]
-    return {"alert_rule_test": []} | case | {"promql_expr_test": queries}
+def failures(alerts: Path) -> str:
+    """Runs `promtool test rules` on the unmodified test files; empty if they all pass.
+
+    Alerts suppress each other, so a test that passes with a subset of the rules proves nothing.
+    """
+    return "".join(_promtool("test", file) for file in sorted((alerts / "tests").iterdir()))
 
 
 def _promtool(verb: str, *files: Path) -> str:

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from equivalent import REASONS, reason_why_nothing_changes
-from mutations import RULE_FILES, Suite, load
+from mutations import RULE_FILES, Suite, failures, load
 
 ROOT = Path(__file__).resolve().parents[3]
 ALERTS = ROOT / "alerts"
@@ -128,15 +128,8 @@ class Rules(unittest.TestCase):
 class PromtoolTests(unittest.TestCase):
     def test_pass(self) -> None:
         self.assertTrue(TESTS)
-        with tempfile.TemporaryDirectory() as scratch:
-            self.assertEqual("", Suite(ALERTS).complaint(Path(scratch)))
-
-    @unittest.skipUnless(THOROUGH, "another two minutes")
-    def test_pass_with_every_rule_at_every_minute(self) -> None:
-        for file in TESTS:
-            with self.subTest(file.name):
-                done = promtool("test", "rules", file)
-                self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        if failed := failures(ALERTS):
+            self.fail(failed)
 
     def test_every_alert_fires_in_one_and_not_in_another(self) -> None:
         tests = tests_of_alerts()
