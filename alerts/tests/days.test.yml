@@ -281,3 +281,36 @@ tests:
                 The last successful drill is more than 2 intervals of the schedule ago. Until a
                 drill succeeds, it is unknown whether the newest backups can be restored.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
+
+  - name: the certificate warning keeps firing while the endpoint is down
+    interval: 5m
+    input_series:
+      - series: >-
+          etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '864000x12'
+      - series: >-
+          etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="b", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '99999999x12'
+      - series: >-
+          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '1x12 0x240'
+    alert_rule_test:
+      - eval_time: 20h
+        alertname: EtcdCertificateExpiring
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              etcd_cluster: prod
+              etcd_endpoint: 'https://10.0.0.11:2379'
+              use: server_leaf
+            exp_annotations:
+              summary: >-
+                the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod expires
+                in less than 14 days
+              description: >-
+                The certificate is valid until 1970-01-11 00:00:00 +0000 UTC. Members and clients
+                refuse connections with an expired certificate.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md

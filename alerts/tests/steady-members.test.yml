@@ -375,3 +375,18 @@ tests:
           - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
             exp_annotations: *EtcdMemberUnreachable2
       - {eval_time: 40m, alertname: EtcdMemberUnstarted, exp_alerts: []}
+
+  - name: an endpoint of another cluster is not reported as a removed member
+    interval: 1m
+    input_series:
+      # Silences EtcdEndpointWrongCluster, which would otherwise suppress the alert under test.
+      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod",instance="a"}', values: '1x15'}
+      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="a"}'
+        values: '2x15'
+      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="b"}'
+        values: '1x15'
+      - series: 'etcdwarden_cluster_endpoints_unknown{etcd_cluster="prod",instance="a"}'
+        values: '1x15'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: EtcdEndpointWrongCluster, exp_alerts: []}
+      - {eval_time: 15m, alertname: EtcdEndpointNotMember, exp_alerts: []}
