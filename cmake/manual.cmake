@@ -15,12 +15,14 @@ foreach(path ${files})
     get_filename_component(topic ${path} NAME)
     set(text "# ${topic}\n\n```yaml\n${text}```\n")
   endif()
-  string(APPEND entries "    {\"${topic}\", \"${path}\", R\"MANUAL(${text})MANUAL\"},\n")
+  string(APPEND entries "    {\"${topic}\", \"${path}\", R\"MANUAL(${text})MANUAL\"sv},\n")
 endforeach()
 file(WRITE ${OUTPUT}
 "#include \"exporter/manual/pages.h\"
 namespace warden::manual {
 namespace {
+// With the suffix sv, the compiler need not count the characters, which exceeds Clang's limit.
+using namespace std::string_view_literals;
 constexpr Page kPages[] = {
 ${entries}};
 }

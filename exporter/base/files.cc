@@ -329,8 +329,8 @@ Status WriteAtomically(Files& files, const Files::Path& path, std::string_view c
 }
 
 Files::Path FollowLinks(Files& files, Files::Path path) {
-  constexpr int kLinksMax = 40;  // as in Linux
-  for (int links = 0; links < kLinksMax; ++links) {
+  constexpr int kSymlinksMax = 40;  // as in Linux
+  for (int links = 0; links < kSymlinksMax; ++links) {
     const Result<Files::Path> target = files.ReadLink(path);
     if (!target.ok()) break;
     path = path.parent_path() / *target;

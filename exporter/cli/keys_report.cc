@@ -98,7 +98,7 @@ void PrintWrites(Console& console, const keys::RestoreReport& report) {
     }
     console.out << "changed  " << mvcc::PrintableKey(each.key) << ": " << effect->second << "\n";
   }
-  std::ranges::stable_partition(others, [](const keys::Difference* each) {
+  std::stable_partition(others.begin(), others.end(), [](const keys::Difference* each) {
     const auto key = each->is_object ? kubernetes::ParseKey(each->key) : std::nullopt;
     return !key || !(key->is_derived() || key->is_transient());
   });

@@ -101,7 +101,7 @@ Status Undo(const Receipt& receipt, etcd::Edits& edits, const Clock& clock,
     }
     return {};
   }
-  if (wishes.deletes_first) std::ranges::stable_partition(plan.steps, is_created);
+  if (wishes.deletes_first) std::stable_partition(plan.steps.begin(), plan.steps.end(), is_created);
   // An object can get back an old list of owners, and must have it before the new owners vanish.
   const Order order = std::ranges::all_of(plan.steps, is_created) ? Order::kAny : Order::kKept;
   Undoer undoer(context, wishes.pace, order, undone);

@@ -37,10 +37,7 @@ class Needs {
  public:
   // The cluster had `revision_before` when the restore began.
   Needs(Names deleted, std::int64_t revision_before, const CompareContext& context)
-      : deleted_(std::move(deleted)),
-        revision_before_(revision_before),
-        context_(context),
-        living_(context) {}
+      : deleted_(std::move(deleted)), revision_before_(revision_before), living_(context) {}
 
   // Returns the reason for each key that must stay.
   Result<std::map<std::string, std::string>> Find() {
@@ -151,7 +148,6 @@ class Needs {
   const std::int64_t revision_before_;
   Names spaces_;  // of the deleted keys
   Names older_;   // the neighbours that were created before the restore
-  const CompareContext& context_;
   LivingObjects living_;
   std::map<std::string, Neighbour> neighbours_;
   std::map<std::string, std::string> keys_;  // of the neighbours, by their uids
