@@ -21,6 +21,8 @@
     // Where the runbooks are. %s is replaced by the name of the alert. With the default, alerts link to
     // the runbooks that etcd-warden serves, as long as Prometheus can scrape it.
     runbookURLPattern: self.publicRunbooks,
+    // A placeholder: nothing is published there. deploy/release/stamp reads this line and replaces the
+    // address with the repository and tag of the release.
     publicRunbooks: 'https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/%s.md',
 
     // true: add the alert Watchdog, which always fires. Set false if your Prometheus has this alert already.

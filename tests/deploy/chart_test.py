@@ -396,7 +396,7 @@ class Misuse(unittest.TestCase):
 
     def test_by_the_chart(self) -> None:
         for message, name, settings in (
-            ("image.repository is needed: no registry has", "default", ["image.repository="]),
+            ("image.repository is needed: only a released", "default", ["image.repository="]),
             ("the stock etcd alerts would count etcd-warden", "default",
              ["monitoring.jobName=etcd-warden"]),
             ("cluster prod has no backup.lock", "default", ["replicas=2"]),

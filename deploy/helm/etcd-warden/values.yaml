@@ -15,7 +15,7 @@ nameOverride: ""
 fullnameOverride: ""
 
 image:
-  # Required: the name of your image. No image is published, so build one with deploy/container/build, and push it.
+  # Required. A released chart sets this to its image. From a source checkout, build one with deploy/container/build and push it.
   repository: ""
   tag: ""     # default: appVersion
   digest: ""  # "sha256:..."; used instead of the tag

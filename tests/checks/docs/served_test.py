@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """The manual as the daemon serves it: every link and fragment exists, and no page needs the internet."""
 
+import re
 import sys
 import tempfile
 import unittest
@@ -24,7 +25,9 @@ clusters:
     backup: {{directory: staging}}
 """
 # The manual has these pages itself.
-OWN_REPOSITORY = "github.com/etcd-warden/etcd-warden"
+[OWN_REPOSITORY] = re.findall(
+    r"publicRunbooks: 'https://(.+)/blob/", (ROOT / "alerts/config.libsonnet").read_text()
+)
 PAGES = (".md", ".yaml", ".yml")
 # Files for users who have a checkout of the repository.
 ONLY_IN_THE_REPOSITORY = {

@@ -35,7 +35,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{- define "etcd-warden.image" -}}
 {{- $image := .Values.image }}
-{{- $message := print "image.repository is needed: no registry has an image of etcd-warden yet; "
+{{- $message := print "image.repository is needed: only a released chart has a default image; "
       "build one, push it, and name it" }}
 {{- $repository := required $message $image.repository }}
 {{- if $image.digest }}
