@@ -24,6 +24,13 @@ NULL_POINTER = """int Read() {
   return *number;
 }
 """
+WORKFLOW = """on: push
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    steps:
+      - run: echo ${{ github.sha }}
+"""
 # For each file: its text, and the only tool that rejects it.
 FAULTY = {
     "exporter/layout.cc": ("int   Answer( ) ;\n", "clang-format"),
@@ -69,6 +76,9 @@ class LintTest(unittest.TestCase):
         )
         if "run deploy/dependencies --lint" in done.stderr:
             self.skipTest("the linters of Debian 12 are not here")
+        if "needs Go" in done.stderr:
+            self.assertEqual(done.returncode, 3)
+            self.skipTest("actionlint needs Go")
         rejected = re.findall(
             r"^tests/checks/lint: (\S+) rejects (\S+):$", done.stdout, re.MULTILINE
         )
@@ -88,6 +98,11 @@ class LintTest(unittest.TestCase):
         self.assertEqual(self.lint(), expected)
         self.commit()
         self.assertEqual(self.lint(), expected)
+
+    def test_actionlint_rejects_only_the_invalid_workflow(self) -> None:
+        self.write(".github/workflows/good.yml", WORKFLOW)
+        self.write(".github/workflows/bad.yml", WORKFLOW.replace("github.sha", "github.typo"))
+        self.assertEqual(self.lint(), (1, {(".github/workflows/bad.yml", "actionlint")}))
 
     def test_older_files_are_not_checked_when_moved_or_included(self) -> None:
         self.git("mv", "deploy/old.py", "deploy/moved.py")
