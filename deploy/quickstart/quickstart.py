@@ -223,7 +223,7 @@ all of it in   {stack.state}
 {warden.command.output("status", flag).rstrip()}
 
 To try:
-  curl -s {warden.url}/metrics | promtool check metrics
+  curl -s {warden.url}/metrics | grep ^etcdwarden_member_
   {program} members {flag}
   kill -STOP {member.pid}      # freeze {member.name}: the alert fires after {ALERT_WAIT}, and then
   {program} backup list {flag}

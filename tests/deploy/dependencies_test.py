@@ -40,8 +40,9 @@ class Updates(unittest.TestCase):
         asked.write_text("")
         variables = {"PATH": f"{self.root}:{os.environ['PATH']}", "ASKED": str(asked),
                      "NEWEST": newest}  # fmt: skip
-        done = subprocess.run([self.root / "deploy" / "dependencies", *flags], check=False,
-                              env=os.environ | variables, capture_output=True)  # fmt: skip
+        done = subprocess.run([self.root / "deploy" / "dependencies", "--build", *flags],
+                              env=os.environ | variables, capture_output=True,
+                              check=False)  # fmt: skip
         return done.returncode, " source " in asked.read_text()
 
     def test_a_newer_source_is_fetched_and_an_older_one_is_not(self) -> None:

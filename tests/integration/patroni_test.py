@@ -10,7 +10,7 @@ from pathlib import Path
 from harness.archived import FLAGS, ArchiveTest
 from harness.restores import RestoreTest, ask, place_flags, read_all
 
-from lab.patroni import SCOPE, PatroniNode, find_postgres
+from lab.patroni import SCOPE, PatroniNode, copy_patroni
 from lab.waiting import wait_until
 
 INSERT = "INSERT INTO orders SELECT generate_series(1, {})"
@@ -23,12 +23,12 @@ class Failover(ArchiveTest, RestoreTest):
     minor = "3.4"
 
     def setUp(self) -> None:
-        find_postgres()
         super().setUp()
         self.cluster = self.start_cluster(self.directory.name, 1, flags=FLAGS, release=self.release)
         self.plan = self.directory / "plan.json"
         self.homes = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patroni-")))
         self.homes.chmod(0o755)
+        self.prefix = copy_patroni(self.homes)
         self.first = self.start_node("pg1")
         self.wait(lambda: self.value("leader") == "pg1", "pg1 leads")
         self.second = self.start_node("pg2")
@@ -41,7 +41,7 @@ class Failover(ArchiveTest, RestoreTest):
 
     def start_node(self, name: str) -> PatroniNode:
         log = self.directory / f"{name}.log"
-        node = PatroniNode(name, self.homes / name, self.cluster.endpoints[0], log)
+        node = PatroniNode(name, self.prefix, self.homes / name, self.cluster.endpoints[0], log)
         return self.enterContext(node)
 
     def wait(self, probe: Callable[[], bool], what: str) -> None:

@@ -2,12 +2,13 @@
 
 import json
 import os
+import pwd
 import shutil
 import subprocess
 import unittest
 from pathlib import Path
 
-from lab import ROOT, ports
+from lab import ROOT, SERVERS, ports
 from lab.process import Process
 from lab.waiting import LabError
 
@@ -24,20 +25,20 @@ SETTINGS = {
 }
 
 
-def find_postgres() -> Path:
-    """Returns the directory with the programs of PostgreSQL, or skips the test."""
-    found = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))
-    if not found or not shutil.which("patroni"):
-        raise unittest.SkipTest(f"no Patroni is here: run {ROOT}/deploy/dependencies --browser")
-    return found[-1].parent
+def copy_patroni(directory: Path) -> Path:
+    """Copies Patroni and PostgreSQL out of the clone, which their user may be unable to read.
+    Returns the prefix of the copy, or skips the test."""
+    if not (SERVERS / "patroni").exists():
+        raise unittest.SkipTest(f"no Patroni is here: run {ROOT}/deploy/dependencies --full")
+    return shutil.copytree(SERVERS / "patroni" / "usr", directory / "usr", symlinks=True)
 
 
 class PatroniNode(Process):
-    """PostgreSQL refuses to run as root, so root starts the node as the user postgres. This user
-    must be able to reach `directory`."""
+    """PostgreSQL refuses to run as root, so root starts the node as the user nobody. This user
+    must be able to reach `prefix` and `directory`."""
 
-    def __init__(self, name: str, directory: Path, etcd_url: str, log: Path) -> None:
-        self.programs = find_postgres()
+    def __init__(self, name: str, prefix: Path, directory: Path, etcd_url: str, log: Path) -> None:
+        [self.programs] = prefix.glob("lib/postgresql/*/bin")
         api, self.port = ports.claim(2)
         self.data = directory / "data"
         directory.mkdir()
@@ -63,11 +64,13 @@ class PatroniNode(Process):
         }
         (directory / "patroni.yml").write_text(json.dumps(config))
         self.as_user = ["env", f"--chdir={directory}", f"HOME={directory}", "LC_ALL=C"]
+        self.as_user += [f"PYTHONPATH={prefix}/lib/python3/dist-packages"]
         if os.geteuid() == 0:
-            shutil.chown(directory, "postgres")
-            user = ["--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=KILL"]
+            shutil.chown(directory, "nobody")
+            group = pwd.getpwnam("nobody").pw_gid
+            user = ["--reuid=nobody", f"--regid={group}", "--clear-groups", "--pdeathsig=KILL"]
             self.as_user += ["setpriv", *user]
-        super().__init__(name, [*self.as_user, "patroni", "patroni.yml"], log)
+        super().__init__(name, [*self.as_user, f"{prefix}/bin/patroni", "patroni.yml"], log)
 
     def __exit__(self, *_: object) -> None:
         """Also ends a PostgreSQL that its Patroni has left behind."""

@@ -4,15 +4,16 @@ import shutil
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lab import ROOT
+from lab import ROOT, SERVERS
 
 if TYPE_CHECKING:
     from lab.installation import Installation
 
 S3_SERVER = ROOT / "build" / "s3-server" / "versitygw"
+SSHD = SERVERS / "sshd/usr/sbin/sshd"
 TOOLS = (
     *("age", "age-keygen", "cc", "etcd", "etcdctl", "ip", "nft", "nsenter", "openssl"),
-    *("prometheus", "prometheus-alertmanager", "rclone", "setpriv", "ssh", "/usr/sbin/sshd"),
+    *("prometheus", "prometheus-alertmanager", "rclone", "setpriv", "ssh", str(SSHD)),
     *("strace", "sudo"),
 )
 

@@ -124,7 +124,7 @@ def check_all(
     """Plays the scenarios as subtests, so many at once. Returns the outcomes that have passed."""
     if not sandbox.is_possible():
         test.skipTest(sandbox.NEEDS_ROOT)
-    test.assertEqual(programs.missing_tools(), [], "run deploy/dependencies")
+    test.assertEqual(programs.missing_tools(), [], "run deploy/dependencies --full")
     with ThreadPoolExecutor(jobs) as pool:
         runs = [
             programs.missing_server(each.installation) or pool.submit(play, each, None, known)
@@ -146,7 +146,7 @@ def _play_inside(binary: Path, logs: Path) -> None:
     report = Report()
     try:
         servers = programs.etcd_programs(scenario.installation.version)
-        sandbox.prepare(servers | {"etcd-warden": binary}, logs)
+        sandbox.prepare(servers | {"etcd-warden": binary, "sshd": programs.SSHD}, logs)
         logs = sandbox.LOGS
         scenario.play(report)
     except NotCheckedError as reason:

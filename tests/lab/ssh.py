@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from lab.machine import PATH, START_LIMIT, Machine
-from lab.sandbox import HOME, LOGS, OPERATOR, TOP, run
+from lab.sandbox import BIN, HOME, LOGS, OPERATOR, TOP, run
 from lab.waiting import wait_until
 
 DIRECTORY = TOP / "ssh"
@@ -48,5 +48,5 @@ def serve(machine: Machine) -> None:
             config.write("PermitRootLogin no\n")
     give_keys(machine, DIRECTORY)
     log = LOGS / f"{machine.name}-sshd.log"
-    machine.spawn(log, "/usr/sbin/sshd", "-D", "-e", "-f", DIRECTORY / "sshd_config")
+    machine.spawn(log, BIN / "sshd", "-D", "-e", "-f", DIRECTORY / "sshd_config")
     wait_until(lambda: "listening" in log.read_text(), START_LIMIT, "sshd listens")

@@ -15,6 +15,7 @@ from lab import ssh
 from lab.kubeadm import Cluster
 from lab.machine import Machine
 from lab.process import Process
+from lab.programs import SSHD
 from lab.sandbox import ACCOUNTS, HOME, OPERATOR, write_accounts
 from lab.terminal import as_user
 from lab.waiting import LabError, wait_until
@@ -58,11 +59,12 @@ class Disasters:
         ssh.write_files(shared / "ssh", path, OPERATOR)
         with (shared / "ssh" / "sshd_config").open("a") as config:
             config.write("PermitRootLogin no\n")
+        sshd = shutil.copy(SSHD, shared / "ssh")
         for machine in cluster.machines:
             add_operator(machine, shared / "ssh")
             machine.must("mkdir", "/run/sshd")
             log = machine.logs / "sshd.log"
-            machine.spawn(log, "/usr/sbin/sshd", "-De", "-f", f"{shared}/ssh/sshd_config")
+            machine.spawn(log, sshd, "-De", "-f", f"{shared}/ssh/sshd_config")
 
     def kubectl(self, machine: Machine, *words: str) -> str:
         return machine.must("kubectl", f"--server=https://{machine.address}:6443", *words)

@@ -65,8 +65,8 @@ class Source(unittest.TestCase):
     def fetch(self) -> str:
         """Which version is there afterwards."""
         done = subprocess.run(
-            [self.root / "deploy" / "dependencies"], capture_output=True, text=True, check=False,
-            env=os.environ | {"APT_CONFIG": str(self.root / "apt.conf")},
+            [self.root / "deploy" / "dependencies", "--build"], capture_output=True, text=True,
+            check=False, env=os.environ | {"APT_CONFIG": str(self.root / "apt.conf")},
         )  # fmt: skip
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         civetweb = self.root / "build" / "dependencies" / "civetweb"

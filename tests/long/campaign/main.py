@@ -60,7 +60,7 @@ def main() -> int:
     if not binary.is_file() or not os.access(binary, os.X_OK):
         parser.error(f"{binary} is not a program; build etcd-warden, or name it with --binary")
     if missing := programs.missing_tools():
-        parser.error(f"{', '.join(missing)} must be installed; run deploy/dependencies")
+        parser.error(f"{', '.join(missing)} must be installed; run deploy/dependencies --full")
     return _play_all(options, binary)
 
 
