@@ -7,9 +7,17 @@ option(WARDEN_CLANG_TIDY "Run clang-tidy on every source of the program" OFF)
 if(WARDEN_CLANG_TIDY)
   find_program(WARDEN_CLANG_TIDY_PROGRAM NAMES clang-tidy-14 clang-tidy REQUIRED)
 endif()
-option(WARDEN_WARNINGS_ARE_ERRORS "Do not compile what the compiler warns of" ON)
-option(WARDEN_QUICK_BUILD "Compile faster: optimize only the modules that compute" OFF)
+option(WARDEN_WARNINGS_ARE_ERRORS "Do not compile what the compiler warns of" OFF)
+option(WARDEN_OPTIMIZE_CORE "In an unoptimized build, still optimize the JSON and database code" OFF)
 option(WARDEN_PRECOMPILED "Parse the largest headers of others once for all sources" ON)
+
+# Defaults for a plain `cmake -B build`: an optimized unity build. It uses -O2 like the released binaries.
+if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set_property(CACHE CMAKE_BUILD_TYPE PROPERTY VALUE Release)
+  set_property(CACHE CMAKE_C_FLAGS_RELEASE CMAKE_CXX_FLAGS_RELEASE PROPERTY VALUE "-O2 -DNDEBUG")
+endif()
+option(CMAKE_UNITY_BUILD "Compile the sources of a module together, which is several times faster" ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 40 CACHE STRING "Maximum number of sources that are compiled together")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -18,9 +26,18 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(cmake/dependencies.cmake)
+include(cmake/civetweb.cmake)
 include(cmake/jobs.cmake)
 include(cmake/precompiled.cmake)
 include(cmake/static.cmake)
+
+# gold links the binary and the forty test programs in half the time. It cannot link a static PIE.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=gold WARDEN_HAS_GOLD)
+if(WARDEN_HAS_GOLD AND CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT WARDEN_STATIC
+   AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  add_link_options(-fuse-ld=gold)
+endif()
 
 # Warnings are for our own code; the generated and the third-party sources are built without them.
 add_library(warden_options INTERFACE)
@@ -39,6 +56,8 @@ target_include_directories(warden_options INTERFACE ${PROJECT_SOURCE_DIR})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(warden_options INTERFACE -Wthread-safety)
 endif()
+# The manual and the Kubernetes schema are long literals.
+target_compile_options(warden_options INTERFACE -Wno-overlength-strings)
 
 add_subdirectory(exporter)
 include(cmake/install.cmake)

@@ -4,9 +4,9 @@
 # Many sources are compiled as one (CMAKE_UNITY_BUILD), so that what they share is compiled once.
 # The names in their anonymous namespaces are unique in a module, and differ from those in its headers.
 #
-# With WARDEN_QUICK_BUILD only these modules, which compute, keep the preset's optimization. The others get -Og,
-# which halves their compile time. g++ compiles nothing faster than with -Og, not even with -O0.
-set(warden_busy_modules bbolt mvcc kubernetes keys history snapshot datadir archive)
+# The preset dev compiles without optimization, which is fastest. WARDEN_OPTIMIZE_CORE makes an exception for the
+# modules that parse JSON and databases, where the tests would otherwise spend most of their time.
+set(warden_core_modules base bbolt mvcc)
 function(warden_module name)
   cmake_parse_arguments(ARG "" "LAYER" "USES;SOURCES;LIBRARIES" ${ARGN})
   list(TRANSFORM ARG_USES PREPEND warden_)
@@ -15,10 +15,10 @@ function(warden_module name)
   target_sources(warden_${name} PRIVATE ${ARG_SOURCES})
   target_link_libraries(warden_${name} PUBLIC ${ARG_USES} ${ARG_LIBRARIES} PRIVATE warden_options)
   target_include_directories(warden_${name} PUBLIC ${PROJECT_SOURCE_DIR})
-  set(optimization busy)
-  if(WARDEN_QUICK_BUILD AND NOT name IN_LIST warden_busy_modules)
-    set(optimization patient)
-    target_compile_options(warden_${name} PRIVATE -Og)
+  set(optimization usual)
+  if(WARDEN_OPTIMIZE_CORE AND name IN_LIST warden_core_modules)
+    set(optimization core)
+    target_compile_options(warden_${name} PRIVATE -O1)
   endif()
   # The first module of each optimization parses the large headers for the others: g++ crashes if it reads
   # headers that were parsed with another optimization.
@@ -79,7 +79,6 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kubernetes/schema
 file(READ kubernetes/schema/fields.txt WARDEN_KUBERNETES_FIELDS)
 configure_file(kubernetes/fields.cc.in fields.cc @ONLY)
 target_sources(warden_kubernetes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/fields.cc)
-target_compile_options(warden_kubernetes PRIVATE -Wno-overlength-strings)
 
 warden_module(datadir
   LAYER formats
@@ -102,7 +101,6 @@ add_custom_command(
   DEPENDS ${proto_file}
   VERBATIM)
 add_library(warden_proto STATIC ${proto_sources})
-target_compile_options(warden_proto PRIVATE $<$<BOOL:${WARDEN_QUICK_BUILD}>:-Og>)
 target_include_directories(warden_proto SYSTEM PUBLIC ${proto_out})
 target_link_libraries(warden_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 

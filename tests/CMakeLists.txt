@@ -1,19 +1,7 @@
-# README.md says what is where. Labels: none for the fast tests, `slow` for those
-# that start real servers, `thorough` for those that a normal `tests/run` leaves out.
-find_package(GTest REQUIRED)
+# README.md describes the folders, and tiers.cmake the tiers. Labels: none for the fast tests, `slow` for
+# those that start real servers, `thorough` for those that even `tests/run --full` leaves out.
 include(GoogleTest)
-# Prefer the Python of the system: deploy/dependencies installs the modules for it.
-if(NOT DEFINED Python3_ROOT_DIR)
-  set(Python3_ROOT_DIR /usr)
-endif()
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
-
-# gold links the forty programs of the tests in half of the time. It cannot link a static PIE.
-include(CheckLinkerFlag)
-check_linker_flag(CXX -fuse-ld=gold WARDEN_HAS_GOLD)
-if(WARDEN_HAS_GOLD AND NOT WARDEN_STATIC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  add_link_options(-fuse-ld=gold)
-endif()
+include(tiers.cmake)
 
 set(WARDEN_PROGRAM "" CACHE FILEPATH "The etcd-warden that the tests start, if not the one of this build")
 set(warden_program ${PROJECT_BINARY_DIR}/etcd-warden)
@@ -68,8 +56,8 @@ add_subdirectory(long/retention)
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.
 foreach(commit 90ec834 566283d 771176c)
-  add_test(NAME released.${commit}
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released ${commit})
+  warden_add_test(released.${commit}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released ${commit})
   set_tests_properties(released.${commit} PROPERTIES
     LABELS slow
     COST 100
@@ -80,3 +68,5 @@ foreach(commit 90ec834 566283d 771176c)
 endforeach()
 # This record starts hundreds of programs, so it keeps apart from the browser, which runs first.
 set_tests_properties(released.771176c PROPERTIES COST 40 TIMEOUT 1200)
+
+warden_exclude_other_tiers()

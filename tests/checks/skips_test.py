@@ -53,6 +53,20 @@ class SkipsTest(unittest.TestCase):
         self.assertEqual(self.check(tests)[0], 0)
         self.assertEqual(self.check(tests, "--packaging")[0], 1)
 
+    def test_only_the_lower_tiers_may_lack_an_etcd_version(self) -> None:
+        tests = self.suite("integration.restore_3_4", "etcd 3.5 is not here")
+        self.assertEqual(self.check(tests, "--some-versions")[0], 0)
+        self.assertEqual(self.check(tests)[0], 1)
+
+    def test_the_summary_counts_a_missing_program_as_a_failure(self) -> None:
+        tests = self.suite("install", "no ccache is here") + (
+            "add_test(fails false)\nadd_test(missing ./missing)\nadd_test(skips false)\n"
+            "set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 1)"
+        )
+        lines = self.check(tests, "--summary")[1].splitlines()
+        self.assertIn("Skipped in install: no ccache is here", lines)
+        self.assertEqual(["FAILED: fails, missing", "1 passed, 2 failed, 1 skipped"], lines[-2:])
+
     def test_a_skip_without_a_reason_is_not_allowed(self) -> None:
         self.assertEqual(self.check(self.suite("install", "no ccache is here", ""))[0], 1)
         for setting in ("SKIP_RETURN_CODE 1", "DISABLED ON"):

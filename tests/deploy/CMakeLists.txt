@@ -3,9 +3,9 @@
 
 foreach(subject application chart compose config dependencies files install manifests monitoring
                 node pod)
-  add_test(NAME deploy.${subject}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
-                   --verbose)
+  warden_add_test(deploy.${subject}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
+            --verbose)
   set_tests_properties(deploy.${subject} PROPERTIES
     TIMEOUT 600
     ENVIRONMENT WARDEN_BINARY=${warden_program})
@@ -21,9 +21,9 @@ warden_skips(deploy.pod "deploy tools are not here" "no S3 server is here")
 # The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
 foreach(subject debian manual recover restore runbooks settings upgrade)
-  add_test(NAME deploy.${subject}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
-                   --verbose)
+  warden_add_test(deploy.${subject}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
+            --verbose)
   set_tests_properties(deploy.${subject} PROPERTIES
     LABELS slow
     TIMEOUT 900
@@ -33,8 +33,8 @@ foreach(subject debian manual recover restore runbooks settings upgrade)
 endforeach()
 
 # The container images, which tests/deploy/image_test.py has deploy/container/build make and runs.
-add_test(NAME deploy.image
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/image_test.py --verbose)
+warden_add_test(deploy.image
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/image_test.py --verbose)
 set_tests_properties(deploy.image PROPERTIES
   LABELS slow
   TIMEOUT 900

@@ -2,8 +2,8 @@
 # with the binary's path in WARDEN_BINARY (build/dev/etcd-warden otherwise).
 
 function(warden_integration_test name)
-  add_test(NAME integration.${name}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
+  warden_add_test(integration.${name}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
   set_tests_properties(integration.${name} PROPERTIES
     LABELS slow
     COST 10 # ctest starts higher costs first; tests that only compute keep the processors busy at the end
@@ -40,9 +40,10 @@ if(WARDEN_THOROUGH)
   set_tests_properties(integration.boards PROPERTIES TIMEOUT 1200 COST 100)
 endif()
 
-# The default run tests a subject with two versions of etcd, and these with one: they are large, and what they
+# The full run tests a subject with two versions of etcd, and these with one: they are large, and what they
 # test hardly depends on the version. Together, the subjects test all versions. The tests with the other
 # versions have the label `thorough`. `tests/run` leaves them out, except with `--thorough` or `-R`.
+# A version that tiers.cmake names is always tested.
 set(with_one_version archive_faults defragment keys_restore lock member_changes restore restore_check
     slow_backup space)
 
@@ -63,8 +64,14 @@ function(warden_version_tests subject versions)
   if(subject IN_LIST with_one_version)
     list(GET versions ${first} chosen)
   endif()
-  foreach(version ${versions})
+  foreach(version ${every_minor} ${older_patches})
     string(REPLACE . _ suffix ${version})
+    warden_tier_of(integration.${subject}_${suffix} tier)
+    if(NOT tier STREQUAL "full")
+      list(APPEND chosen ${version})
+    elseif(NOT version IN_LIST versions)
+      continue()
+    endif()
     warden_integration_test(${subject}_${suffix} ${subject}_test.py --verbose -k "*_${suffix}.*")
     # In the words of support.py.
     warden_skips(integration.${subject}_${suffix} "etcd ${version} is not here" "only root can mount")
@@ -104,7 +111,8 @@ warden_version_tests(moment "${every_minor}")
 # The hash of a snapshot at a revision, as a program for archive_test.py.
 add_executable(snapshot_hash harness/snapshot_hash.cc)
 target_link_libraries(snapshot_hash PRIVATE warden_mvcc warden_options)
-foreach(program lock_claimer restore_formats rewrite_database snapshot_hash)
+# The first one is built for the others, so it is the one that the default tier needs.
+foreach(program snapshot_hash lock_claimer restore_formats rewrite_database)
   warden_precompile_helper(${program})
 endforeach()
 warden_version_tests(archive "3.4;3.6" WARDEN_HASHER=$<TARGET_FILE:snapshot_hash>)
@@ -137,6 +145,8 @@ warden_integration_test(member_service member_service_test.py --verbose)
 # In the words of support.py and member_service_test.py.
 warden_skips(integration.member_service "etcd 3.5 is not here" "only root can mount")
 warden_version_tests(etcdctl "${every_minor}")
+warden_integration_test(recover recover_test.py --verbose)
+warden_skips(integration.recover "only root can make namespaces")
 warden_integration_test(defaults defaults_test.py --verbose)
 warden_skips(integration.defaults "only root can mount")
 warden_integration_test(upgrade_check upgrade_check_test.py --verbose)
@@ -147,7 +157,7 @@ endforeach()
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set_property(TEST integration.endurance integration.webhook_storm APPEND PROPERTY ENVIRONMENT WARDEN_SANITIZED=yes)
 endif()
-# The default run tests each rule with promtool, and the whole chain in the quickstart.
+# CI tests each rule with promtool, and the whole chain in the quickstart.
 set_tests_properties(integration.alerts integration.endurance PROPERTIES LABELS "slow;thorough" TIMEOUT 1800)
 # Beside other tests, etcd is really slow, and the alerts say so.
 set_property(TEST integration.alerts PROPERTY RUN_SERIAL TRUE)
@@ -159,12 +169,12 @@ function(warden_set_for_subjects property value)
     if(NOT tests)
       message(FATAL_ERROR "set ${property}: the test integration.${subject} does not exist; correct the list of subjects")
     endif()
-    set_tests_properties(${tests} PROPERTIES ${property} ${value})
+    set_tests_properties(${tests} PROPERTIES ${property} "${value}")
   endforeach()
 endfunction()
 # These tests need etcd without the flags of tests/run. The quickstart must run as users see it. The others read
 # the database file of a member, which has spare room at its end only if etcd syncs.
-warden_set_for_subjects(ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:
+warden_set_for_subjects(ENVIRONMENT_MODIFICATION "LAB_ETCD_FLAGS=unset:;PATH=path_list_prepend:${warden_servers}"
                         quickstart restore_places snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock

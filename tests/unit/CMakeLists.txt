@@ -12,6 +12,8 @@ function(warden_test name)
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_DEPENDS} warden_options GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE WARDEN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  # Optimizing a test takes longer than running it. The modules that it links keep their optimization.
+  target_compile_options(${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
   if(name STREQUAL base_test)
     warden_precompile(base_test <gtest/gtest.h>)
   elseif(NOT name STREQUAL tidy_test)
@@ -29,10 +31,11 @@ function(warden_test name)
   if(ARG_SLOW)
     list(APPEND properties LABELS slow)
   endif()
-  if(WARDEN_EACH_TEST)
+  warden_tier_of(${name} tier)
+  if(WARDEN_EACH_TEST AND tier IN_LIST WARDEN_TIERS)
     gtest_discover_tests(${name} TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST PROPERTIES ${properties})
   else()
-    add_test(NAME ${name} COMMAND ${name})
+    warden_add_test(${name} COMMAND ${name})
     set_tests_properties(${name} PROPERTIES ${properties})
   endif()
 endfunction()
@@ -40,7 +43,8 @@ endfunction()
 # Databases of etcd's format and a cluster that sends them, for whatever takes or reads snapshots.
 add_library(warden_test_databases STATIC support/bolt_builder.cc support/etcd_database.cc support/fake_cluster.cc)
 target_link_libraries(warden_test_databases PUBLIC warden_etcd PRIVATE warden_options)
-warden_precompile(warden_test_databases FROM warden_bbolt) # has the same optimization in every preset
+get_property(parsed_by GLOBAL PROPERTY warden_headers_usual)
+warden_precompile(warden_test_databases FROM ${parsed_by})
 
 warden_test(tidy_test
   SOURCES tidy/modules.cc tidy/modules_test.cc tidy/rules.cc tidy/rules_test.cc tidy/source.cc tidy_test.cc

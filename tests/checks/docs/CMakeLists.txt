@@ -1,8 +1,8 @@
 # The pages of the repository and of the manual that the daemon serves.
 
 foreach(subject metrics pages served)
-  add_test(NAME docs.${subject}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --verbose)
+  warden_add_test(docs.${subject}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --verbose)
   set_tests_properties(docs.${subject} PROPERTIES
     ENVIRONMENT WARDEN_BINARY=${warden_program})
 endforeach()

@@ -1,7 +1,7 @@
 # The installed program, with a real etcd.
 
-add_test(NAME install
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py --verbose)
+warden_add_test(install
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py --verbose)
 set_tests_properties(install PROPERTIES
   LABELS slow
   TIMEOUT 1800

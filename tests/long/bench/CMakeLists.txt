@@ -31,7 +31,7 @@ set_property(SOURCE load.proto PROPERTY HEADER_FILE_ONLY ON)
 add_executable(load load.cc objects.cc load.proto)
 target_link_libraries(load PRIVATE load_proto warden_options)
 
-if(WARDEN_TESTS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
+if(WARDEN_TESTS AND "full" IN_LIST WARDEN_TIERS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
   # Says that the benchmarks work and that a burst is shared; no time is judged.
   add_test(NAME bench.short
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --build-dir=${CMAKE_BINARY_DIR})

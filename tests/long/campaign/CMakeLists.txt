@@ -1,9 +1,9 @@
 # The campaign: README.md. `tests/run --campaign --minutes N` plays new seeds.
 
 function(warden_campaign_test name)
-  add_test(NAME campaign.${name}
-           COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.campaign.${name}_test
-           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
+  warden_add_test(campaign.${name}
+    COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.campaign.${name}_test
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
 endfunction()
 
 warden_campaign_test(judges)

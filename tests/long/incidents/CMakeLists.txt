@@ -1,9 +1,9 @@
-# The table of incidents: README.md. The default run has the newest version of etcd.
+# The table of incidents: README.md. The full run has the newest version of etcd.
 foreach(version 3.4 3.5 3.6 3.7)
   string(REPLACE . _ suffix ${version})
-  add_test(NAME incidents.${suffix}
-           COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.incidents.table_test
-           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
+  warden_add_test(incidents.${suffix}
+    COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.incidents.table_test
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
   # The verdicts depend on the timers of etcd, which other tests could delay.
   set_tests_properties(incidents.${suffix} PROPERTIES
     LABELS slow

@@ -1,0 +1,73 @@
+# Assigns every test, and every program that only tests use, to a tier: default, ci or full.
+# A build compiles and registers only the tiers in WARDEN_TIERS.
+set(WARDEN_TIERS default CACHE STRING "Test tiers to build and run: a list of default, ci and full")
+if(NOT "${WARDEN_TIERS};" MATCHES "^((default|ci|full);)+$")
+  message(FATAL_ERROR "WARDEN_TIERS is '${WARDEN_TIERS}'; use a list of default, ci and full, such as 'default;ci'.")
+endif()
+
+# The default tier needs no Go, so it uses the etcd that the distribution has packaged.
+set(warden_servers ${PROJECT_SOURCE_DIR}/build/servers/bin)
+find_program(warden_etcd etcd HINTS ${warden_servers} NO_CACHE)
+execute_process(COMMAND ${warden_etcd} --version OUTPUT_VARIABLE version ERROR_QUIET)
+if(version MATCHES "etcd Version: (3\\.[4-7])\\.")
+  set(warden_packaged_etcd ${CMAKE_MATCH_1})
+else()
+  set(warden_packaged_etcd 3.4)
+  message(WARNING "The integration tests will fail without etcd 3.4 to 3.7. Run ./deploy/dependencies, or put "
+                  "etcd in PATH, and configure again.")
+endif()
+string(REPLACE . _ packaged ${warden_packaged_etcd})
+
+# Regular expressions for whole names. The first tier that matches wins; everything else is in `full`.
+set(warden_tier_default
+  "(base|bbolt|collector|diagnosis|keys|metrics|mvcc|recover|snapshot|webhook)_test"
+  "integration\\.(copies|quickstart|recover|scrape|snapshot|webhook)"
+  "integration\\.(archive|keys_restore|member_replace|moment|restore)_${packaged}"
+  snapshot_hash)
+set(warden_tier_ci
+  ".*_(test|fuzz)"
+  "(alerts|checks|docs|released|systems)\\..*"
+  "campaign\\.(judges|plan)"
+  "dashboards\\.(lint|perses)"
+  "deploy\\.(dependencies|install)"
+  "integration\\.(auth|cli|defaults|doctor|inputs|reload|screens|trust)"
+  "integration\\.(member_replace|moment|versions|versions_snapshot)_3_[47]"
+  stalls)
+
+function(warden_tier_of name result)
+  foreach(tier default ci)
+    foreach(pattern IN LISTS warden_tier_${tier})
+      if(name MATCHES "^${pattern}$")
+        set(${result} ${tier} PARENT_SCOPE)
+        return()
+      endif()
+    endforeach()
+  endforeach()
+  set(${result} full PARENT_SCOPE)
+endfunction()
+
+# Like add_test. A test of another tier is tied to a configuration that is never run: ctest does not
+# see it, but the caller can still set its properties.
+function(warden_add_test name)
+  warden_tier_of(${name} tier)
+  if(tier IN_LIST WARDEN_TIERS)
+    add_test(NAME ${name} ${ARGN})
+  else()
+    add_test(NAME ${name} CONFIGURATIONS OtherTier ${ARGN})
+  endif()
+  set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${warden_servers})
+endfunction()
+
+# Targets of other tiers are still built when they are named, or when a selected target needs them.
+function(warden_exclude_other_tiers)
+  get_directory_property(directories SUBDIRECTORIES)
+  foreach(directory IN LISTS directories)
+    get_directory_property(targets DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
+    foreach(target IN LISTS targets)
+      warden_tier_of(${target} tier)
+      if(NOT tier IN_LIST WARDEN_TIERS)
+        set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+      endif()
+    endforeach()
+  endforeach()
+endfunction()
