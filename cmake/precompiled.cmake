@@ -6,6 +6,19 @@ set(warden_large_headers <algorithm> <chrono> <filesystem> <functional> <map> <m
 # Some libraries ask for this flag and some do not, and all who share the headers have to agree.
 add_compile_options(-pthread)
 
+# A package upgrade gives system headers an old timestamp. Ninja then keeps the precompiled headers, and Clang
+# refuses to use them. Deleting them makes the next build succeed.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  file(GLOB warden_pchs ${PROJECT_BINARY_DIR}/exporter/CMakeFiles/*/*.pch ${PROJECT_BINARY_DIR}/tests/*/CMakeFiles/*/*.pch)
+  foreach(pch IN LISTS warden_pchs)
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -cc1 -x c++ -std=c++20 -verify-pch ${pch}
+                    RESULT_VARIABLE is_stale ERROR_QUIET)
+    if(is_stale)
+      file(REMOVE ${pch})
+    endif()
+  endforeach()
+endif()
+
 # warden_precompile(TARGET HEADER...): the large headers and these, for this target and for those that
 # name it here: warden_precompile(OTHER FROM TARGET). Both are libraries or both are programs, which are
 # compiled differently.

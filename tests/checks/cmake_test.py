@@ -2,6 +2,7 @@
 """What a plain `cmake -B build` configures, and what it says when something is missing."""
 
 import json
+import os
 import subprocess
 import tempfile
 import unittest
@@ -59,6 +60,23 @@ class PlainCMake(unittest.TestCase):
             message = self.configure(f"-DWARDEN_CIVETWEB_{flag}", source=self.scratch, code=1)
             self.assertIn(cause, message)
             self.assertIn("WARDEN_CIVETWEB_DIR", message)
+
+    def test_a_build_survives_the_upgrade_of_a_precompiled_system_header(self) -> None:
+        module = self.scratch / "exporter"
+        module.mkdir()
+        (self.scratch / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(probe CXX)\n"
+            f'include("{ROOT}/cmake/precompiled.cmake")\nadd_subdirectory(exporter)\n'
+        )
+        (module / "CMakeLists.txt").write_text(
+            "add_library(module source.cc)\ntarget_precompile_headers(module PRIVATE library.h)\n"
+        )
+        for version in (1, 20):
+            (module / "library.h").write_text(f"#define VERSION {version}\n")
+            os.utime(module / "library.h", (version, version))  # dpkg keeps the package's times
+            (module / "source.cc").write_text(f'static_assert(VERSION == {version}, "");\n')
+            self.configure("-GNinja", "-DCMAKE_CXX_COMPILER=clang++", source=self.scratch)
+            subprocess.run(["cmake", "--build", self.build], check=True)
 
 
 if __name__ == "__main__":
