@@ -15,6 +15,7 @@
 #include "exporter/cli/doctor.h"
 #include "exporter/cli/dry_run.h"
 #include "exporter/cli/endpoint_flags.h"
+#include "exporter/config/destinations.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
@@ -121,6 +122,8 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
     WARDEN_ASSIGN_OR_RETURN(options.destination, AskForDestination(console, stop));
   }
   if (options.destination == "none") options.destination.clear();
+  WARDEN_RETURN_IF_ERROR(
+      config::CheckNoCredentials(options.destination).WithContext("--destination"));
   const bool may_encrypt = !options.destination.empty() && !flags.encrypts &&
                            flags.age_recipients.empty() && flags.key_file.empty();
   if (flags.destination.empty() && may_encrypt && FindProgram("age-keygen")) {

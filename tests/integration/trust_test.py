@@ -47,7 +47,11 @@ class WhatProgramsSay(CopiesTest):
     def test_credentials_in_a_destination_are_rejected_and_not_shown(self) -> None:
         config = self.configure({"name": "far", "remote": str(self.directory / "far")})
         # No such remote exists, so rclone contacts nothing even if the check fails.
-        for remote in (f"absent://key:{SIGNATURE}/x@bucket", f"absent,pass={SIGNATURE}:bucket"):
+        for remote in (
+            f"absent://key:{SIGNATURE}/x@bucket",
+            f"absent,pass={SIGNATURE}:bucket",
+            f"absent,pass={SIGNATURE}/x:bucket",
+        ):
             for arguments in (
                 ("backup", "list"),
                 ("backup", "copy", f"--config.file={config}"),
