@@ -29,7 +29,7 @@ set(warden_tier_ci
   "(alerts|checks|docs|released|systems)\\..*"
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses)"
-  "deploy\\.(dependencies|install)"
+  "deploy\\.(dependencies|install|publish)"
   "integration\\.(auth|cli|defaults|doctor|inputs|reload|screens|trust)"
   "integration\\.(member_replace|moment|versions|versions_snapshot)_3_[47]"
   stalls)

@@ -2,7 +2,7 @@
 # kubectl, which tests/deploy/tools/build makes.
 
 foreach(subject application chart compose config dependencies files install manifests monitoring
-                node pod)
+                node pod publish)
   warden_add_test(deploy.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
             --verbose)
@@ -20,7 +20,7 @@ warden_skips(deploy.pod "deploy tools are not here" "no S3 server is here")
 
 # The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
-foreach(subject debian manual recover restore runbooks settings upgrade)
+foreach(subject debian manual recover renewal restore runbooks settings upgrade)
   warden_add_test(deploy.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
             --verbose)
