@@ -25,7 +25,7 @@ class CertificatesTest : public ::testing::Test {
     fs::last_write_time(file, keep_time ? time : time + Seconds(1));
   }
 
-  const etcd::ClusterView nowhere_;  // no endpoint tells which authority is used
+  const etcd::ClusterView nowhere_{};  // no endpoint tells which authority is used
   testing::TempDir dir_;
   CertificateAuthority ca_{dir_};
   const testing::CertificateFiles client_ = ca_.Issue("client", {.not_after_seconds = 3600});
