@@ -28,3 +28,15 @@ jobs:
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
       - run: .ci/run
+
+  # The tests are compiled with Clang, but releases and plain CMake builds use GCC.
+  gcc:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container: buildpack-deps:bookworm-scm
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: deploy/dependencies --build
+      - run: cmake -B build -G Ninja -DWARDEN_TESTS=OFF && cmake --build build

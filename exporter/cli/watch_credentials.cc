@@ -12,7 +12,8 @@ namespace warden::cli {
 Run DeclareWatchCredentials(CLI::App& app) {
   auto detaches = std::make_shared<bool>(false);
   app.add_flag("--detach", *detaches, "Start the watcher as a transient systemd unit, and exit");
-  const CLI::Option* probe = app.add_flag("--probe", "Only check that the binary has this command");
+  const CLI::Option* probe =
+      app.add_flag("--probe")->description("Only check that the binary has this command");
   return [detaches, probe](Console& console) -> int {
     if (probe->count() > 0) return kSuccess;
     PosixFiles files;
