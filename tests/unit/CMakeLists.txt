@@ -268,4 +268,5 @@ warden_test(cli_test
 if(NOT WARDEN_EACH_TEST)
   set_tests_properties(backup_test restore_test year_test PROPERTIES ${warden_computes})
   set_tests_properties(copy_faults_test etcd_test http_test offsite_test PROPERTIES COST 50)
+  set_tests_properties(recover_test PROPERTIES COST 200) # the default tier would otherwise end with it alone
 endif()

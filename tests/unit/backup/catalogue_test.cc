@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/unit/backup/backups.h"
+#include "tests/unit/backup/fault_worlds.h"
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/recording_logger.h"
 #include "tests/unit/support/temp_dir.h"
@@ -16,7 +17,6 @@ namespace warden::backup {
 namespace {
 
 namespace fs = std::filesystem;
-using Ids = std::vector<std::string>;
 
 class CatalogueTest : public ::testing::Test {
  protected:

@@ -99,7 +99,7 @@ class DrillTest : public ::testing::Test {
   const testing::TempDir dir_;
   PosixFiles posix_;
   testing::FaultyFiles files_{posix_, Code::kUnknown};
-  const SystemClock clock_;
+  const SystemClock clock_{};
   testing::RecordingLogger log_;
   config::BackupConfig backup_;
   config::DrillConfig drill_;

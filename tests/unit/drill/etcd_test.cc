@@ -27,7 +27,7 @@ class DrillEtcdTest : public ::testing::Test {
   Deadline In(Seconds seconds) const { return {.at = clock_.Steady() + seconds, .stop = {}}; }
 
   const testing::TempDir dir_;
-  const SystemClock clock_;
+  const SystemClock clock_{};
 };
 
 TEST_F(DrillEtcdTest, IsStartedWithNothingOfOurs) {

@@ -29,7 +29,7 @@ class DefragmentTest : public ::testing::Test {
 
   testing::FakeCluster cluster_;
   testing::FakeUpkeep upkeep_{cluster_};
-  const SystemClock clock_;
+  const SystemClock clock_{};
   testing::RecordedProgress progress_;
   std::stop_source stop_;
   const DefragmentContext context_{

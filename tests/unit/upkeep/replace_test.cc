@@ -88,7 +88,7 @@ class ReplaceTest : public ::testing::Test {
   testing::FakeCluster cluster_;
   FakeUpkeep upkeep_{cluster_};
   FakeMachine machine_{upkeep_};
-  const SystemClock clock_;
+  const SystemClock clock_{};
   collector::HashCheck hashes_{
       .outcome = collector::HashCheck::Outcome::kCompared,
       .compared = 3,

@@ -95,7 +95,7 @@ class RescueTest : public ::testing::Test {
   }
 
   testing::MemoryFiles files_;
-  const SystemClock clock_;
+  const SystemClock clock_{};
   testing::RecordingLogger log_;
   testing::FakeCluster cluster_;
   std::unique_ptr<testing::FakeUpkeep> owned_ = std::make_unique<testing::FakeUpkeep>(cluster_);

@@ -104,7 +104,7 @@ class RestoreCheckGather : public ::testing::Test {
     return view;
   }
 
-  const SystemClock clock_;
+  const SystemClock clock_{};
   ExpectedCluster expected_ = MakeExpected();
   FakeCluster cluster_;
   FakeReads reads_;

@@ -60,7 +60,7 @@ class FakeNode final : public machine::NodeProbes {
       if (name == "etcd" && !is_wanted) lock_.reset();
       const std::string data = name == "etcd" && is_wanted ? " on " + Read(kDatabase) : "";
       if (name == "etcd" && is_wanted && files_.Stat(kDatabase).ok()) {
-        lock_ = std::move(*files_.Lock(kDatabase));
+        lock_ = *files_.Lock(kDatabase);
       }
       events.push_back((is_wanted ? "start " : "stop ") + name + data);
     }

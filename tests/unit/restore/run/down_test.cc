@@ -19,7 +19,7 @@ class DownTest : public PlannedTest {
  protected:
   Env MakeEnv() { return {.files = disk_, .clock = now_, .resolver = resolver_}; }
 
-  const SystemClock now_;
+  const SystemClock now_{};
   const TcpPort port_{TcpPort::Kind::kHangs};
   const TcpPort closed_{TcpPort::Kind::kRefuses};
   const std::string listens_ = port_.endpoint().url;

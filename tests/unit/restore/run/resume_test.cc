@@ -58,7 +58,7 @@ class ResumeTest : public PlannedTest {
     plan_ = *MakePlan(facts_, WishesFor("a=http://a:2380,b=" + url), clock_.Now());
   }
   Env EnvWithTime() { return {.files = disk_, .clock = now_, .resolver = resolver_}; }
-  const SystemClock now_;
+  const SystemClock now_{};
 };
 
 TEST_F(ResumeTest, ProvesAgainWhatAnEarlierRunHasWritten) {

@@ -103,7 +103,7 @@ class ToolTest : public PlannedTest {
 
   const testing::TempDir disk_dir_;
   PosixFiles files_;
-  const SystemClock now_;
+  const SystemClock now_{};
   Path snapshot_path_;
 };
 
