@@ -215,7 +215,7 @@ def guide(stack: Stack) -> str:
     program, flag = warden.command.binary, f"--config.file={warden.config}"
     return f"""
 etcd-warden    {warden.url}/metrics
-Prometheus     {stack.prometheus.url}/alerts
+Prometheus     {stack.prometheus.url}
 Alertmanager   {stack.alertmanager.url}
 etcd           {", ".join(stack.etcd.endpoints)}
 all of it in   {stack.state}
