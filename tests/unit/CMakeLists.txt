@@ -19,10 +19,8 @@ function(warden_test name)
   elseif(NOT name STREQUAL tidy_test)
     warden_precompile(${name} FROM base_test)
   endif()
-  set(timeout 600)
-  if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    set(timeout 2400) # the tests that let every operation fail are ten times slower
-  endif()
+  # Only catches hangs. The tests that let every operation fail take minutes without optimization, or with sanitizers.
+  set(timeout 2400)
   # Huge pages halve the time of tests that keep whole data directories in memory.
   set(properties TIMEOUT ${timeout} ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   if(WARDEN_STALLS)
