@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/assignment.h"
+#include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/handover.h"
 #include "exporter/recover/progress_of_restore.h"
@@ -394,18 +395,11 @@ Status Recovery::RestoreAll() {
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
   }
   if (options_.daemon) return {};
-  if (options_.workload && options_.workload->Name().starts_with("statefulset/")) {
-    proposal_.AddStep(
-        {"Install the chart again, with this destination and key: ", {"help", {"statefulset"}}});
-    return {};
-  }
-  Invocation init{
-      .command = "init", .arguments = options_.destination_arguments, .needs_root = true};
-  if (!described.ok() || !restore::TakesOldPlace(plan)) {
-    init.arguments.insert(init.arguments.end(),
-                          {"--adopt", "--replaces", FormatId(plan.snapshot.cluster_id)});
-  }
-  proposal_.next_steps.push_back({"Set up the backups again: ", FormatInvocation(init)});
+  std::optional<std::uint64_t> replaced;
+  if (!described.ok() || !restore::TakesOldPlace(plan)) replaced = plan.snapshot.cluster_id;
+  const std::string workload = options_.workload ? options_.workload->Name() : "";
+  proposal_.next_steps.push_back(
+      SuggestBackupSetup(workload, options_.destination_arguments, replaced));
   return {};
 }
 
