@@ -76,7 +76,7 @@ def measure_keys(lab: Laboratory) -> list[Row]:
     return rows
 
 
-def _idle(lab: Laboratory, cluster: EtcdCluster, count: int) -> tuple[float, float]:
+def measure_idle(lab: Laboratory, cluster: EtcdCluster, count: int) -> tuple[float, float]:
     """The share of a processor and the threads of a daemon with so many idle clusters."""
     with lab.part(str(count)) as own:
         sections = [
@@ -109,8 +109,8 @@ def _idle(lab: Laboratory, cluster: EtcdCluster, count: int) -> tuple[float, flo
 def measure_clusters(lab: Laboratory) -> list[Row]:
     cluster = lab.enter_context(EtcdCluster(lab.state / "etcd", Ports.pairs(ports.claim(2))))
     many = 10 if lab.short else 200
-    _, few_threads = _idle(lab, cluster, many // 10)
-    share, threads = _idle(lab, cluster, many)
+    _, few_threads = measure_idle(lab, cluster, many // 10)
+    share, threads = measure_idle(lab, cluster, many)
     return [
         Row("age-clusters", f"{many} idle clusters: share of a processor", f"{share:.1%}", "", "",
             f"<= {IDLE_MAX:.0%}", share <= IDLE_MAX),

@@ -109,11 +109,22 @@ def _row(figure: str, values: list[float], show: Callable[[float], str]) -> Row:
     """Of etcd-warden and, if it is there, of the peer."""
     mine, *theirs = values
     if not theirs:
-        return Row("archive", figure, show(mine), "missing")
+        return Row("archive", figure, show(mine), "not measured")
     return Row("archive", figure, show(mine), show(theirs[0]), f"{mine / max(theirs[0], 1e-9):.2f}")
 
 
-def _cost(lab: Laboratory) -> list[Row]:
+@dataclass(frozen=True)
+class Cost:
+    """Each list has etcd-warden's value, followed by the peer's if it is installed."""
+
+    puts: int
+    rate: float
+    cpu_seconds: list[float]
+    peak_bytes: list[float]
+    stored_bytes: list[float]
+
+
+def measure_cost(lab: Laboratory) -> Cost:
     seconds = 3 if lab.short else 60
     with lab.part("cost") as own:
         subject = Subject(own)
@@ -126,11 +137,16 @@ def _cost(lab: Laboratory) -> list[Row]:
         peaks = [float(peak_resident_bytes(each.pid)) for each in subject.archivers]
         stored = [float(count) for count in subject.stored_bytes()]
     used = [end - start for start, end in zip(before, after, strict=True)]
-    load = f"{writer.rate():.0f} puts/s of 2 KB for {seconds} s"
+    return Cost(RATE * seconds, writer.rate(), used, peaks, stored)
+
+
+def _cost(lab: Laboratory) -> list[Row]:
+    cost = measure_cost(lab)
+    load = f"{cost.puts} puts of 2 KB at {cost.rate:.0f}/s"
     return [
-        _row(f"processor time for {load}", used, lambda value: f"{value:.2f} s"),
-        _row("peak memory", peaks, _megabytes),
-        _row("stored", stored, _megabytes),
+        _row(f"processor time for {load}", cost.cpu_seconds, _brief),
+        _row("peak memory", cost.peak_bytes, _megabytes),
+        _row("stored", cost.stored_bytes, _megabytes),
     ]
 
 

@@ -3,6 +3,7 @@
 import gzip
 import hashlib
 import re
+import subprocess
 from pathlib import Path
 
 from proof import Timed
@@ -16,6 +17,13 @@ PROGRAM = ROOT / "build" / "backup-restore" / "etcd-backup-restore"
 SNAPSHOT = re.compile(r"(Full|Incr)-\d+-(\d+)-\d+(\.gz)?")
 # By default it takes a full snapshot each hour. Here, all events must stay behind the first one.
 SELDOM = "0 0 29 2 *"
+
+
+def version() -> str:
+    """Returns the version and commit, which a plain `go build` leaves empty."""
+    log = subprocess.check_output([PROGRAM, "--version"], stderr=subprocess.STDOUT, text=True)
+    found = re.findall(r"(?:etcd-backup-restore Version|Git SHA): ([\w.+-]+)", log)
+    return ", commit ".join(found) or "(unknown version)"
 
 
 class BackupRestore(Process):

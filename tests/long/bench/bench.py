@@ -1,68 +1,55 @@
-"""The benchmarks of etcd-warden in one table; `run` beside this file builds and starts it."""
+"""Runs benchmarks on loopback and prints a table. Without names, runs the headline comparisons
+on the release binary and writes them to docs/reference/performance.md."""
 
 import argparse
 import os
 import resource
+import subprocess
 import sys
 import time
-from collections.abc import Callable
 from pathlib import Path
+from pkgutil import resolve_name
 
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 
-import age  # noqa: E402
-import age_scale  # noqa: E402
-import archive  # noqa: E402
-import archive_deletion  # noqa: E402
-import burst  # noqa: E402
-import cost  # noqa: E402
-import diff  # noqa: E402
-import fetch  # noqa: E402
-import fleet  # noqa: E402
-import history  # noqa: E402
-import proof  # noqa: E402
-import puts  # noqa: E402
-import readings  # noqa: E402
-import recover  # noqa: E402
-import restore  # noqa: E402
-import salvage  # noqa: E402
-import scrape  # noqa: E402
-import snapshot  # noqa: E402
-import upkeep  # noqa: E402
-from laboratory import Laboratory  # noqa: E402
+import performance_page  # noqa: E402
+import provision  # noqa: E402
 from measure import Row  # noqa: E402
-from harness.support import BINARY  # noqa: E402
 
 from lab.state import StateDirectory  # noqa: E402
 from lab.waiting import LabError  # noqa: E402
 
-BENCHMARKS: dict[str, Callable[[Laboratory], list[Row]]] = {
-    "scrape": scrape.run,
-    "rounds": scrape.run_rounds,
-    "readings": readings.run,
-    "fleet": fleet.run,
-    "fleet-calls": fleet.run_calls,
-    "fleet-tls": fleet.run_tls,
-    "burst": burst.run,
-    "snapshot": snapshot.run,
-    "proof": proof.run,
-    "diff": diff.run,
-    "puts": puts.run,
-    "restore": restore.run,
-    "salvage": salvage.run,
-    "cost": cost.run,
-    "fetch": fetch.run,
-    "archive": archive.run,
-    "archive-deletion": archive_deletion.run,
-    "archive-restore": archive.restore,
-    "defragment": upkeep.run,
-    "age": age.run,
-    "age-keys": age_scale.measure_keys,
-    "age-clusters": age_scale.measure_clusters,
-    "history": history.run,
-    "recover": recover.run,
+# Each benchmark's function, followed by the helper programs it needs. The modules are imported
+# late, because the harness needs the binary at import time.
+BENCHMARKS = {
+    "headline": ("headline:run", "fleet", "fleet_calls", "load"),
+    "scrape": ("scrape:run", "fleet_calls", "status_calls"),
+    "rounds": ("scrape:run_rounds", "fleet", "status_calls"),
+    "readings": ("readings:run",),
+    "fleet": ("fleet:run", "fleet"),
+    "fleet-calls": ("fleet:run_calls", "fleet", "fleet_calls"),
+    "fleet-tls": ("fleet:run_tls", "fleet"),
+    "burst": ("burst:run", "fleet"),
+    "snapshot": ("snapshot:run",),
+    "proof": ("proof:run", "load"),
+    "diff": ("diff:run", "load"),
+    "puts": ("puts:run", "load"),
+    "restore": ("restore:run", "load"),
+    "salvage": ("salvage:run", "load"),
+    "cost": ("cost:run", "age_history"),
+    "fetch": ("fetch:run", "load"),
+    "archive": ("archive:run",),
+    "archive-deletion": ("archive_deletion:run",),
+    "archive-restore": ("archive:restore",),
+    "defragment": ("upkeep:run", "load"),
+    "age": ("age:run", "age_history"),
+    "age-keys": ("age_scale:measure_keys",),
+    "age-clusters": ("age_scale:measure_clusters",),
+    "history": ("history:run", "age_history"),
+    "recover": ("recover:run",),
 }
+PAGE = ROOT / "docs/reference/performance.md"
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
 # No matter how busy the machine is.
 TIMELESS = "burst"
@@ -76,40 +63,81 @@ def print_table(rows: list[Row]) -> None:
         print("  ".join(padded).rstrip())
 
 
-def run(names: list[str], short: bool) -> list[Row]:
+def run(names: list[str], short: bool, state: StateDirectory) -> list[Row]:
+    from laboratory import Laboratory
+
     rows: list[Row] = []
-    with StateDirectory(BINARY.parent / "bench") as state:
-        for name in names:
-            started = time.monotonic()
-            directory = state / name
-            with StateDirectory(directory) as own, Laboratory(own, short) as lab:
-                rows += BENCHMARKS[name](lab)
-            print(f"{name}: {time.monotonic() - started:.0f} s", file=sys.stderr, flush=True)
+    for name in names:
+        started = time.monotonic()
+        benchmark = resolve_name(BENCHMARKS[name][0])
+        with StateDirectory(state / name) as own, Laboratory(own, short) as lab:
+            rows += benchmark(lab)
+        print(f"{name}: {time.monotonic() - started:.0f} s", file=sys.stderr, flush=True)
     return rows
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="tests/run --bench")
-    parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(BENCHMARKS))
-    parser.add_argument("--short", action="store_true")
-    parser.add_argument("--check", action="store_true")
-    options = parser.parse_args()
-    if unknown := set(options.names) - set(BENCHMARKS):
-        parser.error(f"no such benchmark: {', '.join(sorted(unknown))}")
+def parse_options(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tests/run --bench", description=__doc__)
+    add = parser.add_argument
+    add("names", nargs="*", metavar="NAME", help=f"all, or any of: {', '.join(BENCHMARKS)}")
+    add("--short", action="store_true", help="smoke test with few samples and small sizes")
+    add("--check", action="store_true", help="exit with 1 if a threshold is exceeded")
+    add("--binary", type=Path, metavar="FILE", help="measure FILE instead of building the release")
+    add("--build-dir", type=Path, metavar="DIR", help="build nothing; use the programs in DIR")
+    options = parser.parse_intermixed_args(arguments)
+    if unknown := set(options.names) - {"all", *BENCHMARKS}:
+        parser.error(f"no such benchmark: {', '.join(sorted(unknown))}; --help lists them")
+    if options.build_dir and not options.binary:
+        options.binary = options.build_dir / "etcd-warden"
+    if options.binary and not (options.binary.is_file() and os.access(options.binary, os.X_OK)):
+        parser.error(f"{options.binary} is not an executable; pass etcd-warden with --binary")
+    return options
+
+
+def configure_environment(binary: Path, build: Path) -> None:
+    os.environ.update(WARDEN_BINARY=str(binary), WARDEN_BENCH_BUILD=str(build))
+    # The tests set these to save CPU time. Here, they would distort etcd and the peers.
+    for name in ("LAB_ETCD_FLAGS", "GOMAXPROCS", "GOGC"):
+        os.environ.pop(name, None)
     # A thousand connections need as many descriptors, here and in what is started.
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+
+
+def run_and_report(options: argparse.Namespace) -> int:
+    names = list(BENCHMARKS) if "all" in options.names else options.names or ["headline"]
+    helpers = sorted({helper for name in names for helper in BENCHMARKS[name][1:]})
+    binary = (options.binary or provision.release_binary()).resolve()
+    build = (options.build_dir or provision.build_helpers(helpers, "fetch" in names)).resolve()
+    provision.check_helpers(build, helpers)
+    configure_environment(binary, build)
+
+    should_publish = not options.names and not options.short
+    if should_publish and not provision.is_static(binary):
+        print(f"{binary} is not a release binary, so the page will not change", file=sys.stderr)
+        should_publish = False
+
     load = os.getloadavg()[0]
+    with StateDirectory(build / "bench") as state:
+        rows = run(names, options.short, state)
+        print_table(rows)
+        print(f"{os.cpu_count()} CPUs; load {load:.1f} before, {os.getloadavg()[0]:.1f} after")
+        missed = [row for row in rows if row.holds is False]
+        if any(options.check or row.name == TIMELESS for row in missed):
+            return 1
+        if should_publish:
+            performance_page.publish(state / "headline", PAGE)
+            print(f"Updated {PAGE} and its chart")
+    return 0
+
+
+def main(arguments: list[str]) -> int:
     try:
-        rows = run(options.names or list(BENCHMARKS), options.short)
-    except LabError as error:
+        return run_and_report(parse_options(arguments))
+    except (LabError, OSError, subprocess.CalledProcessError) as error:
         print(f"tests/run --bench: {error}", file=sys.stderr)
         return 1
-    print_table(rows)
-    print(f"{os.cpu_count()} processors; load {load:.1f} before, {os.getloadavg()[0]:.1f} after")
-    missed = [row for row in rows if row.holds is False]
-    return int(any(options.check or row.name == TIMELESS for row in missed))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from statistics import mean
 
 from laboratory import PER_CLUSTER, Laboratory
-from measure import Row, Times, interleave, milliseconds, ratio
+from measure import Row, Times, interleave, milliseconds, peak_resident_bytes, ratio
 
 SIZES = (10, 50, 100, 500, 1000)
 TLS_SIZES = (100, 1000)
@@ -19,16 +19,20 @@ def run(lab: Laboratory) -> list[Row]:
     return _run(lab, "fleet", SHORT_SIZES if lab.short else SIZES, tls=False)
 
 
-def run_calls(lab: Laboratory) -> list[Row]:
-    """A page against the calls that it needs, made by a program that does nothing else."""
-    size = SHORT_SIZES[-1] if lab.short else SIZES[-1]
+def time_calls(lab: Laboratory, size: int, rounds: int) -> tuple[Times, Times, int]:
+    """Returns the times of scrapes and of their bare calls, and the daemon's peak memory."""
     _, clusters = lab.fleet(size)
     ports = [url.rpartition(":")[2] for cluster in clusters for url in cluster["endpoints"]]
     calls = lab.tool("fleet_calls", *ports)
     warden = lab.warden(clusters)
-    page, bare = interleave(
-        5 if lab.short else 60, warden.time_scrape, lambda: int(calls.ask("1")) / 1e9
-    )
+    page, bare = interleave(rounds, warden.time_scrape, lambda: int(calls.ask("1")) / 1e9)
+    return page, bare, peak_resident_bytes(warden.pid)
+
+
+def run_calls(lab: Laboratory) -> list[Row]:
+    """A page against the calls that it needs, made by a program that does nothing else."""
+    size = SHORT_SIZES[-1] if lab.short else SIZES[-1]
+    page, bare, _ = time_calls(lab, size, 5 if lab.short else 60)
     share = ratio(page, bare)
     return [
         Row("fleet-calls", f"page of {size} endpoints against its bare calls", str(page), str(bare),

@@ -1,5 +1,6 @@
 """What the benchmarks start: real clusters, simulated ones, and the daemon."""
 
+import os
 import shutil
 import sys
 from collections.abc import Iterator
@@ -17,7 +18,7 @@ from lab.state import StateDirectory
 from lab.waiting import wait_until
 from lab.web import request
 
-TOOLS = BINARY.parent / "tests/long/bench"
+TOOLS = Path(os.environ.get("WARDEN_BENCH_BUILD", BINARY.parent)) / "tests/long/bench"
 PER_CLUSTER = 5
 
 

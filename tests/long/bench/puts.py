@@ -81,20 +81,26 @@ def _urgent(subject: Subject, rounds: int) -> list[Row]:
     ]
 
 
+def take_scheduled_backup(lab: Laboratory, subject: Subject, situation: Situation) -> float:
+    """Measures puts during one backup with the default settings, and returns its duration."""
+    directory = subject.directory / "backups"
+    # A new installation takes its first backup at once. It would hurry if the next were due soon.
+    backup = {"directory": str(directory), "schedules": [{"every": "365d"}]}
+    started = time.perf_counter()
+    with lab.part("scheduled") as own, situation.measure():
+        warden = own.warden([cluster_section(subject.cluster, backup=backup)])
+        wait_until(lambda: any(directory.glob("*Z-*.json")), 600, "a backup is taken", [warden])
+    seconds = time.perf_counter() - started
+    shutil.rmtree(directory)
+    return seconds
+
+
 def _scheduled(lab: Laboratory, subject: Subject, rounds: int) -> list[Row]:
     scheduled, discarded, quiet = (Situation(subject) for _ in range(3))
-    directory = subject.directory / "backups"
-    # A new installation takes its first backup at once.
-    backup = {"directory": str(directory), "schedules": [{"every": "1h"}]}
-    for number in range(rounds):
-        started = time.perf_counter()
-        with lab.part(f"scheduled-{number}") as own, scheduled.measure():
-            warden = own.warden([cluster_section(subject.cluster, backup=backup)])
-            wait_until(lambda: any(directory.glob("*Z-*.json")), 600, "a backup is taken", [warden])
-        seconds = time.perf_counter() - started
-        shutil.rmtree(directory)
+    for _ in range(rounds):
+        seconds = take_scheduled_backup(lab, subject, scheduled)
         with discarded.measure():
-            _discard_snapshot(subject)
+            discard_snapshot(subject)
         with quiet.measure():
             time.sleep(seconds)
     return [
@@ -136,7 +142,7 @@ def _limited(lab: Laboratory, subject: Subject) -> list[Row]:
     return [_compare(figure, limited.puts, quiet.puts, LIMITED_MAX)]
 
 
-def _discard_snapshot(subject: Subject) -> None:
+def discard_snapshot(subject: Subject) -> None:
     """Receives a snapshot at the rate of a scheduled backup, and writes nothing to the disk."""
     command = [str(BINARY), "snapshot", "save", "-", *subject.cluster.client_flags()]
     pipe = subprocess.PIPE

@@ -18,10 +18,8 @@ MEMBER = "etcd-1"
 class Restores:
     """One snapshot, which is in memory, and whoever makes a data directory of it."""
 
-    def __init__(self, lab: Laboratory) -> None:
-        # The oldest server there is: every tool can restore its snapshots.
-        subject = Subject(lab, 16 if lab.short else 800, INSTALLED)
-        subject.etcdctl()()
+    def __init__(self, subject: Subject) -> None:
+        """Stops the member, and uses the snapshot that etcdctl last saved from it."""
         subject.cluster.stop()
         self.snapshot = subject.theirs
         self._plan = subject.directory / "plan.json"
@@ -56,7 +54,10 @@ class Restores:
 
 
 def run(lab: Laboratory) -> list[Row]:
-    restores = Restores(lab)
+    # The oldest server there is: every tool can restore its snapshots.
+    subject = Subject(lab, 16 if lab.short else 800, INSTALLED)
+    subject.etcdctl()()
+    restores = Restores(subject)
     ours, etcdctl = restores.etcd_warden(), restores.stock(INSTALLED)
     peers = [etcdctl]
     if (newest := newest_release()) is not INSTALLED:

@@ -7,6 +7,7 @@ from laboratory import Laboratory
 from measure import CLUSTERS_ONLY, Row, get_page, interleave, ratio
 from harness.support import cluster_section
 
+from lab.loopback import EtcdCluster
 from lab.process import environment
 from lab.waiting import LabError
 
@@ -23,7 +24,6 @@ def run(lab: Laboratory) -> list[Row]:
     all_calls = lab.page_calls(cluster)
     warden = lab.warden([cluster_section(cluster)])
 
-    command = ["etcdctl", "endpoint", "status", "--cluster", *cluster.client_flags()]
     def page_of_cluster() -> float:
         return warden.time_scrape(CLUSTERS_ONLY)
 
@@ -37,7 +37,7 @@ def run(lab: Laboratory) -> list[Row]:
         return get_page(warden.port, "/-/healthy").seconds
 
     page, etcdctl = interleave(
-        10 if lab.short else 60, page_of_cluster, lambda: _seconds_of(command)
+        10 if lab.short else 60, page_of_cluster, lambda: time_etcdctl(cluster)
     )
     again, status, needed, bare = interleave(
         20 if lab.short else 400, page_of_cluster, two_calls, its_calls, bare_answer
@@ -76,7 +76,8 @@ def run_rounds(lab: Laboratory) -> list[Row]:
     ]  # fmt: skip
 
 
-def _seconds_of(command: list[str]) -> float:
+def time_etcdctl(cluster: EtcdCluster) -> float:
+    command = ["etcdctl", "endpoint", "status", "--cluster", *cluster.client_flags()]
     started = time.perf_counter()
     done = subprocess.run(
         command, stdout=subprocess.DEVNULL, env=environment(), close_fds=False, check=False
