@@ -84,7 +84,7 @@ def _urgent(subject: Subject, rounds: int) -> list[Row]:
 def take_scheduled_backup(lab: Laboratory, subject: Subject, situation: Situation) -> float:
     """Measures puts during one backup with the default settings, and returns its duration."""
     directory = subject.directory / "backups"
-    # A new installation takes its first backup at once. It would hurry if the next were due soon.
+    # A new installation takes its first backup at once. No second one may become due.
     backup = {"directory": str(directory), "schedules": [{"every": "365d"}]}
     started = time.perf_counter()
     with lab.part("scheduled") as own, situation.measure():
