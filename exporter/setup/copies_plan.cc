@@ -145,6 +145,7 @@ std::string FormatKeyFile(const InitOptions& options, KeyFile keys, const Backup
     remarks.push_back(std::string("For a private CA, set SSL_CERT_FILE to your copy of ") +
                       kStorageCaName + ".");
   }
+  keys.destination = choices.remote;
   keys.SetStorage(choices.remote, storage);
   if (offsite::IsUrl(choices.remote) && !options.access.has_other_options) {
     remarks.emplace_back("The command needs credentials that can read the bucket.");

@@ -18,6 +18,8 @@ namespace warden::setup {
 namespace {
 
 constexpr Seconds kKeygenTime{30};
+// A comment, so that age and earlier versions skip the line.
+constexpr std::string_view kDestinationLabel = "# destination:";
 
 Result<std::string> RunKeygen(std::vector<std::string> argv, std::string_view input) {
   Result<std::string> output = machine::ReadOutput(std::move(argv), kKeygenTime, {}, input);
@@ -37,17 +39,44 @@ std::string WithoutSpacesAndQuotes(std::string_view text) {
   return dense;
 }
 
-// Key files record their destination only in the recovery command.
-std::string FindKeyFileDestination(std::string_view bytes) {
+// Pasting can join or wrap lines, so the value ends at the next '#', which is therefore escaped.
+std::string FormatDestinationField(const std::string& destination) {
+  return fmt::format("{} {}\n", kDestinationLabel,
+                     absl::StrReplaceAll(destination, {{"%", "%25"}, {"#", "%23"}}));
+}
+
+std::optional<std::string> FindDestinationField(const std::string& text) {
+  const std::string label = WithoutSpacesAndQuotes(kDestinationLabel);
+  std::size_t begin = text.find(label);
+  if (begin == std::string::npos) return std::nullopt;
+  begin += label.size();
+  const std::string value = text.substr(begin, text.find('#', begin) - begin);
+  return absl::StrReplaceAll(value, {{"%25", "%"}, {"%23", "#"}});
+}
+
+// adapter: files from earlier versions have their destination only in the recovery command.
+std::string FindDestinationInCommand(const std::string& text) {
   constexpr std::string_view kBefore = "recover--destination";
-  const auto plain = ToPlainText(bytes).IgnoreError("a binary key has no command");
-  const std::string text = WithoutSpacesAndQuotes(plain.value_or(""));
   std::size_t begin = text.find(kBefore);
   if (begin == std::string::npos) return "";
   begin += kBefore.size();
   if (text[begin] == '=') ++begin;
   const std::size_t end = text.find("--key-file", begin);
   return end == std::string::npos ? "" : text.substr(begin, end - begin);
+}
+
+void ReadKeyFileDestination(std::string_view bytes, KeyFile& keys) {
+  const auto plain = ToPlainText(bytes).IgnoreError("a binary key has no destination");
+  const std::string text = WithoutSpacesAndQuotes(plain.value_or(""));
+  const std::optional<std::string> field = FindDestinationField(text);
+  if (!field) {
+    keys.destination = FindDestinationInCommand(text);
+    return;
+  }
+  keys.destination = *field;
+  // The operator runs the command, so updating only the field would still restore stale backups.
+  const std::string flags = fmt::format("--destination{}--key-file", *field);
+  keys.is_inconsistent = text.find(flags) == std::string::npos;
 }
 
 // A value that is not configured may come from the environment, so it cannot be compared.
@@ -70,8 +99,8 @@ Result<KeyFile> KeyFile::Read(const Files::Path& file) {
   KeyFile read{.manifest_keys = text.manifest_keys,
                .age_identity = text.age_identities.empty() ? "" : text.age_identities.front(),
                .cluster = text.cluster,
-               .destination = FindKeyFileDestination(bytes),
                .storage = text.storage};
+  ReadKeyFileDestination(bytes, read);
   read.manifest_keys.insert(read.manifest_keys.end(), text.signing_comments.begin(),
                             text.signing_comments.end());
   if (!text.age_identities.empty())
@@ -80,10 +109,15 @@ Result<KeyFile> KeyFile::Read(const Files::Path& file) {
 }
 
 bool KeyFile::PointsTo(const std::string& remote) const {
+  if (is_inconsistent) return false;
   return offsite::RemoteOfUrl(destination) == offsite::RemoteOfUrl(WithoutSpacesAndQuotes(remote));
 }
 
 Status KeyFile::CheckLocation(const std::vector<config::DestinationConfig>& destinations) const {
+  if (is_inconsistent) {
+    return {Code::kFailedPrecondition, "its command does not match its `# destination:` line",
+            "use the current destination in both"};
+  }
   std::string cause = fmt::format("it recovers from {}, which is not a configured destination",
                                   ToSingleLine(destination, 128));
   for (const config::DestinationConfig& each : destinations) {
@@ -92,7 +126,8 @@ Status KeyFile::CheckLocation(const std::vector<config::DestinationConfig>& dest
     if (IsSameStore(saved ? saved->settings : config::StorageSettings(), each.storage)) return {};
     cause = "its bucket, endpoint, region or account does not match destination " + each.name;
   }
-  return {Code::kFailedPrecondition, cause, "update the file's command and its storage line"};
+  return {Code::kFailedPrecondition, cause,
+          "update the file's command, and any `# destination:` and `# storage:` lines"};
 }
 
 Result<std::optional<offsite::PortableStorage>> KeyFile::StorageFor(
@@ -133,10 +168,11 @@ void KeyFile::SetStorage(const std::string& remote, const offsite::PortableStora
 
 std::string KeyFile::Format(const std::string& name, const std::string& command,
                             const std::vector<std::string>& remarks) const {
-  std::string text = std::string(kBeforeCluster) + name + std::string(kAfterCluster) +
-                     ", and away from the cluster.\n"
-                     "# If the cluster and the etcd-warden host are lost, run:\n#\n#   " +
-                     command + " --key-file " + kKeyFileName + "\n#\n";
+  std::string text =
+      fmt::format("{}{}{}, and away from the cluster.\n", kBeforeCluster, name, kAfterCluster);
+  if (!destination.empty()) text += FormatDestinationField(destination);
+  text += "# If the cluster and the etcd-warden host are lost, run:\n";
+  text += fmt::format("#\n#   {} --key-file {}\n#\n", command, kKeyFileName);
   for (const std::string& remark : remarks) text += "# " + remark + "\n";
   if (!storage.empty()) text += std::string(kStorageLabel) + " " + storage + "\n";
   for (const std::string& key : manifest_keys) text += std::string(kKeyLabel) + " " + key + "\n";

@@ -20,14 +20,15 @@ struct KeyFile {
   std::string age_identity = {};  // empty: the file has no private key
   std::string cluster = {};       // the name in the comment; empty: the file has none
   std::vector<std::string> other_identities = {};
-  std::string destination = {};  // in the recovery command; empty: the file has no command
+  std::string destination = {};  // empty: the file names none
   std::string storage = {};      // JSON; empty: the file has no storage settings
+  bool is_inconsistent = false;  // the destination line and the recovery command disagree
 
   // Also reads a file that has only manifest keys.
   static Result<KeyFile> Read(const Files::Path& file);
-  // Whether the recovery command reads from this remote.
+  // Whether a recovery with this file reads from this remote.
   bool PointsTo(const std::string& remote) const;
-  // Fails unless the command and the endpoint, region and account match one of `destinations`.
+  // Fails unless the remote and the endpoint, region and account match one of `destinations`.
   Status CheckLocation(const std::vector<config::DestinationConfig>& destinations) const;
   // nullopt if the file has no settings for this remote's bucket.
   Result<std::optional<offsite::PortableStorage>> StorageFor(const std::string& remote) const;

@@ -63,7 +63,8 @@ class KeyFileTest : public ::testing::Test {
       .settings = {.endpoint = "https://store.test:9000", .region = "eu-1"},
       .ca_pem = std::string(400, 'c')};
   KeyFile keys{.manifest_keys = {*MakeRandomKey(), *MakeRandomKey()},
-               .age_identity = *MakeAgeIdentity()};
+               .age_identity = *MakeAgeIdentity(),
+               .destination = "s3://bucket/prod"};
 };
 
 TEST_F(KeyFileTest, SurvivesPasting) {
@@ -80,6 +81,42 @@ TEST_F(KeyFileTest, SurvivesPasting) {
       ASSERT_EQ(read->storage, json);
     }
   }
+}
+
+TEST_F(KeyFileTest, ReadsTheDestinationFromItsField) {
+  for (const char* remote : {"s3://bucket/prod", "/mnt/two words", "/mnt/#1", "/mnt/%23"}) {
+    keys.destination = remote;
+    const std::string command = "another-command --destination '" + keys.destination + "'";
+    EXPECT_TRUE(Read(keys.Format("prod", command, {}))->PointsTo(remote)) << remote;
+  }
+}
+
+TEST_F(KeyFileTest, ReadsTheDestinationOfAReleasedFileFromItsCommand) {
+  const Result<std::string> released = ReadKeyBytes(
+      WARDEN_SOURCE_DIR
+      "/tests/released/f946b4a/stored/machines/installed/etc/etcd-warden/recovery.key");
+  ASSERT_TRUE(released.ok());
+  EXPECT_TRUE(Read(*released)->PointsTo("/var/lib/copies/prod"));
+
+  keys.destination.clear();
+  for (const std::string& text : PastedVersions(Text()))
+    ASSERT_TRUE(Read(text)->PointsTo("s3://bucket/prod")) << text;
+}
+
+TEST_F(KeyFileTest, IsOutdatedIfTheFieldAndTheCommandDisagree) {
+  keys.destination = "s3://bucket/pro";
+  const KeyFile read = *Read(Text());
+  for (const char* remote : {"s3://bucket/pro", "s3://bucket/prod"}) {
+    const config::DestinationConfig bucket{.name = "s3", .remote = remote};
+    EXPECT_FALSE(read.PointsTo(remote));
+    EXPECT_EQ(read.CheckLocation({bucket}).code(), Code::kFailedPrecondition);
+  }
+}
+
+TEST_F(KeyFileTest, IsAnIdentityFileForAge) {
+  const Result<std::string> recipient = RecipientOf(Text());
+  ASSERT_TRUE(recipient.ok()) << recipient.error().message();
+  EXPECT_EQ(*recipient, *RecipientOf(keys.age_identity));
 }
 
 TEST_F(KeyFileTest, AppliesStorageSettingsOnlyToTheirBucket) {
