@@ -204,6 +204,11 @@ bool Worker::Claim(Job& job, etcd::WorkLock& lock, etcd::Claim& claim,
       case etcd::ClaimVerdict::kUnavailable:
         // Two backups are better than none.
         job.notes.push_back("the backup was taken without the lock in etcd: " + claim.reason);
+        context_.env.log.Log(LogLevel::kWarn, "taking a backup without the lock in etcd",
+                             {{"etcd_cluster", cluster_name_},
+                              {"job", job.id},
+                              {"reason", "lock_unavailable"},
+                              {"error", claim.reason}});
         return true;
       case etcd::ClaimVerdict::kDone:
         job.state = JobState::kSkipped;

@@ -98,10 +98,12 @@ Result<KeptReceipts> DrillStore::Load(Logger& log) const {
 
 Result<std::unique_ptr<FileLock>> DrillStore::Lock() const {
   WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory()));
-  Result<std::unique_ptr<FileLock>> lock = files_->Lock(directory() / kLockName);
+  const Files::Path path = directory() / kLockName;
+  Result<std::unique_ptr<FileLock>> lock = files_->Lock(path);
   if (!lock.ok()) {
     if (lock.error().code() != Code::kFailedPrecondition) return lock.error();
-    return Status(Code::kFailedPrecondition, "another drill of this cluster is running",
+    return Status(Code::kFailedPrecondition,
+                  "another drill of this cluster is running and holds " + path.string(),
                   {"wait for it to finish, and see the result with ", Invocation{"status"}});
   }
   WARDEN_RETURN_IF_ERROR(RemoveHalfWritten(*files_, directory(), ""));

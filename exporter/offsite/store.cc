@@ -176,9 +176,11 @@ Status DestinationStore::SaveLedger(const Ledger& ledger) {
 
 Result<std::unique_ptr<FileLock>> DestinationStore::Lock() {
   WARDEN_RETURN_IF_ERROR(files_->MakeDirectories(directory_));
-  auto lock = files_->Lock(directory_ / backup::kLockName);
+  const Files::Path path = directory_ / backup::kLockName;
+  auto lock = files_->Lock(path);
   if (lock.status().code() != Code::kFailedPrecondition) return lock;
-  return Status(Code::kFailedPrecondition, "another process is copying to this destination",
+  return Status(Code::kFailedPrecondition,
+                "another process is copying to this destination and holds " + path.string(),
                 "try again later");
 }
 

@@ -47,11 +47,11 @@ HarmCheck::HarmCheck(const etcd::MemberStatus& start, std::optional<std::uint64_
     : member_id_(start.member_id), database_bytes_max_(DatabaseBytesMax(start, configured_quota)) {}
 
 std::string_view HarmCheck::Find(const etcd::MemberStatus* now) {
-  if (now == nullptr) return ++misses_ < kMissesMax ? "" : "the member does not report its status";
+  if (now == nullptr) return ++misses_ < kMissesMax ? "" : "no_status";
   misses_ = 0;
   if (now->member_id != member_id_) return {};  // a load balancer has chosen another member
-  if (now->db_bytes > database_bytes_max_) return "the database is approaching its quota";
-  if (waiting_at_ == now->raft_applied_index) return "the member has stopped applying writes";
+  if (now->db_bytes > database_bytes_max_) return "quota_near";
+  if (waiting_at_ == now->raft_applied_index) return "apply_stuck";
   waiting_at_.reset();
   if (now->raft_applied_index < now->raft_index) waiting_at_ = now->raft_applied_index;
   return {};

@@ -32,6 +32,7 @@ void PrintPreview(Console& console, const KeysUndoFlags& flags, const keys::Undo
   const std::string cluster = FormatId(report.cluster_id);
   Json json = UndoPlanToJson(report.undone);
   json["cluster_id"] = cluster;
+  json["receipt_complete"] = report.warning.empty();
   flags.dry_run.Report(console, flags.format.format(), "",
                        "delete " + Count(report.undone.deleted, "key") + " and put " +
                            Count(report.undone.put_back, "value") + " back in cluster " + cluster,
@@ -58,7 +59,9 @@ int RunKeysUndo(Console& console, const KeysUndoFlags& flags, const Clock& clock
   if (flags.dry_run.given()) {
     PrintPreview(console, flags, *report);
   } else if (flags.format.format() == Format::kJson) {
-    console.out << DumpJson(ToJson(report->undone), 2) << "\n";
+    Json json = ToJson(report->undone);
+    json["receipt_complete"] = report->warning.empty();
+    console.out << DumpJson(json, 2) << "\n";
   } else {
     PrintUndone(console, report->undone);
   }

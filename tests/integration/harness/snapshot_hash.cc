@@ -1,5 +1,7 @@
 // What a member with this database would answer to HashKV, for archive_test.py:
 // snapshot_hash FILE REVISION COMPACTED
+// Exits with 3 if the compaction revisions make that hash impossible to compute.
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -17,6 +19,9 @@ warden::Result<std::uint32_t> HashOf(const std::string& path, std::int64_t revis
   WARDEN_ASSIGN_OR_RETURN(const warden::FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(const warden::mvcc::KeySpace keys,
                           warden::mvcc::KeySpace::Open(*file, state.size_bytes / 512 * 512));
+  const std::int64_t wanted = std::max<std::int64_t>(compacted, 0);
+  if (wanted > revision || wanted < keys.contents().compaction().revision)
+    return warden::Status(warden::Code::kOutOfRange, "the file does not cover this compaction");
   return warden::mvcc::HashKv(keys, revision, compacted, {});
 }
 
@@ -30,5 +35,5 @@ int main(int argc, char** argv) {
     return 0;
   }
   std::cerr << hash.error().message() << std::endl;
-  return 1;
+  return hash.error().code() == warden::Code::kOutOfRange ? 3 : 1;
 }

@@ -65,7 +65,7 @@ TEST(HarmCheck, AllowsAQuarterOfTheRoomBelowTheQuota) {
     status.db_bytes = each.size_max;
     EXPECT_EQ(check.Find(&status), "") << each.size_max;
     ++status.db_bytes;
-    EXPECT_NE(check.Find(&status), "") << each.size_max;
+    EXPECT_EQ(check.Find(&status), "quota_near") << each.size_max;
   }
 }
 
@@ -81,7 +81,7 @@ TEST(HarmCheck, ForgivesSingleMissingAnswers) {
   EXPECT_EQ(check.Find(nullptr), "");
   EXPECT_EQ(check.Find(&status), "");
   EXPECT_EQ(check.Find(nullptr), "");
-  EXPECT_NE(check.Find(nullptr), "");
+  EXPECT_EQ(check.Find(nullptr), "no_status");
 }
 
 TEST(HarmCheck, TellsABlockedMemberFromAnIdleOrBusyMember) {
@@ -94,7 +94,7 @@ TEST(HarmCheck, TellsABlockedMemberFromAnIdleOrBusyMember) {
   EXPECT_EQ(find(10, 10), "") << "idle";
   EXPECT_EQ(find(11, 10), "") << "a write has just come";
   EXPECT_EQ(find(50, 40), "") << "busy";
-  EXPECT_NE(find(60, 40), "");
+  EXPECT_EQ(find(60, 40), "apply_stuck");
 }
 
 }  // namespace
