@@ -121,6 +121,7 @@ SalvageResult SalvageSteps::Replay(bool is_intact, bool has_base) const {
   salvage::Request request{.data_dir = etcd.data_dir,
                            .wal_dir = etcd.wal_dir,
                            .trusts_database = is_intact,
+                           .accepts_short_wal = true,  // the plan lists the risk
                            .etcd_programs = [&] { return ListOwnPrograms(etcd, scratch, env); },
                            .scratch = scratch,
                            .timeout = timeout};

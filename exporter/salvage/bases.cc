@@ -125,21 +125,32 @@ Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::st
   return audit;
 }
 
+// Whether the WAL has lost the entry after the base, as opposed to etcd having purged it.
+bool IsCutOffFromWal(const Base& base, const Wal& wal) {
+  if (!wal.RunAfter(base.index).empty()) return false;
+  return wal.After(base.index).empty() || !wal.damage.empty();
+}
+
 // etcd syncs the WAL first, so a database that is ahead of it was on a disk that lost synced
-// writes. If one of its two trees is visibly damaged, the newest values of the other may be torn as
-// well.
-void SuspectTornValues(std::vector<Candidate>& candidates, const Wal& wal) {
+// writes. Such a disk can also leave old blocks inside new values, where nothing reveals them.
+void SuspectTornValues(std::vector<Candidate>& candidates, const Wal& wal, bool accepts_short_wal) {
   const auto is_tree = [](const Candidate& each) {
     return each.base.kind == BaseKind::kDatabase || each.base.kind == BaseKind::kOlderMetaPage;
   };
   const bool is_file_damaged = std::ranges::any_of(candidates, [&](const Candidate& each) {
     return is_tree(each) && each.rejection && each.rejection->flaw != Flaw::kUnproven;
   });
-  if (!is_file_damaged) return;
   for (Candidate& each : candidates) {
-    if (is_tree(each) && each.unverified_records > 0 && wal.RunUpTo(each.base.index).empty()) {
+    const bool is_confirmed = each.unverified_records == 0 || !wal.RunUpTo(each.base.index).empty();
+    if (!is_tree(each) || is_confirmed) continue;
+    if (is_file_damaged) {
       each.Suspect(
           "other pages of the file are damaged, and the WAL cannot confirm its newest values");
+    } else if (each.suspicion.empty() && IsCutOffFromWal(each.base, wal)) {
+      each.suspicion =
+          "its newest writes are missing from the WAL, so their values cannot be checked for "
+          "corruption";
+      if (!accepts_short_wal) each.Suspect(each.suspicion);
     }
   }
 }
@@ -203,7 +214,7 @@ Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const
       begins_empty = false;
   }
   SuspectLostRevisions(candidates);
-  SuspectTornValues(candidates, wal);
+  if (!request.trusts_database) SuspectTornValues(candidates, wal, request.accepts_short_wal);
   if (begins_empty) candidates.push_back({.base = {.kind = BaseKind::kEmpty, .revision = 1}});
   return {};
 }

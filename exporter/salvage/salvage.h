@@ -22,6 +22,9 @@ struct Request {
   std::vector<Files::Path> snapshots = {};
   // The caller found the member undamaged. Its database is not checked against the WAL.
   bool trusts_database = false;
+  // Use a database that shows no damage even if the WAL has lost its newest writes. The caller must
+  // have the user confirm Report::suspicion.
+  bool accepts_short_wal = false;
   // Returns etcd binaries to prefer to those that a drill would find. It is only called if there
   // are entries to replay, and may be empty.
   std::function<std::vector<Files::Path>()> etcd_programs = {};

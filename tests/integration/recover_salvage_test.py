@@ -65,6 +65,15 @@ class DamagedMember(ServiceTest):
         self.recover()
         self.assertEqual(self.keys, read_all(self.cluster)[0])
 
+    def test_a_database_ahead_of_its_wal_is_kept_with_a_risk(self) -> None:
+        for file in self.member.data.glob("member/wal/*.wal"):
+            file.write_bytes(b"")
+        plan = self.recover()
+        suspicion = plan["members"][0]["salvage"]["suspicion"]
+        self.assertTrue(suspicion)
+        self.assertIn(suspicion, " ".join(plan["risks"]))
+        self.assertEqual(self.keys, read_all(self.cluster)[0])
+
     def test_a_partial_rebuild_needs_its_flag(self) -> None:
         with self.database.open("r+b") as file:
             file.write(bytes(2 * PAGE))

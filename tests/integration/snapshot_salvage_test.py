@@ -133,7 +133,10 @@ class Salvage(LabTest):
 
     def test_missing_wal_is_not_complete(self) -> None:
         shutil.rmtree(self.data / "member/wal")
-        self.assertEqual("missing", self.salvage(3)["wal_end"])
+        self.assertEqual("suspect", self.salvage(1)["rejected"][0]["flaw"])
+        report = self.salvage(3, "--base", self.database)
+        self.assertEqual("missing", report["wal_end"])
+        self.assertTrue(report["suspicion"])
 
     def test_base_without_a_wal_leads_to_a_plain_restore(self) -> None:
         shutil.rmtree(self.data / "member/wal")

@@ -143,7 +143,35 @@ TEST_F(SalvageTest, AZeroedSectorIsSuspectUnlessTheFileIsNamed) {
   EXPECT_EQ(FlawOf(BaseKind::kSnapshot), Flaw::kSuspect);
 }
 
+TEST_F(SalvageTest, ValuesBeyondTheWalNeedConsentAndAreLabeled) {
+  SimulatedMember later = member;
+  later.Put("/late", "value");
+  later.buckets["key"].rbegin()->second.back() = '?';
+  later.Save(database);
+  EXPECT_EQ(FlawOf(BaseKind::kDatabase), Flaw::kSuspect);
+  EXPECT_TRUE(Examine(request, {}).status().Is(kNoBase));
+
+  GiveSnapshotOf(member);
+  const Report verified = Examined();
+  EXPECT_EQ(verified.base.kind, BaseKind::kSnapshot);
+  EXPECT_EQ(verified.unreadable_entries, 1U);
+
+  request.snapshots = {database};
+  EXPECT_FALSE(Examined().suspicion.empty());
+  request.snapshots.clear();
+  request.accepts_short_wal = true;
+  EXPECT_FALSE(Examined().suspicion.empty());
+}
+
+TEST_F(SalvageTest, AnUndamagedMemberNeedsNoWalEntries) {
+  member.Save(database);
+  member.PurgeWal();
+  request.trusts_database = true;
+  EXPECT_TRUE(Examined().is_complete());
+}
+
 TEST_F(SalvageTest, AStalePageInAValueBeyondTheWalIsSuspect) {
+  request.accepts_short_wal = true;
   SimulatedMember later = member;
   later.Put("/late", std::string(10'000, 'v'));
   later.Save(database);
@@ -188,6 +216,7 @@ TEST_F(SalvageTest, MissingFreePagesDoNoHarm) {
 }
 
 TEST_F(SalvageTest, ADamagedFileIsOnlyUsedAsFarAsTheWalConfirmsIt) {
+  request.accepts_short_wal = true;
   constexpr std::size_t kRootField = 16;
   SimulatedMember later = member;
   later.Put("/late", "value");
@@ -218,6 +247,7 @@ TEST_F(SalvageTest, AStaleRootPageCannotHideBehindACompaction) {
 }
 
 TEST_F(SalvageTest, ADatabaseWithFewerRevisionsThanAnEarlierSnapshotIsSuspect) {
+  request.accepts_short_wal = true;
   SimulatedMember stale = member;
   member.Put("/late", "value");
   GiveSnapshotOf(member);
@@ -250,6 +280,7 @@ TEST_F(SalvageTest, TheWalAloneSufficesOnlyIfTheClusterBeganEmpty) {
 }
 
 TEST_F(SalvageTest, AHoleInTheWalCostsOnlyEntriesAfterTheBaseAndIsCounted) {
+  request.accepts_short_wal = true;
   member.Save(database);
   const std::size_t base_offset = member.wal.bytes().size();
   member.Work(20);
@@ -267,6 +298,7 @@ TEST_F(SalvageTest, AHoleInTheWalCostsOnlyEntriesAfterTheBaseAndIsCounted) {
 }
 
 TEST_F(SalvageTest, ATornOrMissingWalIsNeverComplete) {
+  request.accepts_short_wal = true;
   member.Save(database);
   EXPECT_EQ(Examine(request, {})->wal_end, WalEnd::kMissing);
   member.Put("/late", std::string(200, 'x'));
