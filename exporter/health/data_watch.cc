@@ -104,6 +104,13 @@ void DataWatch::NoteOtherHistory(const DataMark& before, const std::string& reas
 
 std::optional<DataLoss> DataWatch::loss() const {
   const MutexLock lock(mutex_);
+  if (state_.record.loss && state_.is_unsaved) {
+    DataLoss unsaved = *state_.record.loss;
+    unsaved.evidence +=
+        ". This could not be recorded in the backup directory, so make it writable before you "
+        "restart etcd-warden, or retention may resume";
+    return unsaved;
+  }
   if (state_.record.loss || state_.unread_record.code() != Code::kDataLoss)
     return state_.record.loss;
   return DataLoss{.evidence =

@@ -215,6 +215,18 @@ TEST_F(DataWatchTest, ALossOnAFullDiskSurvivesARestart) {
   EXPECT_EQ(Reported(), "");
 }
 
+TEST_F(DataWatchTest, AnUnrecordedLossIsFlaggedUntilTheDirectoryIsWritable) {
+  files_.FailWhere([](auto, const Files::Path&) { return true; });
+  Scrape(1, 4);
+  const std::string unrecorded = watch_->loss().value().evidence;
+  files_.FailNever();
+  Scrape(2, 5);
+  EXPECT_NE(watch_->loss().value().evidence, unrecorded);
+  Restart();
+  EXPECT_TRUE(watch_->loss().has_value());
+  EXPECT_FALSE(MayPrune());
+}
+
 TEST_F(DataWatchTest, EmptyRevisionMarksNeverRuleOutALoss) {
   StoreBackupAndMark();
   EXPECT_EQ(Check(5000), "ok");
