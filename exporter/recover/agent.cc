@@ -118,6 +118,9 @@ class Agent {
                                 CountWritesAfter(request.last_puts, LogDirectoryOf(etcd_), env_));
         return Json{{"count", WriteValue(count)}};
       }
+      case Step::kReplace:
+      case Step::kPreviewReplace:
+        return Replace(request, access);
       case Step::kSave:
         return SaveCluster(access);
       default:
@@ -150,9 +153,6 @@ class Agent {
         return SaveRecord(files_, AwaitedFile(), AwaitedMembers{env_.clock.Now(), request.members});
       case Step::kRemove:
         return Remove(request.member, access);
-      case Step::kReplace:
-      case Step::kPreviewReplace:
-        return Replace(request, access);
       case Step::kCheckSalvage:
         WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
         return Salvage().Check();
@@ -306,7 +306,7 @@ class Agent {
     return upkeep::ExecuteChange(change, plan, context, *lock, progress_).status();
   }
 
-  Status Replace(const Request& request, const etcd::ClusterOptions& access) {
+  Result<Json> Replace(const Request& request, const etcd::ClusterOptions& access) {
     const bool is_preview = request.step == Step::kPreviewReplace;
     upkeep::ReplaceCommand command{.request = {.member = request.member.name},
                                    .options = {.is_preview = is_preview,
@@ -321,7 +321,8 @@ class Agent {
       command.options.snapshot_dir = places_.snapshots;
       if (!is_preview) WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
     }
-    return upkeep::RunReplacement(std::move(command), env_).status();
+    WARDEN_ASSIGN_OR_RETURN(const auto outcome, upkeep::RunReplacement(std::move(command), env_));
+    return WriteRecord(outcome.verdict);
   }
 
   Status CheckWriteAccess() const {

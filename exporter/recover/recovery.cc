@@ -451,9 +451,10 @@ Status Recovery::Execute() {
   return CheckNoFaultIsLeft(*fleet_, working);
 }
 
-Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
-                       const std::function<Status()>& confirm, const Options& options,
-                       const std::string& version, const Env& env) {
+Result<upkeep::ReplaceVerdict> ReplaceRemotely(const std::string& member, bool replaces_good_data,
+                                               const std::function<Status()>& confirm,
+                                               const Options& options, const std::string& version,
+                                               const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const auto fleet, Fleet::Create(options, version, env));
   WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, env, options.workload ? "" : member));
   const std::vector<MemberFacts>& all = fleet->situation().members;
@@ -463,7 +464,7 @@ Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
   if (found == all.end()) {
     Remedy remedy = "add --host " + member + "=SSH-TARGET for a member that was removed";
     if (options.workload) remedy = {"", {"recover", {"--dry-run"}}, " lists the members"};
-    return {Code::kInvalidArgument, "the cluster has no member " + member, remedy};
+    return Status(Code::kInvalidArgument, "the cluster has no member " + member, remedy);
   }
   if (found->failure.Is(kNoEtcdOnHost)) {
     return found->failure.WithContext(member).WithRemedy(AdviseOnEmptyHost(*found));
@@ -477,13 +478,14 @@ Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
   request.members.push_back(found->member);
   const auto index = static_cast<std::size_t>(found - all.begin());
   if (options.is_preview || confirm) {
-    WARDEN_RETURN_IF_ERROR(fleet->Ask(index, request, {.shows_steps = true}).status());
+    WARDEN_ASSIGN_OR_RETURN(const auto preview, fleet->Ask(index, request, {.shows_steps = true}));
+    if (options.is_preview) return ReadRecord<upkeep::ReplaceVerdict>(preview);
+    WARDEN_RETURN_IF_ERROR(confirm());
   }
-  if (options.is_preview) return {};
-  if (confirm) WARDEN_RETURN_IF_ERROR(confirm());
   WARDEN_RETURN_IF_ERROR(fleet->CreateLostVolumes({index}));
   request.step = Step::kReplace;
-  return fleet->Ask(index, request, {.shows_steps = true}).status();
+  WARDEN_ASSIGN_OR_RETURN(const auto answer, fleet->Ask(index, request, {.shows_steps = true}));
+  return ReadRecord<upkeep::ReplaceVerdict>(answer);
 }
 
 }  // namespace warden::recover

@@ -10,6 +10,7 @@
 #include "exporter/recover/planning.h"
 #include "exporter/recover/proposal.h"
 #include "exporter/recover/stored.h"
+#include "exporter/upkeep/replace_member.h"
 
 namespace warden::recover {
 
@@ -69,8 +70,9 @@ class Recovery {
 };
 
 // `member replace` on the machine of the member. `confirm` is called after the preview.
-Status ReplaceRemotely(const std::string& member, bool replaces_good_data,
-                       const std::function<Status()>& confirm, const Options& options,
-                       const std::string& version, const Env& env);
+Result<upkeep::ReplaceVerdict> ReplaceRemotely(const std::string& member, bool replaces_good_data,
+                                               const std::function<Status()>& confirm,
+                                               const Options& options, const std::string& version,
+                                               const Env& env);
 
 }  // namespace warden::recover

@@ -27,6 +27,40 @@ constexpr Seconds kSnapshotTimeout{3'600};
 constexpr Seconds kEtcdEndsWithin{10};
 constexpr Milliseconds kBetweenLooks{100};
 
+const char* DiagnosisName(Fault fault) {
+  switch (fault) {
+    case Fault::kNone:
+      return "healthy";
+    case Fault::kStopped:
+      return "stopped";
+    case Fault::kSilent:
+      return "unresponsive";
+    case Fault::kAway:
+      return "unreachable";
+    case Fault::kDataLost:
+      return "data_lost";
+    case Fault::kDamaged:
+      return "damaged";
+    case Fault::kDifferent:
+      return "inconsistent";
+    case Fault::kForeign:
+      return "other_cluster";
+    case Fault::kAhead:
+      return "ahead";
+    case Fault::kLearner:
+      return "learner";
+    case Fault::kNeverStarted:
+      return "never_started";
+    case Fault::kRemoved:
+      return "removed";
+    case Fault::kElsewhere:
+      return "other_address";
+    case Fault::kUnknown:
+      break;
+  }
+  return "unknown";
+}
+
 Files::Path SnapshotDirectory(const ReplaceOptions& options) {
   return options.snapshot_dir.empty() ? options.target.etcd.data_dir.parent_path()
                                       : options.snapshot_dir;
@@ -90,10 +124,9 @@ Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replace
   return options.is_preview ? std::nullopt : std::optional(journal);
 }
 
-Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& begun,
-                                                         const Look& look,
-                                                         const ReplaceOptions& options,
-                                                         const ReplaceContext& context) {
+Result<ReplaceOutcome> PlanRemainingSteps(const ReplaceJournal& begun, const Look& look,
+                                          const ReplaceOptions& options,
+                                          const ReplaceContext& context) {
   context.env.progress.Step("continue the replacement of " + begun.member + " that began at " +
                             FormatTime(begun.started) + ", after the step \"" +
                             std::string(StepName(begun.step)) + "\"");
@@ -108,7 +141,9 @@ Result<std::optional<ReplaceJournal>> PlanRemainingSteps(const ReplaceJournal& b
                    ", and delete " + path.string()});
   }
   replacement.old_id = begun.old_id;
-  return ReportPlan(look, replacement, begun, options, context);
+  ReplaceOutcome outcome{.verdict = {.diagnosis = "unfinished"}};
+  WARDEN_ASSIGN_OR_RETURN(outcome.journal, ReportPlan(look, replacement, begun, options, context));
+  return outcome;
 }
 
 Status RefuseGoodData(const Replacement& replacement, const ReplaceTarget& target) {
@@ -141,8 +176,8 @@ Result<Replacement> JudgeMember(const Look& look,
       {context.env, compare_hashes, wait, attest, [&] { return context.node.ReadLog().lines; }});
 }
 
-Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const ReplaceOptions& options,
-                                                   const ReplaceContext& context) {
+Result<ReplaceOutcome> PlanAllSteps(const Look& look, const ReplaceOptions& options,
+                                    const ReplaceContext& context) {
   const ReplaceTarget& target = options.target;
   std::optional<collector::HashCheck> hashes;
   const auto compare_hashes = [&] {
@@ -162,11 +197,13 @@ Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const Repla
     WARDEN_RETURN_IF_ERROR(
         CheckHashesOfOthers(look, replacement, compare_hashes(), options, context));
   }
+  ReplaceOutcome outcome{
+      .verdict = {.diagnosis = DiagnosisName(replacement.fault), .needs_force = !is_wanted}};
   if (!is_wanted) {
     if (!options.is_preview) return RefuseGoodData(replacement, target);
     // Scripts use the preview as a diagnosis, so it shows this refusal but still succeeds.
     progress.Step(RefuseGoodData(replacement, target).message());
-    if (replacement.fault != Fault::kAway) return std::optional<ReplaceJournal>();
+    if (replacement.fault != Fault::kAway) return outcome;
   }
   WARDEN_RETURN_IF_ERROR(CheckOthers(look, name, replacement.old_id, compare_hashes));
   if (!target.replaces.empty() && !target.is_manual) {
@@ -176,13 +213,20 @@ Result<std::optional<ReplaceJournal>> PlanAllSteps(const Look& look, const Repla
   ReplaceJournal journal =
       BeginJournal(replacement, target, context.env.clock.Now(), std::random_device()());
   journal.cluster_id = etcd::MainClusterId(look.view).value_or(0);
-  return ReportPlan(look, replacement, journal, options, context);
+  WARDEN_ASSIGN_OR_RETURN(outcome.journal,
+                          ReportPlan(look, replacement, journal, options, context));
+  return outcome;
 }
 
 }  // namespace
 
-Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& options,
-                                                         const ReplaceContext& context) {
+void ReplaceVerdict::ListFields(RecordFields& fields) {
+  fields("diagnosis", diagnosis);
+  fields("needs_force", needs_force);
+}
+
+Result<ReplaceOutcome> PrepareReplacement(const ReplaceOptions& options,
+                                          const ReplaceContext& context) {
   const ReplaceTarget& target = options.target;
   WARDEN_ASSIGN_OR_RETURN(const auto begun,
                           LoadReplaceJournal(context.env.files, target.etcd.data_dir));
@@ -239,7 +283,7 @@ Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options
   return {};
 }
 
-Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Env& caller) {
+Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller) {
   ReplaceOptions& options = command.options;
   command.request.is_preview = options.is_preview;
   command.request.trusts_machine = std::ranges::count(options.ignored, kClusterCheck) > 0;
@@ -276,12 +320,12 @@ Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, con
                           found.is_manual ? machine::MakeManualNode(found.etcd.name, env.progress)
                                           : machine::OpenNode(found.etcd, search, node_context));
   const ReplaceContext context{.env = env, .cluster = *cluster, .upkeep = *upkeep, .node = *node};
-  WARDEN_ASSIGN_OR_RETURN(auto journal, PrepareReplacement(options, context));
-  if (!journal) return journal;
+  WARDEN_ASSIGN_OR_RETURN(ReplaceOutcome outcome, PrepareReplacement(options, context));
+  if (!outcome.journal) return outcome;
   if (command.confirm) WARDEN_RETURN_IF_ERROR(command.confirm());
   const auto lock = MakeMemberLock(command.cluster, clock);
-  WARDEN_RETURN_IF_ERROR(ExecuteReplacement(*journal, options, context, *lock));
-  return journal;
+  WARDEN_RETURN_IF_ERROR(ExecuteReplacement(*outcome.journal, options, context, *lock));
+  return outcome;
 }
 
 }  // namespace warden::upkeep

@@ -38,12 +38,25 @@ struct ReplaceContext {
   machine::MemberNode& node;
 };
 
+// What the checks found, for scripts.
+struct ReplaceVerdict {
+  std::string diagnosis;     // the name of the fault, or "unfinished" for a resumed replacement
+  bool needs_force = false;  // only in a preview: the real run would refuse
+
+  void ListFields(RecordFields& fields);
+};
+
+struct ReplaceOutcome {
+  ReplaceVerdict verdict;
+  std::optional<ReplaceJournal> journal = {};  // nullopt for a preview
+};
+
 // Reports the fault, the preflight and the steps, and changes nothing in the cluster or in etcd's
-// files. Returns the journal of a new replacement or of an unfinished one; nullopt for a preview.
+// files. Returns the journal of a new replacement or of an unfinished one.
 // Fails if the member must not be replaced. If no majority has the same data, a snapshot of each
 // member is saved first.
-Result<std::optional<ReplaceJournal>> PrepareReplacement(const ReplaceOptions& options,
-                                                         const ReplaceContext& context);
+Result<ReplaceOutcome> PrepareReplacement(const ReplaceOptions& options,
+                                          const ReplaceContext& context);
 
 // Locks the data directory against restores and the cluster against other work on members, and
 // makes the remaining steps. `lock` comes from MakeMemberLock.
@@ -60,8 +73,7 @@ struct ReplaceCommand {
   std::function<Status()> confirm = {};  // is called before the first change; may be empty
 };
 
-// Finds the member on this machine, and prepares and executes its replacement. Returns the receipt;
-// nullopt for a preview.
-Result<std::optional<ReplaceJournal>> RunReplacement(ReplaceCommand command, const Env& caller);
+// Finds the member on this machine, and prepares and executes its replacement. Returns the receipt.
+Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller);
 
 }  // namespace warden::upkeep

@@ -41,6 +41,13 @@ struct ReplaceFlags {
   bool remote = false;
 };
 
+Json ReplacementJson(const ReplaceFlags& flags, const upkeep::ReplaceOutcome& outcome) {
+  Json json = outcome.journal ? upkeep::ToJson(*outcome.journal) : Json{{"member", flags.name}};
+  json["dry_run"] = flags.plan;
+  json.update(WriteRecord(outcome.verdict));
+  return json;
+}
+
 Status ReplaceMember(Console& console, const ReplaceFlags& flags,
                      const ConnectionFlags::Target& target, Milliseconds timeout) {
   const Interruption interruption;  // before all threads
@@ -55,9 +62,10 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags,
     options.timeout = timeout;
     options.is_preview = flags.plan;
     FindDaemon(options, env);
-    WARDEN_RETURN_IF_ERROR(recover::ReplaceRemotely(flags.name, flags.force, confirm, options,
-                                                    ProgramIdentity(), env));
-    if (is_json) console.out << DumpJson({{"member", flags.name}, {"dry_run", flags.plan}}) << "\n";
+    WARDEN_ASSIGN_OR_RETURN(const auto verdict,
+                            recover::ReplaceRemotely(flags.name, flags.force, confirm, options,
+                                                     ProgramIdentity(), env));
+    if (is_json) console.out << DumpJson(ReplacementJson(flags, {.verdict = verdict})) << "\n";
     return {};
   }
   const Files::Path directory =
@@ -77,9 +85,9 @@ Status ReplaceMember(Console& console, const ReplaceFlags& flags,
       .manifests = std::filesystem::absolute(flags.manifests),
       .confirm = confirm};
   WARDEN_ASSIGN_OR_RETURN(
-      const auto journal,
+      const auto outcome,
       upkeep::RunReplacement(command, {.progress = progress, .stop = interruption.token()}));
-  if (is_json && journal) console.out << DumpJson(upkeep::ToJson(*journal), kJsonIndent) << "\n";
+  if (is_json) console.out << DumpJson(ReplacementJson(flags, outcome), kJsonIndent) << "\n";
   return {};
 }
 

@@ -274,7 +274,17 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
     };
   }
   const auto opened = recover::Recovery::Open(options, ProgramIdentity(), env);
-  if (!opened.ok()) return FailOnFlags(console, opened.error());
+  const auto print_json = [&](Json json, const Status& outcome) {
+    json["dry_run"] = options.is_preview;
+    json["error"] = outcome.ok() ? Json() : Json(outcome.Format(console.printer));
+    // Another recovery holds a host's lock, so a script can simply retry.
+    json["locked"] = opened.status().code() == Code::kAlreadyExists;
+    if (is_json) console.out << DumpJson(json, 2) << "\n";
+  };
+  if (!opened.ok()) {
+    if (opened.error().code() != Code::kInvalidArgument) print_json(Json::object(), opened.error());
+    return FailOnFlags(console, opened.error());
+  }
   recover::Recovery& recovery = **opened;
   dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
   const std::string plan = FormatProposal(recovery.proposal(), 0, console.printer);
@@ -286,9 +296,7 @@ int RunRecovery(Console& console, recover::Options wishes, const ConnectionFlags
     if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
     if (done.ok()) done = ExecuteRecovery(console, recovery, plan, dialogue, progress, json);
   }
-  json["dry_run"] = options.is_preview;
-  json["error"] = done.ok() ? Json() : Json(done.Format(console.printer));
-  if (is_json) console.out << DumpJson(json, 2) << "\n";
+  print_json(std::move(json), done);
   return done.ok() ? kSuccess : Fail(console, kFailed, done);
 }
 

@@ -262,7 +262,7 @@ class ReplaceMemberTest : public ReplaceTest {
     ASSERT_TRUE(machine_.Stop().ok());
     machine_.events.clear();
   }
-  Result<std::optional<ReplaceJournal>> Prepare() { return PrepareReplacement(options_, context_); }
+  Result<ReplaceOutcome> Prepare() { return PrepareReplacement(options_, context_); }
   Status Execute() { return ExecuteReplacement(journal_, options_, context_, lock_); }
 
   testing::RecordingLogger log_;
@@ -279,7 +279,17 @@ TEST_F(ReplaceMemberTest, RefusesAMemberThatWorksUnlessForced) {
   EXPECT_TRUE(Prepare().status().message().ends_with("--force")) << Prepare().status().message();
   options_.replaces_good_data = true;
   ASSERT_TRUE(Prepare().ok());
-  EXPECT_TRUE(Prepare()->has_value());
+  EXPECT_TRUE(Prepare()->journal.has_value());
+}
+
+TEST_F(ReplaceMemberTest, APreviewReportsWhetherTheRunNeedsForce) {
+  options_.is_preview = true;
+  for (const bool is_forced : {false, true}) {
+    options_.replaces_good_data = is_forced;
+    const auto prepared = Prepare();
+    ASSERT_TRUE(prepared.ok()) << prepared.status().message();
+    EXPECT_EQ(prepared->verdict.needs_force, !is_forced);
+  }
 }
 
 TEST_F(ReplaceMemberTest, APreviewGivesNoJournalToExecute) {
@@ -287,7 +297,9 @@ TEST_F(ReplaceMemberTest, APreviewGivesNoJournalToExecute) {
   options_.is_preview = true;
   const auto prepared = Prepare();
   ASSERT_TRUE(prepared.ok()) << prepared.status().message();
-  EXPECT_FALSE(prepared->has_value());
+  EXPECT_FALSE(prepared->journal.has_value());
+  EXPECT_EQ(prepared->verdict.diagnosis, "data_lost");
+  EXPECT_FALSE(prepared->verdict.needs_force);
   EXPECT_GT(progress_.steps.size(), 1U);
   EXPECT_TRUE(upkeep_.calls().empty());
   EXPECT_TRUE(machine_.events.empty());
@@ -311,7 +323,8 @@ TEST_F(ReplaceMemberTest, ContinuesAnUnfinishedReplacement) {
   ASSERT_TRUE(SaveReplaceJournal(files_, journal_).ok());
   const auto prepared = Prepare();
   ASSERT_TRUE(prepared.ok()) << prepared.status().message();
-  EXPECT_EQ(prepared->value().id, journal_.id);
+  EXPECT_EQ(prepared->journal.value().id, journal_.id);
+  EXPECT_EQ(prepared->verdict.diagnosis, "unfinished");
 }
 
 TEST_F(ReplaceMemberTest, ChangesNothingDuringARestore) {
