@@ -358,9 +358,10 @@ class ServingSlim(Serving):
         """Not here: what they need is missing, and that is said."""
         config = "--config.file=/etc/etcd-warden/etcd-warden.yaml"
         self.await_true(lambda: any((self.backups / "prod").glob("2*.json")), "a backup")
-        done = self.execute("etcd-warden", "drill", config)
+        done = self.execute("etcd-warden", "drill", config, "-w=json")
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertIn("files only", done.stdout)
+        [receipt] = json.loads(done.stdout)
+        self.assertEqual((True, None), (receipt["offline"], receipt["failed_step"]))
 
 
 if __name__ == "__main__":

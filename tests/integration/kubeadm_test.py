@@ -15,7 +15,7 @@ from typing import Any, Self
 from harness.restores import RestoreTest
 from harness.support import BINARY, sha256_of
 
-from lab import ROOT, ports, wording
+from lab import ROOT, ports
 from lab.certificates import Certificates
 from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import Process, environment
@@ -190,7 +190,6 @@ class Kubeadm(RestoreTest):
         outputs = [self.end(run) for run in runs]
         self.assert_restored(nodes)
         for node, output in zip(nodes.all, outputs, strict=True):
-            self.assertIn(f"done: {node.name}", output)
             [kept] = node.member.data.parent.glob(f"{node.name}.pre-restore-*")
             self.assertTrue((kept / "member").is_dir())
             [receipt] = node.member.data.parent.glob(f"{node.name}.restore-2*.json")
@@ -235,7 +234,12 @@ class Kubeadm(RestoreTest):
             "the other nodes stop etcd",
         )
         output = self.run_on(second, plan, "--timeout=6s", code=1)
-        self.assertIn(wording.NOT_LISTENING, output)
+        [receipt] = second.member.data.parent.glob(f"{second.name}.restore-2*.json")
+        journal = json.loads(receipt.read_text())
+        steps = [each["step"] for each in journal["procedure"]["steps"]]
+        self.assertIn("swapped", steps, output)
+        self.assertNotIn("etcd started", steps, output)
+        self.assertIn(second.member.client_url, output.rpartition("\netcd-warden: ")[2])
         self.assertEqual(before, sha256_of(damaged))
         self.assert_node_is_whole(second)
         for run in others:  # two are a quorum
@@ -287,7 +291,7 @@ class Kubeadm(RestoreTest):
             run = self.begin(first, plan, TIMEOUT)
             assert run.stdout
             for line in run.stdout:
-                if wording.OLD_MEMBER_RUNNING in line:
+                if "--peers-stopped" in line and nodes.all[1].member.peer_url in line:
                     break
             self.assertEqual({}, first.contents())
             run.send_signal(number)

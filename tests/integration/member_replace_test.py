@@ -8,8 +8,9 @@ import json
 import shutil
 import subprocess
 import unittest
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 
 import kubeadm_test as kubeadm
@@ -18,7 +19,7 @@ from harness.versions import VersionTest, for_every_minor
 from harness.writers import Writer
 
 # isort: split
-from lab import ports, wording
+from lab import ports
 from lab.certificates import Certificates
 from lab.keys import Gateway
 from lab.loopback import Ports
@@ -27,12 +28,7 @@ from lab.waiting import wait_until
 from lab.web import request
 
 TIMEOUT = "--timeout=60s"
-# What the command says before or after each step, in this order.
-STEPS = (
-    wording.SAVE_SNAPSHOT, wording.MOVE_MANIFEST_PATTERN, "changed --initial-cluster",
-    wording.REMOVE_MEMBER, "moved ", wording.ADD_MEMBER, wording.RETURN_MANIFEST,
-    wording.AWAIT_MEMBER, wording.PROMOTED,
-)  # fmt: skip
+STEPS = ("begun", "saved", "removing", "removed", "moved", "added", "started", "promoted", "done")
 
 
 class MemberReplace(VersionTest):
@@ -113,13 +109,29 @@ class MemberReplace(VersionTest):
         node = nodes.all[0]
         before = self.id_of(nodes, node)
         self.lose_data(node)
-        said = ""
-        for words in STEPS:
-            if words not in said:  # a late kill lets the command finish the next step too
-                said = self.kill_at(words, self.flags(nodes, node))
-            self.assertIn(words, said)
-            said = said.partition(words)[2]
         journal = Path(f"{node.member.data}.replace.json")
+        data = node.member.data
+
+        def has_recorded(step: str) -> bool:
+            last = json.loads(journal.read_text())["step"] if journal.exists() else "begun"
+            return STEPS.index(last) >= STEPS.index(step)
+
+        def is_set_to_join() -> bool:
+            held = node.directory.glob("etcd-warden-restore-*/etcd.yaml")
+            return any("--initial-cluster-state=existing" in each.read_text() for each in held)
+
+        # These changes are made before the journal records their step.
+        effects = {
+            "saved": [lambda: any(data.parent.glob("*.before-replace-*"))],
+            "removing": [lambda: not (node.manifests / "etcd.yaml").exists(), is_set_to_join],
+            "moved": [lambda: any(data.glob("member.replaced-*"))],
+        }
+        for step in STEPS[1:-1]:
+            is_recorded = partial(has_recorded, step)
+            for effect in effects.get(step, []):
+                self.kill_when(self.flags(nodes, node), is_recorded, effect)
+            self.kill_when(self.flags(nodes, node), is_recorded)
+        self.assertTrue(any(data.glob("member.replaced-*")))
         begun = json.loads(journal.read_text())
         if begun["step"] != "done":
             done = self.command.run(*self.flags(nodes, node), timeout=120)
@@ -127,19 +139,24 @@ class MemberReplace(VersionTest):
             self.assertEqual(begun["started"], json.loads(journal.read_text())["started"])
         self.assert_replaced(nodes, node, before)
 
-    def kill_at(self, words: str, arguments: Sequence[str]) -> str:
-        """What the command says until it has said the words."""
-        said = ""
+    def kill_when(self, arguments: Sequence[str], *conditions: Callable[[], bool]) -> None:
+        """Runs the command until one of the conditions holds."""
+
+        def is_due() -> bool:
+            return any(condition() for condition in conditions)
+
+        if is_due():  # a late kill lets the command finish the next step too
+            return
         with subprocess.Popen(
             [str(BINARY), *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, env=environment(),
         ) as run:  # fmt: skip
-            assert run.stdout
-            for line in run.stdout:
-                said += line
-                if words in line:
-                    run.kill()
-        return said
+            try:
+                wait_until(lambda: is_due() or run.poll() is not None, 90, "a step", interval=0.002)
+            finally:
+                run.kill()
+            output, _ = run.communicate()
+        self.assertTrue(is_due(), output)
 
     def test_a_leader_with_other_data(self) -> None:
         nodes = self.start("different", is_old=True)
@@ -147,7 +164,7 @@ class MemberReplace(VersionTest):
         before = self.id_of(nodes, node)
         healthy = self.command.run(*self.flags(nodes, node))
         self.assertEqual(1, healthy.returncode, healthy.stdout)
-        self.assertIn("add --force", healthy.stderr)
+        self.assertIn("--force", healthy.stderr)
         database = node.member.data / "member" / "snap" / "db"
         # Nobody writes near it, so that its page stays where it is.
         value = b"y" * 1000
@@ -164,10 +181,11 @@ class MemberReplace(VersionTest):
             trust=self.certificates.client_context(),
         )  # fmt: skip
         self.assertEqual(200, answer.status, answer.text)
-        done = self.command.run(*self.flags(nodes, node), timeout=120)
+        done = self.command.run(*self.flags(nodes, node), "-w=json", timeout=120)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        self.assertIn(wording.DATA_DIFFERS, done.stdout)
-        self.assertIn(wording.TRANSFER_LEADERSHIP, done.stdout)
+        self.assertEqual("inconsistent", json.loads(done.stdout)["diagnosis"])
+        # Only the leadership transfer names the old member and then another one.
+        self.assertRegex(done.stderr, rf"\({before}\) .*etcd-\d \([0-9a-f]+\)")
         self.assertEqual("", nodes.cluster.etcdctl("alarm", "list"))
         self.assert_replaced(nodes, node, before)
 

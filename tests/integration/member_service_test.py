@@ -4,6 +4,7 @@
 Each member has a mount namespace with units of its own, and a stand-in for systemctl.
 """
 
+import json
 import os
 import shutil
 import subprocess
@@ -16,7 +17,7 @@ from harness.support import BINARY
 from harness.versions import VersionTest
 
 # isort: split
-from lab import ROOT, ports, wording
+from lab import ROOT, ports
 from lab.loopback import EtcdCluster, EtcdMember, Ports
 from lab.process import environment
 from lab.waiting import LabError
@@ -110,7 +111,7 @@ class MemberService(VersionTest):
             flags = [f"--endpoints={','.join(others)}", "--timeout=60s"]
             unasked = machine.replace(*flags)
             self.assertEqual(2, unasked.returncode, unasked.stdout)
-            self.assertIn("add --yes", unasked.stderr)
+            self.assertIn("--yes", unasked.stderr)
             done = machine.replace(*flags, "--yes")
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
             settings = machine.settings.read_text()
@@ -131,10 +132,10 @@ class MemberService(VersionTest):
         others = [url for url in cluster.endpoints if url != machine.member.client_url]
         with self.assertRaises(LabError):
             cluster.etcdctl("endpoint", "health", "--command-timeout=3s")
-        flags = [f"--endpoints={','.join(others)}", "--timeout=60s", "--yes"]
+        flags = [f"--endpoints={','.join(others)}", "--timeout=60s", "--yes", "-w=json"]
         done = machine.replace(*flags)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        self.assertIn(wording.DATA_LOST, done.stdout)
+        self.assertEqual("data_lost", json.loads(done.stdout)["diagnosis"])
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from typing import Any
 from harness.support import BINARY, cluster_section, write_config
 
 # isort: split
-from lab import ports, wording
+from lab import ports
 from lab.loopback import Command, EtcdMember, Ports
 from lab.release import SnapshotStatus
 from lab.waiting import wait_until
@@ -118,7 +118,8 @@ class Members(RestoreTest):
                 self.assertIn(f"NAME={member.peer_url}", doubt)
         else:
             self.assertEqual((self.peers, doubts), (members, risks))
-        self.assertNotIn(wording.MEMBER_NOT_STARTED, " ".join(risks))
+        # A member without a name may have been running, so the plan must offer to add it.
+        self.assertEqual([], [risk for risk in risks if "--initial-cluster" not in risk])
 
     def test_a_backup_knows_them_wherever_it_is(self) -> None:
         far = {"name": "far", "remote": str(self.state / "far"), "compression": "none"}

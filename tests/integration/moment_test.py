@@ -155,7 +155,7 @@ class Moments(RestoreTest):
         cluster, file, _ = self.plan("by-tool", self.leased)
         tool = f"--with-tool={tool_of(self.release)}"
         done = self.restore("run", f"--plan={file}", "--member=etcd-1", tool)
-        self.assert_refused(done, 1, "omit --with-tool")
+        self.assert_refused(done, 1, "--with-tool")
         self.assertFalse(cluster.members[0].data.exists())
 
 

@@ -19,7 +19,7 @@ from harness.writers import Writer
 from member_service_test import EtcdService
 
 # isort: split
-from lab import ports, wording
+from lab import ports
 from lab.keys import Gateway
 from lab.loopback import EtcdMember, Ports
 from lab.process import environment
@@ -150,14 +150,19 @@ class Repairs(Services):
                 file.seek(file.read(1 << 20).index(VICTIM))
                 file.write(b"z")
 
-        for damage, words in (
-            (damage_log, "is damaged"),
-            (lambda: (data / "member/snap/db").write_bytes(old_database), "raft entry"),
-            (lambda: self.spoil(machine), "its keys differ"),
-            (lambda: None, "same keys as the others; start etcd"),
+        for damage, diagnosis in (
+            (damage_log, "damaged"),
+            (lambda: (data / "member/snap/db").write_bytes(old_database), "damaged"),
+            (lambda: self.spoil(machine), "inconsistent"),
+            (lambda: None, "stopped"),
         ):
             damage()
-            self.assertIn(words, self.replace(machine, 0, "--plan"))
+            done = machine.replace(self.endpoints(machine), "--plan", "-w=json")
+            self.assertEqual(0, done.returncode, done.stderr)
+            preview = json.loads(done.stdout)
+            self.assertEqual(diagnosis, preview["diagnosis"], done.stderr)
+            self.assertEqual(diagnosis == "stopped", preview["needs_force"])
+            self.assertEqual(damage is damage_log, ".wal" in done.stderr, done.stderr)
             shutil.rmtree(data)
             shutil.copytree(good, data, copy_function=_copy_sparse)
         machine.systemctl("start")
@@ -183,20 +188,23 @@ class Repairs(Services):
         self.assertEqual(before, self.ids())
         real.write_text(settings + "ETCD_SNAPSHOT_COUNT=oops\n")
         failed = machine.replace(self.endpoints(machine), "--yes", "--timeout=12s")
-        self.assertIn(wording.NEW_MEMBER_DOWN, failed.stderr)
+        journal = json.loads(Path(f"{machine.member.data}.replace.json").read_text())
+        self.assertEqual((1, "started"), (failed.returncode, journal["step"]), failed.stderr)
         self.assertTrue(machine.settings.is_symlink())
         # The operator finishes the work by hand, and another member fails.
         real.write_text(real.read_text().replace("ETCD_SNAPSHOT_COUNT=oops\n", ""))
         listed = json.loads(self.etcd.etcdctl("member", "list", "-w", "json"))["members"]
-        [learner] = [each["ID"] for each in listed if each.get("isLearner")]
-        self.etcd.etcdctl("member", "remove", f"{learner:x}")
+        [learner] = [each for each in listed if each.get("isLearner")]
+        self.assertNotIn("name", learner, "it must never have started")
+        self.etcd.etcdctl("member", "remove", f"{learner['ID']:x}")
         add = ("member", "add", machine.member.name, f"--peer-urls={machine.member.peer_url}")
         wait_until(lambda: self.etcd.etcdctl(*add), 30, "etcd adds the member", interval=1)
         machine.systemctl("start")
         self.await_health(self.machines)
         self.machines[1].systemctl("stop")
         self.await_health(self.machines[::2])
-        self.assertIn("checked again", self.replace(machine, 1))
+        # A resumed replacement would not ask for this flag.
+        self.assertIn("--force", self.replace(machine, 1))
         self.assertEqual([], list(machine.member.data.glob("member.replaced-*")))
         self.await_health(self.machines[::2])
 
@@ -240,7 +248,7 @@ class Repairs(Services):
             for line in run.stdout:
                 if line.strip().startswith("ETCD_"):
                     machine.settings.write_text(machine.settings.read_text() + line.lstrip())
-                if "empty data directory" in line:
+                if "ETCD_INITIAL_CLUSTER=" in line:  # the last setting
                     machine.systemctl("start")
         self.assertEqual(0, run.returncode)
         self.await_health(self.machines)

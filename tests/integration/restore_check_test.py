@@ -68,19 +68,24 @@ class RestoreCheck(RestoreTest):
         self.cluster.restore(self.snapshot)
         self.enterContext(self.cluster)
 
-    def start_raised(self) -> Path:
-        """The members, with what ours makes of it and a higher revision; the plan."""
+    def plan_raised(self, name: str, token: str) -> Path:
         members = self.cluster.members
-        file = self.cluster.directory / "plan.json"
+        file = self.cluster.directory / name
         self.make_plan(
             self.snapshot,
             file,
             f"--initial-cluster={start_flag(members[0], 'initial-cluster')}",
-            f"--initial-cluster-token={start_flag(members[0], 'initial-cluster-token')}",
+            f"--initial-cluster-token={token}",
             f"--etcd-version={self.minor}",
             f"--bump-revision={BUMP}",
             *place_flags(members),
         )
+        return file
+
+    def start_raised(self) -> Path:
+        """The members, with what ours makes of it and a higher revision; the plan."""
+        members = self.cluster.members
+        file = self.plan_raised("plan.json", start_flag(members[0], "initial-cluster-token"))
         for member in members:
             self.run_plan(file, member.name)
         self.enterContext(self.cluster)
@@ -143,7 +148,9 @@ class RestoreCheck(RestoreTest):
         code, checks, _ = self.look(plan=plan, wait="30s")
         self.assert_results(checks, snapshot_hash="not checked")
         self.assertEqual(0, code)
-        self.assertIn("planned IDs", checks["members"]["found"])
+        # Another token gives the same members other IDs.
+        _, checks, _ = self.look(plan=self.plan_raised("other.json", "another-token"))
+        self.assertEqual("failed", checks["members"]["result"])
         # The snapshot tells even then what the hash has to be.
         code, checks, _ = self.look(self.snapshot, plan=plan)
         self.assert_results(checks)

@@ -24,7 +24,7 @@ from harness.replaced import STATES, Replaced
 from harness.seed import SEED
 from harness.support import BINARY, THOROUGH, LabTest
 
-from lab import keys, ports, wording
+from lab import keys, ports
 from lab.loopback import Command, EtcdCluster, Ports
 from lab.waiting import LabError
 
@@ -63,6 +63,7 @@ class Restores:
         self._points: list[tuple[Replaced, Point]] = []
         self._undo_points: list[Point] = []
         self._took = {"run": 0.0, "undo": 0.0}  # seconds
+        self._nothing_to_undo: dict[str, str] = {}  # the error of a second undo, by member
         self.kills = 0
 
     def measure(self) -> None:
@@ -72,6 +73,9 @@ class Restores:
             self._must("verify", member, killing.run(["snapshot", "verify", str(member.data)]))
             member.learn()
             self._time("undo", member)
+            again = killing.run(member.command("undo"))
+            self._must_refuse(again, str(member.data), member)
+            self._nothing_to_undo[member.name] = again.words.splitlines()[-1]
             member.check_undone()
             member.reset()
             if not self._exact:
@@ -137,7 +141,7 @@ class Restores:
             member.check_done()
             return
         if state == "nothing to undo":
-            self._must_refuse(ended, wording.NOTHING_TO_UNDO, member)
+            self._must_refuse(ended, self._nothing_to_undo[member.name], member)
         else:
             self._must(step, member, ended)
         member.check_undone()

@@ -108,7 +108,6 @@ class Plans(MisuseTest):
             ("`restore plan`", lambda plan: plan["cluster"]["members"][0].update(other)),
             ("`restore plan`", lambda plan: plan.update(bump_revision={"from": 1, "by": 5})),
             ("`restore plan`", lambda plan: plan.update(digest="0" * 64)),
-            ("use that version", lambda plan: plan.update(schema=4)),
             ("digest", lambda plan: plan.pop("digest")),
         ):
             with self.subTest(words):
@@ -116,6 +115,12 @@ class Plans(MisuseTest):
                 with self.nothing_changes():
                     done = self.restore("run", f"--plan={path}", "--member=etcd-1")
                     self.assert_refused(done, 2, str(path), words)
+        # A newer plan needs a newer binary, and not another plan.
+        path = self.edited(lambda plan: plan.update(schema=4))
+        with self.nothing_changes():
+            done = self.restore("run", f"--plan={path}", "--member=etcd-1")
+        self.assert_refused(done, 2, str(path))
+        self.assertNotIn("`restore plan`", done.stderr)
         for text in ("", "{", "[]", self.file.read_text()[:-40]):
             path.write_text(text)
             with self.subTest(text[:10]), self.nothing_changes():

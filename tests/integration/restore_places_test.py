@@ -12,7 +12,6 @@ from pathlib import Path
 from harness.support import BINARY
 
 # isort: split
-from lab import wording
 from lab.loopback import EtcdCluster
 from lab.waiting import wait_until
 from harness.restores import Namespace, RestoreTest, ask, tree_of
@@ -198,8 +197,8 @@ class Anywhere(PlacesTest):
             self.write_and_save()
             done = self.restore("plan", self.snapshot, members)
             self.assertEqual(0, done.returncode, done.stderr)
-            self.assertNotIn(wording.STOP_CLIENTS, done.stdout)
-            self.assertIn(wording.SOURCE_RUNNING, done.stdout)
+            self.assertNotRegex(done.stdout, "RISK +peers:")
+            self.assertRegex(done.stdout, f"note +source cluster: .*{self.member.peer_url}")
             refused = self.restore(*run, f"--data-dir={self.member.data}")
             self.assert_refused(refused, 1, str(self.member.data), "--data-dir", "--ignore cluster")
             done = self.restore(*run, f"--data-dir={copy.data}")

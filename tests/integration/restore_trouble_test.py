@@ -32,7 +32,7 @@ class Places(MisuseTest):
         self.assert_run_refused(f"{self.data} ")
         self.data.unlink()
         self.data.symlink_to(self.directory / "missing")
-        self.assert_run_refused(f"{self.data} ", "symbolic link")
+        self.assert_run_refused(f"{self.data} ")
         self.data.unlink()
         self.data.symlink_to(aside)
         self.assertEqual(0, self.run_first().returncode)
@@ -262,10 +262,9 @@ class Tools(MisuseTest):
         for name, restore, words in (
             ("half-way", f"{begin}\necho no space left >&2; exit 3", "no space left"),
             ("killed", f"{begin}\nkill -9 $$", "signal 9"),
-            ("half and glad", f"{begin}\nexit 0", "wrote are invalid"),
-            ("nothing and glad", "exit 0", "are invalid"),
-            ("other", f'shift 3\nexec $real snapshot restore {self.later} "$@"',
-             "wrote are invalid"),
+            ("half and glad", f"{begin}\nexit 0", ": files: "),
+            ("nothing and glad", "exit 0", ": files: "),
+            ("other", f'shift 3\nexec $real snapshot restore {self.later} "$@"', ": entries: "),
         ):  # fmt: skip
             with self.subTest(name):
                 tool = self.script(name, restore)

@@ -8,7 +8,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from lab import wording
 from lab.cluster import Member
 from lab.gateway import EtcdError
 from lab.history import describe_difference
@@ -37,8 +36,11 @@ def name_of(words: Words) -> list[str]:
     return [str(each) for each in words[: [*plain, False].index(False)]]
 
 
-def is_usage_error(result: Result) -> bool:
-    return wording.USAGE_HINT in result.err or wording.UNKNOWN_COMMAND in result.err
+def is_usage_error(words: Words, result: Result) -> bool:
+    """Exit code 2 is not enough, because a missing configuration has it too."""
+    # The error for a command that only etcdctl has names it instead of pointing to --help.
+    names = (f": {' '.join(name_of(words)[:count])}\n" for count in (1, 2))
+    return result.code == 2 and any(each in result.err for each in ("--help", *names))
 
 
 def _without_numbers(text: str) -> str:
@@ -51,17 +53,23 @@ def reason_of(result: Result) -> str:
     return _without_numbers(errors[-1] if errors else str(result))
 
 
-def _promises(result: Result) -> dict[str, Any]:
-    with suppress(ValueError, TypeError):
-        fields = json.loads(result.out)
-        return {name: fields[name] for name in PROMISES if name in fields}
+def fields_of(result: Result) -> dict[str, Any]:
+    """The JSON object that the command printed, or an empty one."""
+    with suppress(ValueError):
+        if isinstance(fields := json.loads(result.out), dict):
+            return fields
     return {}
 
 
+def _promises(result: Result) -> dict[str, Any]:
+    return {name: value for name, value in fields_of(result).items() if name in PROMISES}
+
+
 def describe_disagreement(preview: Result, run: Result) -> str | None:
-    # The preview of `member replace` is also a diagnosis: it prints this refusal, and exits with 0.
-    if run.code != 0 and all(wording.NEEDS_FORCE in each.out + each.err for each in (preview, run)):
-        return None
+    # The preview of `member replace` is also a diagnosis, so it exits with 0 despite this refusal.
+    if fields_of(preview).get("needs_force"):
+        is_refused = run.code != 0 and "--force" in run.err
+        return None if is_refused else f"the preview needs --force, but the run ends with {run}"
     if (preview.code == 0) != (run.code == 0):
         return f"the preview ends with {preview}, but the run with {run}"
     if run.code != 0 and reason_of(run) not in _without_numbers(preview.out + preview.err):
@@ -115,8 +123,11 @@ class Preview:
         self.result: Result | None = None
         if not has_flag("--dry-run", *name_of(words)):
             return
+        flags = ["--dry-run"]
+        if name_of(words)[:2] == ["member", "replace"]:
+            flags.append("-w=json")  # for needs_force
         before = _observe(world)
-        self.result = terminal.run(*(each for each in words if each != "--apply"), "--dry-run")
+        self.result = terminal.run(*(each for each in words if each != "--apply"), *flags)
         after = _observe(world)
         if changed := [part for part in before if after.get(part, before[part]) != before[part]]:
             part = changed[0]
@@ -146,7 +157,7 @@ def describe_dead_end(words: Words, result: Result) -> str | None:
     command = " ".join(map(str, words))
     if result.code < 0:
         return f"`{command}` gives no answer"
-    if is_usage_error(result):
+    if is_usage_error(words, result):
         return f"`{command}` is not a valid command: {result}"
     if result.code != 0 and not command.startswith(REPORTS) and words in find_advice(result.err):
         return f"`{command}` is refused, and recommends itself: {result}"

@@ -2,12 +2,13 @@
 
 from typing import TYPE_CHECKING
 
-from lab import ssh, wording
+from lab import ssh
 from lab.cluster import Member
 from lab.history import UnknownStateError, describe_difference
 from lab.machine import START_LIMIT, Job
 from lab.waiting import LabError, wait_until
 from lab.witness import describe_restored
+from long.campaign.command_claims import fields_of
 
 if TYPE_CHECKING:
     from long.campaign.disaster_play import Play
@@ -141,11 +142,10 @@ def _check_other_commands(play: "Play") -> None:
     file.write_text(known)
     for member in (first, second):
         member.erase()
-    results = [job.finish() for job in [begin("recover"), begin("recover")]]
-    rebuilds = sum(wording.STOP_STAGE in each.out for each in results)
-    is_right = rebuilds <= 1 and all(
-        r.code == 0 or wording.OTHER_RECOVERY in r.err for r in results
-    )
+    results = [job.finish() for job in [begin("recover", "-w=json") for _ in range(2)]]
+    ways = [fields_of(each).get("way") for each in results]
+    rebuilds = sum(way in ("rebuild", "restore", "continue") for way in ways)
+    is_right = rebuilds <= 1 and all(r.code == 0 or fields_of(r).get("locked") for r in results)
     judge("one-operator", None if is_right else ", ".join(map(str, results)))
 
 

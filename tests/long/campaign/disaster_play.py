@@ -6,7 +6,7 @@ import shlex
 import time
 from typing import TYPE_CHECKING, Any
 
-from lab import credentials, sandbox, wording
+from lab import credentials, sandbox
 from lab.cluster import Member
 from lab.disk import make_private
 from lab.faults.damage import DAMAGES
@@ -20,17 +20,20 @@ from lab.terminal import Terminal
 from lab.waiting import wait_until
 from lab.world import World
 from long.campaign import disaster_claims
-from long.campaign.command_claims import Preview
+from long.campaign.command_claims import Preview, fields_of
+from long.campaign.trial import RestorePlan
 
 if TYPE_CHECKING:
     from long.campaign.disaster import Disaster
 
-# The words with which a refusal must name each cause.
+# A refusal must point to each cause with a flag, the kernel's error, or a directory and a size.
 CAUSES = {
-    "offline": wording.MEMBER_UNKNOWN_PATTERN,
-    "disk-full": "space",
-    "cut": wording.MEMBER_CUT_OFF_PATTERN,
+    "offline": "--host {}=",
+    "disk-full": r"--ignore space|(?i:no space left on device)|/\S+: [\d.]+ [kMG]?B",
+    "cut": "--ignore address",
 }
+JOURNALS = "/var/lib/etcd-warden-recover"
+SWAPPED_STAGES = {"swapping", "starting", "checking", "resuming"}
 STARTED_AGAIN = {"restarted-empty", "set-back"}
 DESTROYING = {*DAMAGES, *STARTED_AGAIN}
 WHOLE_DATABASE = {"log-damaged", "log-lost"}
@@ -80,8 +83,8 @@ class Play:
 
     def rehearse(self) -> None:
         """On a healthy cluster, `sudo etcd-warden recover` must find every way ready."""
-        preview = self.warden.run("recover", "--dry-run")
-        is_ready = preview.code == 0 and preview.out.count("READY") == len(self.damages)
+        preview = self.warden.run("recover", "--dry-run", "-w=json")
+        is_ready = preview.code == 0 and len(fields_of(preview)["rehearsal"]) == len(self.damages)
         self.judge("rehearsal", None if is_ready else f"{preview}: {preview.out}")
 
     def strike(self) -> None:
@@ -148,30 +151,38 @@ class Play:
             if not job.ends_within(seconds):
                 job.kill()
             result = self.note_plan(job.finish())
-            if result.code >= 0 and wording.RECOVERY_RUNNING not in result.err:
+            if result.code >= 0 and not fields_of(result).get("locked"):
                 return result
         # Without the configuration, a member can only continue.
-        is_begun = wording.SWAP_STAGE in result.err and wording.BACKUP_STAGE not in result.err
+        stages = {each["stage"] for each in self.read_journals()}
+        is_begun = bool(stages) and stages <= SWAPPED_STAGES
         terminal, flags = self.warden.terminal, []
         if self.disaster.changes_machine and is_begun:
             own = [each for each, damage in self.damages.items() if damage != "offline"][-1]
             terminal = Terminal(own.machine)
             flags = [*self.cluster.client_flags(self.cluster.members), "--report=/tmp/report"]
         result = self.note_plan(terminal.run(*self.words(*flags)))
-        while wording.LOCAL_RECOVERY_PATTERN in result.err:
+        while fields_of(result).get("locked"):
             result = self.note_plan(self.warden.run(*self.words()))
         return result
 
+    def read_journals(self) -> list[dict[str, Any]]:
+        directories = [member.machine.path(JOURNALS) for member in self.cluster.members]
+        files = [file for each in directories for file in each.glob("*/journal.json")]
+        return [json.loads(file.read_text()) for file in files]
+
     def note_plan(self, result: Result) -> Result:
         self.world.report.note(f"recover ends with {result}")
-        promised = re.findall(wording.KEPT_REVISION_PATTERN, result.err)
-        if promised and wording.STOP_STAGE in result.err:
-            self.kept = int(promised[-1])
+        if result.code == 0 and (promised := fields_of(result).get("kept_revision")):
+            self.kept = promised
+        elif begun := [each for each in self.read_journals() if each["stage"] != "prepared"]:
+            # A killed run prints no JSON, but the hosts have its plan.
+            self.kept = RestorePlan(max(begun, key=lambda each: each["updated"])["plan"]).revision
         return result
 
     def cure(self, result: Result) -> bool:
         """Judges a refusal, and ends the causes that it names as an operator would."""
-        answer: Any = json.loads(result.out or "{}")
+        answer = fields_of(result)
         said = " ".join([answer.get("error") or result.err, *answer.get("obstacles", [])])
         named = [
             member

@@ -14,6 +14,7 @@ from lab.sandbox import BIN, TOP
 from lab.waiting import wait_until
 from lab.witness import LEDGER
 from lab.world import World
+from long.campaign.command_claims import fields_of
 
 INSTALLATION = Installation(runs_as="apart", destination="none")
 
@@ -51,15 +52,20 @@ class HiddenData(Scenario):
             first.machine.write(unit, f"[Mount]\nWhere={point}\n")
             expect(report, warden.run("recover", "--yes"), 1, f"`mount {point}`")
         first.machine.must("rm", unit)
-        expect(report, warden.run("recover", "--yes"), 0, "differs from the backups")
+        # Without the changed byte, the way would be a rebuild from the survivor.
+        expect(report, warden.run("recover", "--yes", "-w=json"), 0, '"way": "restore"')
         for member in cluster.members:
             [pair] = member.connect().call("kv/range", key=encode(LEDGER.key))["kvs"]
             is_right = pair["value"] == encode(LEDGER.value)
             report.judge("no-harm", None if is_right else f"{member} has the wrong value")
 
+        preview = ("recover", "--dry-run", "--from=latest", "-w=json")
+        before = fields_of(warden.run(*preview))["losses"]
         cluster.insist("auth/role/add", name="late")
-        preview = warden.run("recover", "--dry-run", "--from=latest")
-        expect(report, preview, 0, "users, roles or authentication on")
+        with_role = warden.run(*preview)
+        expect(report, with_role, 0)
+        after = fields_of(with_role)["losses"]
+        report.judge("true-cause", None if len(after) > len(before) else f"no new loss in {after}")
 
         survivor.flags["enable-v2"] = "true"
         survivor.configure(f"{survivor.name}={survivor.peer_url}", "existing")

@@ -4,7 +4,7 @@ import json
 import re
 import unittest
 
-from lab import ROOT, alerting, known, wording
+from lab import ROOT, alerting, known
 from lab.attempts import Attempt, was_blocked, was_writable
 from lab.history import (
     Acknowledgement,
@@ -157,6 +157,12 @@ class CommandTest(unittest.TestCase):
         self.assertIn("no room", describe_disagreement(refusal("no room"), start))
         self.assertIn("no key", describe_disagreement(refusal("no room"), refusal("no key")))
 
+        unforced = Result(0, json.dumps({"needs_force": True}), "")
+        self.assertIsNone(describe_disagreement(unforced, refusal("--force")))
+        self.assertIsNotNone(describe_disagreement(unforced, refusal("no room")))
+        self.assertIsNotNone(describe_disagreement(unforced, Result(0, "", "")))
+        self.assertIsNotNone(describe_disagreement(start, refusal("--force")))
+
     def test_advice_is_found_unless_it_has_a_blank(self) -> None:
         text = "run `sudo etcd-warden backup take`, or `etcd-warden member replace NAME`"
         self.assertEqual(find_advice(text), [["backup", "take"]])
@@ -167,9 +173,9 @@ class CommandTest(unittest.TestCase):
         self.assertIsNone(describe_dead_end(words, Result(1, "", "hint: `etcd-warden status`")))
         self.assertIn("recommends itself", describe_dead_end(words, Result(1, "", hint)))
         self.assertIn("no answer", describe_dead_end(words, Result(-9, "", "")))
-        self.assertIn(
-            "not a valid", describe_dead_end(words, Result(2, "", wording.UNKNOWN_COMMAND))
-        )
+        self.assertIsNone(describe_dead_end(words, Result(2, "", "hint: --config.file")))
+        for error in ("hint: --help", "etcd-warden: not ours: recover\n"):
+            self.assertIn("not a valid", describe_dead_end(words, Result(2, "", error)))
 
     def test_a_second_notification_needs_a_higher_severity(self) -> None:
         warning, critical = ([{"alertname": "A", "severity": s}] for s in ("warning", "critical"))

@@ -8,7 +8,7 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab import runner, wording
+from lab import runner
 from lab.cluster import Cluster
 from lab.installation import Installation
 from lab.machine import START_LIMIT, Result
@@ -21,9 +21,9 @@ from long.campaign.undo_test import BEFORE, LOST, put, read_keys
 
 COPIED_ETCD = "/usr/local/libexec/etcd-warden/etcd"
 COMMANDS = {
-    "k3s": "On m1: k3s server --cluster-reset --cluster-reset-restore-path=/var/tmp/etcd-restore-",
+    "k3s": "m1: k3s server --cluster-reset --cluster-reset-restore-path=/var/tmp/etcd-restore-",
     "k0s": "k0s restore --data-dir=/var/lib/k0s",
-    "openshift": "On m3: /usr/local/bin/disable-etcd.sh",
+    "openshift": "m3: /usr/local/bin/disable-etcd.sh",
     "talos": "bootstrap --recover-from=/var/tmp/etcd-restore-",
 }
 
@@ -70,7 +70,7 @@ class Handover(Scenario):
             alone = ["--endpoints=127.0.0.1:1", "--from=/tmp/talos.db", "--dry-run"]
             expect(report, warden.run(*recover, *alone), 0, "Talos")
         elif self.distribution == "k0s":
-            expect(report, warden.run(*recover, "--dry-run"), 0, "m3: can export all")
+            expect(report, warden.run(*recover, "--dry-run"), 0, "\nREADY  m3:")
             expect(report, warden.run("member", "replace", "m3", "--dry-run"), 1, "help k0s")
             others[0].stop()
             expect(report, warden.run(*recover, "--yes"), 1, "systemctl restart k0scontroller")
@@ -80,11 +80,11 @@ class Handover(Scenario):
         if self.survivor == "stopped":
             first.kill()
         before = digest_data(cluster)
-        result = warden.run(*recover, "--yes")
-        expect(report, result, 0, "NOT restored", COMMANDS[self.distribution])
+        result = warden.run(*recover, "--yes", "-w=json")
+        expect(report, result, 0, '"way": "handover"', COMMANDS[self.distribution])
         report.judge("no-harm", None if digest_data(cluster) == before else "the data has changed")
 
-        [file] = re.findall(wording.HANDOVER_FILE_PATTERN, result.out)
+        [file] = re.findall(r"/\S+\.db", json.loads(result.out)["action"])
         copy = Path(shutil.copy(warden.machine.path(file), TOP / "handed-over.db"))
         raised = json.loads(run(BIN / "etcdutl", "snapshot", "status", copy, "-w=json"))["revision"]
         cluster.restore_with_etcdutl(copy, "of-the-distribution")
@@ -128,7 +128,7 @@ class OldNode(Scenario):
 
         # Without the copy, only root can use the program of the running member.
         machine.must("rm", COPIED_ETCD)
-        expect(report, warden.run("drill"), 0, "files only")
+        expect(report, warden.run("drill", "-w=json"), 0, '"offline": true', '"failed_step": null')
         own = ["--config.file=/tmp/own/etcd-warden.yaml"]
         expect(report, warden.run("init", "--directory=/tmp/own", "--destination=none"), 0)
         expect(report, warden.run("backup", "take", *own), 0)

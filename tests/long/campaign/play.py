@@ -67,7 +67,7 @@ def act(world: World, step: Step, action: Action) -> None:
         is_steady = step.is_steady()
         preview = command_claims.Preview(world, terminal, words, is_steady)
         result = execute(world, step.interruption, lambda: terminal.begin(*words))
-        if command_claims.is_usage_error(result):
+        if command_claims.is_usage_error(words, result):
             raise LabError(f"the campaign has used a wrong flag: {result.err.strip()}")
         world.report.note(f"{action} ends with {result}")
         event.tags.add("command-succeeded" if result.code == 0 else "command-failed")

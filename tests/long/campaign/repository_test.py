@@ -7,10 +7,10 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab import known, minio, runner, ssh, wording
+from lab import known, minio, runner, ssh
 from lab.history import Put
 from lab.installation import Installation
-from lab.machine import START_LIMIT, Result
+from lab.machine import START_LIMIT
 from lab.report import Report
 from lab.runner import Scenario
 from lab.service import Warden
@@ -88,13 +88,14 @@ class LostMachine(Scenario):
         successor.machine.write(KEY_FILE, kept, 0o600)
         successor.terminal.prefix += world.destination.variables
         self.look(report, successor.terminal, floor)
-        recovered = successor.run("recover", *WITH_KEY, "--yes")
+        recovered = successor.run("recover", *WITH_KEY, "--yes", "-w=json")
         expect(report, recovered, 0)
-        doubt = re.search(wording.BACKUP_DOUBT_PATTERN, recovered.out)
-        report.judge("true-cause", doubt and doubt[0])
-        self.check_data(world, recovered, floor)
+        answer = json.loads(recovered.out)
+        # The first entry describes the restored state. No other copy may be in doubt.
+        report.judge("true-cause", " ".join(answer["losses"][1:]) or None)
+        self.check_data(world, answer["kept_revision"], floor)
 
-        [advice] = re.findall(r"sudo etcd-warden (init .*)", recovered.out)
+        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(answer["next_steps"]))
         expect(report, successor.run(*advice.split()), 0)
         successor.start()
         wait_until(lambda: successor.metrics().value(FIGURE), START_LIMIT, "the copies continue")
@@ -110,7 +111,8 @@ class LostMachine(Scenario):
     def look(report: Report, terminal: Terminal, floor: int) -> None:
         expect(report, terminal.run("recover", PLACE, "--yes"), 2, "--key-file")
         expect(report, terminal.run("backup", "list", PLACE, "--unproven"), 0, "prod")
-        expect(report, terminal.run("backup", "verify", *WITH_KEY), 0, "archive at offsite")
+        verified = terminal.run("backup", "verify", *WITH_KEY, "-w=json")
+        expect(report, verified, 0, '"id": "archive at offsite"')
         expect(report, terminal.run("snapshot", "get", "latest", "/copied", *WITH_KEY), 0, "1")
         [place] = json.loads(terminal.run("backup", "ranges", *WITH_KEY, "-w=json").out)
         last = place["ranges"][-1]
@@ -118,8 +120,7 @@ class LostMachine(Scenario):
         report.judge("restorable", None if is_right else f"the last range is {last}")
 
     @staticmethod
-    def check_data(world: World, recovered: Result, floor: int) -> None:
-        kept = int(re.findall(wording.KEPT_REVISION_PATTERN, recovered.out)[-1])
+    def check_data(world: World, kept: int, floor: int) -> None:
         world.report.judge("least-loss", None if kept >= floor else f"{kept} is before {floor}")
         expected = world.witness.history.state(kept)
         for member in world.cluster.members:

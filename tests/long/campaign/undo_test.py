@@ -12,6 +12,7 @@ from lab.report import Report
 from lab.runner import Scenario
 from lab.waiting import wait_until
 from lab.world import World
+from long.campaign.command_claims import fields_of
 from long.campaign.evidence_test import expect
 
 BEFORE, LOST, SINCE = b"/before", b"/lost", b"/since"
@@ -63,11 +64,11 @@ class FailingUndo(Scenario):
         machine = members[1].machine
         kept = machine.shell("find /var/lib -name '*.pre-restore-*' -prune").strip()
         machine.must("mount", "--bind", "-o", "ro", kept, kept)
-        check(recover("--undo", "--dry-run"), 1, "cannot be put back", {BEFORE, SINCE})
-        # A mount point cannot be renamed, so this undo fails after its first rename.
+        check(recover("--undo", "--dry-run"), 1, "Read-only file system", {BEFORE, SINCE})
+        # A mount point cannot be renamed, so this undo fails after its first rename (EBUSY).
         machine.must("mount", "-o", "remount,bind,rw", kept)
-        check(recover("--undo"), 1, "the restored cluster is running", {BEFORE, SINCE})
-        check(recover("--dry-run"), 0, "", {BEFORE, SINCE})
+        check(recover("--undo"), 1, "busy", {BEFORE, SINCE})
+        check(recover("--dry-run", "-w=json"), 0, '"way": "none"', {BEFORE, SINCE})
 
         machine.must("umount", kept)
         check(recover("--undo"), 0, "", {BEFORE, LOST})
@@ -101,14 +102,17 @@ class AbandonedRestore(Scenario):
             member.start()
         put(members[0], SINCE)
         warden.run("backup", "take")
-        expect(report, warden.run("recover", "--yes"), 1, "would discard writes")
+        expect(report, warden.run("recover", "--yes"), 1, "recover --from latest")
         for member in members:
             member.kill()
         expect(report, warden.run("recover", "--yes"), 1, "recover --from latest")
         for member in members:
             member.erase()
-        expect(report, warden.run("recover", "--yes"), 1, "would discard writes")
-        expect(report, warden.run("recover", "--yes", "--undo"), 0, "has replaced no data")
+        expect(report, warden.run("recover", "--yes"), 1, "recover --from latest")
+        canceled = warden.run("recover", "--yes", "--undo", "-w=json")
+        expect(report, canceled, 0, '"way": "undo"')
+        # Only an undo that moves data has risks.
+        report.judge("true-cause", " ".join(fields_of(canceled)["risks"]) or None)
         started = [each for each in members if (each.data / "member").exists()]
         report.judge("no-harm", f"{started} have started empty" if started else None)
         expect(report, warden.run("recover", "--yes"), 0)
@@ -136,7 +140,8 @@ class UndoToEmptyMembers(Scenario):
             member.start()
         report.judge("undo", "the members have data" if read_keys(members[0]) else None)
         expect(report, warden.run("recover", "--yes"), 0)
-        expect(report, warden.run("recover", "--yes", "--undo"), 0, "The restore is undone")
+        expect(report, warden.run("recover", "--yes", "--undo"), 0)
+        report.judge("undo", "the restored data is still there" if read_keys(members[0]) else None)
         expect(report, warden.run("recover", "--yes"), 0)
         found = [read_keys(each) for each in members]
         report.judge("undo", None if found == [{BEFORE}] * len(members) else f"{found}")
