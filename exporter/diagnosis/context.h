@@ -58,6 +58,8 @@ void ExplainFailures(const Context& context);
 std::optional<Finding> FindCutLinks(const Context& context, const Subject& subject);
 // Whether the member has sent raft messages to any peer, which a frozen raft loop cannot do.
 bool SendsRaftMessages(const Subject& subject, const Interval& interval);
+// Whether `leader` leads and has had no reply to its heartbeats from this member lately.
+bool MissesReplies(const Subject& leader, std::uint64_t member_id);
 // Whether the process of the member has run for a moment at the time of a reading.
 bool WasRunning(const Subject& subject, WallTime time);
 void CheckLinks(const Context& context);

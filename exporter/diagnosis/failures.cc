@@ -278,8 +278,8 @@ void AddHidden(const Context& context, const Subject& subject) {
   if (state == MemberState::kUnreachable) {
     context.AddFault(
         subject, {.cause = Cause::kNoConnection,
-                  .found = "is unreachable from its peers, and " + why,
-                  .advice = "check that the host is up, etcd is running and the peer port is open",
+                  .found = "is not responding to its peers, and " + why,
+                  .advice = "check that etcd is running, its disk works and the peer port is open",
                   .alert = "EtcdMemberUnreachable"});
   } else if (state == MemberState::kWorks) {
     context.Add(subject,

@@ -124,6 +124,18 @@ bool SendsRaftMessages(const Subject& subject, const Interval& interval) {
   });
 }
 
+bool MissesReplies(const Subject& leader, std::uint64_t member_id) {
+  constexpr Seconds kSilenceMin{5};
+  const std::optional<Interval> lately = leader.readings->Lately(kSilenceMin);
+  if (!leader.member.is_leader || !lately || lately->span < kSilenceMin) return false;
+  // Followers exchange no messages, so the silence before an election means nothing.
+  if (lately->Increase(&etcd::MemberMetrics::leader_changes) != 0) return false;
+  const auto& before = lately->before.Peer(member_id);
+  const auto& now = lately->now.Peer(member_id);
+  return now.received_bytes == before.received_bytes &&
+         now.sent_bytes - before.sent_bytes > StreamHeartbeatBytes(leader.member, lately->span);
+}
+
 // The member with the most cut links is named first, and no link is reported twice.
 void CheckLinks(const Context& context) {
   std::vector<std::pair<const Subject*, std::vector<const Subject*>>> cuts;

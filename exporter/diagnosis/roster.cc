@@ -224,6 +224,8 @@ MemberState AskPeers(const Context& context, const MemberVerdict& member) {
   MemberState state = MemberState::kUnknown;
   for (const Subject& peer : context.subjects) {
     if (peer.metrics() == nullptr || !peer.member.answers || peer.is_stranger) continue;
+    // A connection stays active for minutes after a partition, and indefinitely with a hung disk.
+    if (MissesReplies(peer, member.id)) return MemberState::kUnreachable;
     if (peer.metrics()->Peer(member.id).is_active)
       return peer.member.works() ? MemberState::kWorks : MemberState::kUnknown;
     if (WasRunning(peer, peer.readings->attempt().time)) state = MemberState::kUnreachable;

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from lab.cluster import Member
 from lab.gateway import TIMEOUT
+from lab.installers import INSTALLERS
 from lab.report import NotCheckedError
 from lab.service import Warden
 from lab.waiting import LabError, wait_until
@@ -16,6 +17,7 @@ from lab.world import World
 ALERT_LIMIT = 45
 FAILOVER_LIMIT = 40
 ESCALATION_SECONDS = 900
+TWO_READINGS = 35
 # Alerts of these groups do not say that writes fail.
 OTHER_GROUPS = ("archive", "backups", "certificates", "drills", "exporter", "webhook")
 
@@ -68,8 +70,21 @@ def _warden(world: World) -> Warden:
     raise NotCheckedError("a fault keeps every daemon from answering")
 
 
+def _await_hidden_members(world: World, warden: Warden) -> None:
+    """On k0s, a daemon sees the other members only in the metrics of its own."""
+    blocked = world.witness.blocked_lately()
+    is_local_only = INSTALLERS[world.installation.installer].is_local_only
+    if not is_local_only or warden.member in blocked or not any(each.pid() for each in blocked):
+        return
+    status = warden.member.connect().call("maintenance/status")
+    if int(status.get("leader", 0)) != warden.member.id:
+        raise NotCheckedError("only the leader sees a silent member; see docs/platforms/k0s.md")
+    time.sleep(TWO_READINGS)
+
+
 def check_ok(world: World) -> None:
     warden = _warden(world)
+    _await_hidden_members(world, warden)
     readings = []
     for source, read in OPINIONS.items():
         first = time.time()
@@ -115,6 +130,7 @@ def check_alerts(world: World) -> None:
         return
     if world.monitoring.warden not in world.present_wardens():
         raise NotCheckedError("a fault keeps the daemon that Prometheus scrapes from answering")
+    _await_hidden_members(world, world.monitoring.warden)
     is_outage = blocked == set(world.cluster.members)
     alerts: list[dict[str, Any]] = []
 
@@ -144,6 +160,7 @@ def check_alerts(world: World) -> None:
 def check_tolerance(world: World) -> None:
     """Kills as many working members as the program says the cluster can lose."""
     warden = _warden(world)
+    _await_hidden_members(world, warden)
     members = world.cluster.members
     working = world.settle()
     first = time.time()
