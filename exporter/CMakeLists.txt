@@ -259,7 +259,7 @@ warden_module(recover
   LAYER procedures
   USES archive backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
        restore salvage upkeep workload
-  SOURCES agent.cc assess.cc assignment.cc copies.cc daemon_agent.cc daemon_client.cc
+  SOURCES agent.cc assess.cc assignment.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc
           decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc inspector.cc link_ends.cc look.cc
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc

@@ -236,7 +236,7 @@ warden_test(upkeep_test
   DEPENDS warden_upkeep warden_test_databases)
 
 warden_test(recover_test
-  SOURCES recover/compare_test.cc recover/daemon_store_test.cc
+  SOURCES recover/backup_setup_test.cc recover/compare_test.cc recover/daemon_store_test.cc
           recover/decide_test.cc recover/link_test.cc recover/model_test.cc
           recover/proposal_test.cc recover/salvage_test.cc recover/unknown_test.cc recover/world.cc
   DEPENDS warden_doctor warden_recover warden_test_databases)
