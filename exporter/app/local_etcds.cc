@@ -4,13 +4,14 @@
 
 namespace warden::app {
 
-std::vector<machine::InstalledEtcd> LocalEtcds::Get() {
+std::shared_ptr<const LocalEtcds::List> LocalEtcds::Get() {
   MutexLock lock(mutex_);
   const SteadyTime now = clock_.Steady();
   if (!read_ || now - *read_ >= kAgeMax) {
-    found_ = machine::FindInstalled(files_, {.host = HostName()})
-                 .IgnoreError("the metric is documented as absent if the settings are unreadable")
-                 .value_or(std::vector<machine::InstalledEtcd>());
+    found_ = std::make_shared<const List>(
+        machine::FindInstalled(files_, {.host = HostName()})
+            .IgnoreError("the metric is documented as absent if the settings are unreadable")
+            .value_or(List()));
     read_ = now;
   }
   return found_;

@@ -1,6 +1,7 @@
 // The etcds that are installed on this machine, read from their units and manifests now and then.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -14,11 +15,13 @@ namespace warden::app {
 // Thread-safe.
 class LocalEtcds {
  public:
+  using List = std::vector<machine::InstalledEtcd>;
+
   // Both outlive the object.
   LocalEtcds(Files& files, const Clock& clock) : files_(files), clock_(clock) {}
 
   // What was found in the last kAgeMax.
-  std::vector<machine::InstalledEtcd> Get() WARDEN_EXCLUDES(mutex_);
+  std::shared_ptr<const List> Get() WARDEN_EXCLUDES(mutex_);
 
   static constexpr Seconds kAgeMax{600};
 
@@ -27,7 +30,7 @@ class LocalEtcds {
   const Clock& clock_;
   Mutex mutex_;
   std::optional<SteadyTime> read_ WARDEN_GUARDED_BY(mutex_);
-  std::vector<machine::InstalledEtcd> found_ WARDEN_GUARDED_BY(mutex_);
+  std::shared_ptr<const List> found_ WARDEN_GUARDED_BY(mutex_);
 };
 
 }  // namespace warden::app

@@ -120,7 +120,7 @@ collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterR
                                  const collector::Observed& observed, Milliseconds budget) {
   const etcd::ClusterView& view = observed.observation->Wait();
   health::EtcdFacts facts =
-      health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, runtime.local_etcds().Get());
+      health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, *runtime.local_etcds().Get());
   facts.subject.budget = budget;
   facts.subject.shared = observed.shared;
   cluster.endpoint_log.Note(view, runtime.env());

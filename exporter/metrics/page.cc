@@ -31,11 +31,17 @@ std::string_view TypeName(MetricType type) {
   return "untyped";
 }
 
+bool IsPlainAscii(std::string_view text) {
+  for (const char c : text) {
+    if (c == '\n' || c == '\\' || c == '"' || (c & 0x80) != 0) return false;
+  }
+  return true;
+}
+
 // The format's escapes: HELP texts know the backslash and the newline, label values the quote as
 // well.
 void AppendEscaped(std::string& text, std::string_view raw, bool quoted) {
-  const auto is_special = [](char c) { return c == '\n' || c == '\\' || c == '"' || (c & 0x80); };
-  if (std::ranges::none_of(raw, is_special)) {
+  if (IsPlainAscii(raw)) {
     text.append(raw);
     return;
   }
@@ -91,6 +97,8 @@ void AppendHistogram(std::string& text, std::string_view name, const std::string
 // Calls `append` for each series by its labels; of two with the same ones for the first.
 template <typename Series, typename Append>
 void InOrder(const std::vector<Series>& series, Append append) {
+  if (series.empty()) return;
+  if (series.size() == 1) return append(series.front());
   std::vector<const Series*> sorted;
   sorted.reserve(series.size());
   for (const Series& each : series) sorted.push_back(&each);

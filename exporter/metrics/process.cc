@@ -101,7 +101,7 @@ ProcessStats ReadProcess(Files& files) {
   stats.resident_bytes = ParseMemory(status, "VmRSS");
   stats.start_unix_seconds = ParseStartTime(stat, ReadText(files, "/proc/stat"));
   stats.max_fds = ParseMaxFds(ReadText(files, "/proc/self/limits"));
-  const Result<std::vector<DirectoryEntry>> open = files.List("/proc/self/fd");
+  const Result<std::vector<DirectoryEntry>> open = files.ListNames("/proc/self/fd");
   // The listing holds one descriptor itself.
   if (open.ok() && !open->empty()) stats.open_fds = static_cast<double>(open->size() - 1);
   return stats;
