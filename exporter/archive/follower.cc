@@ -26,6 +26,9 @@ constexpr int kStallsMax = 4;
 constexpr Milliseconds kBusyRest{500};
 constexpr Milliseconds kIdleRest{5'000};
 constexpr Milliseconds kRestMin{20};
+constexpr Milliseconds kBatchInterval{25};
+// After a larger batch, a pause could fill the watch's read-ahead buffer and limit the throughput.
+constexpr std::size_t kBatchBytesMax = std::size_t{256} << 10;
 
 etcd::RpcError EndedBy(const Status& status) {
   return {.reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
@@ -36,12 +39,24 @@ etcd::RpcError EndedBy(const Status& status) {
 Nanoseconds Follower::Run(const std::stop_token& stop) {
   const SteadyTime now = context_.env.clock.Steady();
   if (!stream_ && now < next_watch_) return next_watch_ - now;
+  // A batch is put off only once. A second wakeup has another cause, such as the end of the watch.
+  if (const SteadyTime due = std::exchange(watch_.next_batch, {}); now < due) return due - now;
   const std::optional<Status> end = Follow(stop);
+  if (!end) PlanNextBatch(now);
   if (!end || stop.stop_requested()) return Rest();
   pause_ = attempts_ == 0 ? kRetryFirst : std::clamp(pause_ * 2, 2 * kRetryFirst, kRetryLast);
   Report(*end);
   next_watch_ = context_.env.clock.Steady() + pause_;
   return pause_;
+}
+
+// Waking a thread for each message costs more than recording it. Messages wait only while a sync is
+// pending, and never past it, so they are durable just as soon. They keep their arrival times.
+void Follower::PlanNextBatch(SteadyTime now) {
+  const bool is_large = std::exchange(watch_.batch_bytes, 0) > kBatchBytesMax;
+  const bool is_synced = recorder_.recorded().revision == recorder_.recorded().received;
+  if (is_large || is_synced) return;
+  watch_.next_batch = std::min(now + kBatchInterval, recorder_.NextLook().value_or(now));
 }
 
 Nanoseconds Follower::Rest() const {
@@ -226,6 +241,7 @@ Status Follower::Take(const etcd::WatchMessage& message) {
     const std::int64_t known = std::max(before, recorder_.lowest_base());
     context_.activity->Add(message, known, context_.env.clock.Now());
   }
+  for (const etcd::KeyEvent& event : message.events) watch_.batch_bytes += event.record.size();
   watch_.last_message = context_.env.clock.Steady();
   if (message.is_first) {
     watch_.began = watch_.last_message;

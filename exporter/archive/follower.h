@@ -73,7 +73,9 @@ class Follower {
     bool has_stalled = false;
     Status failure;  // of the recorder
     std::string url;
-    std::size_t candidates = 0;  // the members that could have been watched
+    std::size_t candidates = 0;   // the members that could have been watched
+    std::size_t batch_bytes = 0;  // received in this round
+    SteadyTime next_batch{};      // messages can accumulate until then
   };
 
   Status Prepare();
@@ -84,6 +86,7 @@ class Follower {
   Status BeginWatch(const std::stop_token& stop);
   Status EndWatch(const etcd::RpcError& end);
   Nanoseconds Rest() const;
+  void PlanNextBatch(SteadyTime now);
   Status Take(const etcd::WatchMessage& message);
   Status Look();
   Status TakePulses();

@@ -89,7 +89,8 @@ void WatchCall::Continue(bool has_succeeded) {
     // A response that is used again would keep its largest size.
     responses_.push_back({.message = {}, .arrived = clock_.Steady()});
     responses_.back().message.Swap(&incoming_);
-    on_news_();
+    // The next Take returns all responses, so only the first one needs a wakeup.
+    if (responses_.size() == 1) on_news_();
   }
   step_ = Step::kPaused;
   if (bytes_ < kReadAheadBytes || is_cancelled_) Read();

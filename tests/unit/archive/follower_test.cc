@@ -1,6 +1,8 @@
 // Tests the follower at the end of a watch. archive_faults_test.py has faults of real members.
 #include "exporter/archive/follower.h"
 
+#include <map>
+
 #include "tests/unit/archive/recorded.h"
 #include "tests/unit/support/recording_logger.h"
 
@@ -29,6 +31,8 @@ class ScriptedWatcher final : public etcd::Watcher {
         return std::nullopt;
       }
       if (status.ok()) status = visitor(MessageWith(all, from_, all.last()));
+      from_ = all.last() + 1;
+      if (status.ok() && script_.stays_open) return std::nullopt;
       if (status.ok()) return etcd::RpcError{.code = script_.end, .message = "the watch has ended"};
       return etcd::RpcError{
           .reason = etcd::Reason::kCanceled, .code = status.code(), .message = status.message()};
@@ -36,7 +40,7 @@ class ScriptedWatcher final : public etcd::Watcher {
 
    private:
     ScriptedWatcher& script_;
-    const std::int64_t from_;
+    std::int64_t from_;
     bool has_begun_ = false;
   };
 
@@ -58,6 +62,7 @@ class ScriptedWatcher final : public etcd::Watcher {
   testing::History corrupt{2};  // what the member at `corrupt_url` sends
   std::string corrupt_url;
   bool hangs = false;
+  bool stays_open = false;
   Code end = Code::kUnavailable;
   std::string url;  // of the last watch
   bool in_fragments = false;
@@ -113,6 +118,33 @@ class FollowerTest : public ArchiveTest {
 
 TEST_F(FollowerTest, CompletesItsSegmentWhenTheWatchEnds) {
   Play(5);
+  ExpectAllInCompleteSegments();
+}
+
+TEST_F(FollowerTest, BatchesMessagesWithoutDelayingTheirSync) {
+  watcher_.stays_open = true;
+  std::map<std::int64_t, SteadyTime> unsynced;
+  SteadyTime next_round = clock_.Steady();
+  int rounds = 0;
+  for (int tick = 0; tick < 600; ++tick) {
+    // As in a real watch, only the first waiting message wakes the follower.
+    const std::int64_t before = watcher_.history.last();
+    watcher_.history.Play(1);
+    const std::int64_t newest = watcher_.history.last();
+    const bool is_woken = newest > before && board_.Get().recorded.received == before;
+    unsynced.emplace(newest, clock_.Steady());
+    if (is_woken || clock_.Steady() >= next_round) {
+      next_round = clock_.Steady() + follower_.Run({});
+      ++rounds;
+    }
+    unsynced.erase(unsynced.begin(), unsynced.upper_bound(board_.Get().recorded.revision));
+    if (!unsynced.empty()) {
+      ASSERT_LT(clock_.Steady() - unsynced.begin()->second, RecorderOptions().sync_time);
+    }
+    clock_.Advance(Milliseconds(2));
+  }
+  EXPECT_LT(rounds, 150);
+  follower_.Finish();
   ExpectAllInCompleteSegments();
 }
 
