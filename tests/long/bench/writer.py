@@ -58,6 +58,8 @@ LEASE = json.dumps(
     },
     indent=1,
 ).encode()
+# The daemon parses a value as a Kubernetes object only if it starts like the API server's JSON.
+POD, LEASE = (template.replace(b"{\n ", b"{", 1) for template in (POD, LEASE))
 
 
 def pod(number: int) -> Object:
