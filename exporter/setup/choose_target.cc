@@ -343,7 +343,7 @@ class TargetChooser {
   }
 
   // Clusters with the same settings have the same id, so no later check can tell them apart.
-  Status CheckConfigOwner(Target& target, const EtcdCandidate& named) {
+  Status CheckConfigOwner(const Target& target, const EtcdCandidate& named) {
     const std::vector<Endpoint> own = EndpointsOf(named);
     if (std::ranges::find_first_of(own, target.cluster.endpoints) != own.end()) return {};
     for (const auto* others : {&found_.workloads, &found_.local}) {
@@ -358,13 +358,8 @@ class TargetChooser {
             "use the configuration of this container, or correct the endpoints"};
       }
     }
-    const std::string doubt = fmt::format("cannot verify that {} describes container/{}",
-                                          target.config_file, flags_.container);
-    notes_.emplace_back("warning: " + doubt);
-    const std::string address = own.empty() ? "the container's name and port" : own.front().url;
-    target.unconfirmed = Status(
-        Code::kFailedPrecondition, doubt,
-        fmt::format("if it does, set its endpoints to {}; otherwise, omit --config.file", address));
+    notes_.emplace_back(fmt::format("warning: cannot verify that {} describes container/{}",
+                                    target.config_file, flags_.container));
     return {};
   }
 
