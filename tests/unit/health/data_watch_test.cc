@@ -15,6 +15,7 @@
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/health/backup_sample.h"
 #include "tests/unit/backup/backups.h"
+#include "tests/unit/support/etcd_database.h"
 #include "tests/unit/support/fake_clock.h"
 #include "tests/unit/support/fake_cluster.h"
 #include "tests/unit/support/faulty_files.h"
@@ -305,6 +306,26 @@ class CompactedReads final : public etcd::Reads {
 
   std::map<std::string, std::optional<etcd::KeyEntry>> keys;
 };
+
+TEST_F(DataWatchTest, OnlyTheDataMatchesASnapshotToTheCluster) {
+  constexpr std::int64_t kLast = warden::testing::kDatabaseRevision;
+  const std::string database = warden::testing::MakeEtcdDatabase(16'384);
+  CompactedReads reads;
+  const auto compare_at = [&](std::int64_t revision) {
+    const etcd::ClusterView view = MakeView(revision, 6000, kClusterId);
+    return HasWritesOfSnapshot(dir_ / "a.db", kLast, view, reads, Seconds(5), {})
+        .IgnoreError("a failure is compared as nullopt");
+  };
+  EXPECT_FALSE(compare_at(kLast).has_value()) << "the file is missing";
+  dir_.Write("a.db", database + warden::testing::Sha256(database));
+  EXPECT_EQ(compare_at(kLast), mvcc::Answer::kUnknown) << "rebuilt with other keys";
+  reads.keys["/b/last"] = etcd::KeyEntry{"/b/last", "other", kLast, kLast, 1};
+  EXPECT_EQ(compare_at(kLast), mvcc::Answer::kNo);
+  reads.keys["/b/last"]->value = "v";
+  EXPECT_EQ(compare_at(kLast), mvcc::Answer::kYes);
+  EXPECT_EQ(compare_at(kLast + 1), mvcc::Answer::kYes);
+  EXPECT_EQ(compare_at(kLast - 1), mvcc::Answer::kUnknown) << "rolled back";
+}
 
 TEST(HasWrites, NeedsOneUnchangedKeyAndNoContradiction) {
   const Writes writes = {{"a", "1", 5, 5, 1}, {"b", "2", 2, 6, 2}};
