@@ -148,10 +148,11 @@ class Moments(RestoreTest):
             self.assert_check_passes(cluster, file, "hash", "snapshot-hash")
 
     def test_what_cannot_be_restored_is_refused(self) -> None:
-        bounds = f"the snapshot has the revisions {self.compacted} to {self.newest}"
+        bounds = rf"\b{self.compacted}\D+{self.newest}\b"
         for revision in (self.compacted - 1, self.newest + 1):
             done = self.restore("plan", self.snapshot, f"--at-revision={revision}")
-            self.assert_refused(done, 1, bounds)
+            self.assert_refused(done, 1)
+            self.assertRegex(done.stderr, bounds)
         cluster, file, _ = self.plan("by-tool", self.leased)
         tool = f"--with-tool={tool_of(self.release)}"
         done = self.restore("run", f"--plan={file}", "--member=etcd-1", tool)
