@@ -1,9 +1,12 @@
 #include "exporter/health/backup_sample.h"
-#include "exporter/archive/history.h"
 
 #include <algorithm>
 #include <deque>
 #include <string>
+
+#include "exporter/archive/bases.h"
+#include "exporter/archive/history.h"
+#include "exporter/etcd/membership.h"
 
 namespace warden::health {
 namespace {
@@ -97,6 +100,21 @@ mvcc::Answer HasWrites(const Writes& writes, etcd::Reads& reads, const config::E
     AddSample(live, position, has_write ? **read.value : etcd::KeyEntry());
   }
   return mvcc::HasSameRecords(stored, live);
+}
+
+Result<mvcc::Answer> HasWritesOfSnapshot(const Files::Path& path, std::int64_t revision,
+                                         const etcd::ClusterView& view, etcd::Reads& reads,
+                                         Milliseconds timeout, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto file, archive::OpenSnapshotFile(env.files, path));
+  // The first writes of a rebuilt cluster can be the same as those of the old one.
+  WARDEN_ASSIGN_OR_RETURN(const Writes writes, ReadWritesAfter(revision / 2, *file.keys, env.stop));
+  for (const auto& [id, member] : etcd::StatusByMember(view)) {
+    // On a member that was rolled back, the missing writes would pass for deleted keys.
+    if (member->status.value->revision < revision) continue;
+    const mvcc::Answer answer = HasWrites(writes, reads, member->endpoint, env.After(timeout));
+    if (answer != mvcc::Answer::kUnknown) return answer;
+  }
+  return mvcc::Answer::kUnknown;
 }
 
 }  // namespace warden::health

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/base/files.h"
 #include "exporter/diagnosis/data_loss.h"
 #include "exporter/etcd/reads.h"
@@ -26,5 +27,11 @@ Result<Writes> ReadLastArchivedWrites(Files& files, const Files::Path& directory
 // Compares the writes with what a member has at their revisions.
 mvcc::Answer HasWrites(const Writes& writes, etcd::Reads& reads, const config::Endpoint& endpoint,
                        const Deadline& deadline);
+
+// Whether the cluster has the last writes of this snapshot, which was taken at `revision`. The
+// first member that can tell decides. Each member gets `timeout`.
+Result<mvcc::Answer> HasWritesOfSnapshot(const Files::Path& path, std::int64_t revision,
+                                         const etcd::ClusterView& view, etcd::Reads& reads,
+                                         Milliseconds timeout, const Env& env);
 
 }  // namespace warden::health

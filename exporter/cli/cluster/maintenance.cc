@@ -18,6 +18,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/output/confirm.h"
 #include "exporter/doctor/maintenance.h"
+#include "exporter/health/backup_sample.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/local_member.h"
 
@@ -116,13 +117,28 @@ class MaintenanceCommand {
 
     const WallTime now = env_.clock.Now();
     const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
-    if (newest != nullptr && upkeep::IsRecentBackup(*newest, look, now)) {
+    const bool is_recent = newest != nullptr && upkeep::IsRecentBackup(*newest, look, now);
+    if (is_recent && MatchesCluster(*newest, backups.backup().directory, look)) {
       env_.progress.Step("the latest backup was taken " + Relative(newest->created, now));
       return {};
     }
-    env_.progress.Step(fmt::format("{} a backup, because there is none from the last hour",
-                                   flags_.dry_run.given() ? "would take" : "take"));
+    const char* const reason = is_recent ? "the latest could not be matched to the cluster's data"
+                                         : "there is none from the last hour";
+    env_.progress.Step(fmt::format("{} a backup, because {}",
+                                   flags_.dry_run.given() ? "would take" : "take", reason));
     return flags_.dry_run.given() ? Status() : TakeBackup(backups);
+  }
+
+  bool MatchesCluster(const backup::Manifest& manifest, const Files::Path& directory,
+                      const upkeep::Look& look) const {
+    // An empty cluster has no writes to compare, and --wait must not back it up on every attempt.
+    if (manifest.id == taken_id_) return true;
+    const auto reads = etcd::MakeReads(target_.options, env_.clock);
+    const Files::Path path = directory / backup::SnapshotName(manifest.id);
+    const auto answer = health::HasWritesOfSnapshot(path, manifest.revision.value_or(0), look.view,
+                                                    *reads, context_.look_timeout, env_)
+                            .IgnoreError("a new backup is taken instead");
+    return answer == mvcc::Answer::kYes;
   }
 
   Status TakeBackup(const BackupTarget& backups) {
@@ -138,6 +154,7 @@ class MaintenanceCommand {
                               backup::ReadManifest(env_.files, backups.backup().directory, id));
       if (!taken.quarantined.empty())
         return {Code::kDataLoss, "the new backup was quarantined: " + taken.quarantined};
+      taken_id_ = id;
     }
     return {};
   }
@@ -177,6 +194,7 @@ class MaintenanceCommand {
   const Env& env_;
   const std::unique_ptr<etcd::MaintenanceStore> store_;
   std::vector<Json> warnings_;
+  std::string taken_id_;  // the backup that this command has taken
 };
 
 using MaintenanceVerb = Status (MaintenanceCommand::*)();
