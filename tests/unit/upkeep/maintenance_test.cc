@@ -134,7 +134,18 @@ TEST_F(Maintenance, KeepsTheWindowIfAnExtensionFails) {
   EXPECT_TRUE(store.stored.window);
 }
 
-TEST_F(Maintenance, AcceptsOnlyARecentVerifiedBackupOfThisCluster) {
+TEST_F(Maintenance, StartsWithoutTheOptionalCallbacks) {
+  SetDown(0);
+  for (const bool is_preview : {true, false}) {
+    const MaintenanceRequest request{.find_member = RequestFor(2, is_preview).find_member,
+                                     .is_preview = is_preview,
+                                     .duration = Seconds(600)};
+    EXPECT_TRUE(StartMaintenance(request, context, store, lock).ok());
+    EXPECT_EQ(store.stored.window.has_value(), !is_preview);
+  }
+}
+
+TEST_F(Maintenance, AcceptsOnlyARecentVerifiedBackupWithThisClusterId) {
   const Look look{.view = testing::MakeView(), .members = {}};
   backup::Manifest good;
   good.created = clock.Now() - Seconds(3600);
