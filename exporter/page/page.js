@@ -6,6 +6,7 @@
   const kInterval = 15_000; // between two looks
   const kPatience = 20_000; // for an answer
   const kLost = 45_000; // without a look, the page is old
+  const kPaused = "Updates are paused";
 
   const main = document.getElementById("main");
   const updated = document.getElementById("updated");
@@ -85,7 +86,7 @@
     document.documentElement.classList.toggle("lost", lost);
     document.documentElement.classList.toggle("stale", !paused && Date.now() - asked > kLost);
     if (lost) tell(`Connection lost: ${trouble}`);
-    else if (paused) tell("Updates are paused");
+    else if (paused) tell(kPaused);
   }
 
   async function look() {
@@ -115,7 +116,7 @@
       const now = main.querySelector("h1")?.textContent;
       if (trouble) tell("Connected again");
       else if (now !== headline) tell(now);
-      else if (!paused && told === "Updates are paused") tell("");
+      else if (!paused && told === kPaused) tell("");
       trouble = "";
       filter();
     } catch (error) {
