@@ -150,7 +150,7 @@ TEST_F(DrillTest, SeesADamagedFile) {
     const DrillReceipt receipt = Run();
     EXPECT_EQ(receipt.failed_step, "verify");
     EXPECT_NE(receipt.error.find(each.error), std::string::npos) << receipt.error;
-    EXPECT_NE(QuarantineOf(backup), "");
+    EXPECT_TRUE(backup::ReadManifest(files_, backup_.directory, backup.id)->failed_drill());
     EXPECT_TRUE(events_.empty()) << "nobody needs to start etcd on that";
     EXPECT_EQ(LeftInScratch(), 0U);
   }

@@ -92,9 +92,10 @@ TEST_F(KubeadmPeersDown, OneThatIsSilentCountsAsDownOnlyAfterAWhileAndIsToldAsTh
   EXPECT_GE(RunUpToTheSwap(), Peers::kSilence);
   EXPECT_TRUE(Said({"cp-2", kSecond, "--peers-stopped"}));
   EXPECT_TRUE(Said({"  cp-2", kSecond, "15s"}));
-  EXPECT_EQ(std::ranges::count(Notes().steps, "cp-2 (https://127.0.0.1:2) does not answer",
-                               &RunNotes::Step::step),
-            1);
+  const auto names_peer = [](const RunNotes::Step& each) {
+    return static_cast<bool>(testing::HasParts(each.step, {"cp-2", kSecond}));
+  };
+  EXPECT_EQ(std::ranges::count_if(Notes().steps, names_peer), 1);
 }
 
 // A link that fails for a moment makes all peers silent, and says nothing of them.
