@@ -8,6 +8,7 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wait_notice.h"
 #include "exporter/doctor/repository.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/preflight.h"
@@ -156,6 +157,7 @@ Findings CheckDestinations(const config::ClusterConfig& cluster,
   Findings checks;
   if (!cluster.backup) return checks;
   for (config::DestinationConfig destination : cluster.backup->destinations) {
+    const WaitNotice notice(env.progress, "the destination " + destination.name);
     destination.environment = options.environment;
     // The caller acts as the service's user, so HOME is the one that systemd would set.
     if (destination.environment) destination.environment->emplace("HOME", GetVariable("HOME"));

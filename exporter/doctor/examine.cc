@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/log.h"
+#include "exporter/base/wait_notice.h"
 #include "exporter/doctor/backups.h"
 #include "exporter/doctor/cluster.h"
 #include "exporter/doctor/credentials.h"
@@ -111,6 +113,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   const std::unique_ptr<etcd::Cluster> etcd =
       etcd::MakeCluster(etcd::OptionsOf(cluster), env.clock);
   const auto in_time = [&] { return env.After(timeout); };
+  std::optional<WaitNotice> notice(std::in_place, env.progress, "the etcd members");
   CredentialUse use;
   health::Checkup checkup(cluster, AskForReadings(config_file, cluster, use), env.files, env.clock,
                           in_time());
@@ -160,6 +163,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
   if (cluster.backup) Append(checks, CheckKubernetes(cluster, view, in_time(), env));
+  notice.reset();
   const Database database = FindDatabase(view);
   DestinationCheckOptions copies{
       .cluster_id = etcd::MainClusterId(view), .timeout = timeout, .kit = kit};

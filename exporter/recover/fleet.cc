@@ -1,5 +1,7 @@
 #include "exporter/recover/fleet.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <thread>
 #include <utility>
@@ -92,7 +94,16 @@ Result<std::string> Fleet::AnswerAgent(std::size_t index, const ParsedJson& head
                                     situation_.Works(member(index)), env_.stop);
 }
 
+WaitNotice Fleet::AnnounceWait(std::size_t index, const char* task) {
+  std::string text = fmt::format("waiting for {}: {}", member(index).Label(), task);
+  return WaitNotice([this, note = std::move(text)] {
+    const MutexLock lock(mutex_);
+    env_.progress.Note(note);
+  });
+}
+
 Status Fleet::Connect(std::size_t index) {
+  const WaitNotice notice = AnnounceWait(index, "connecting and inspecting its data");
   MemberFacts& facts = situation_.members[index];
   WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
   const Request identify{
@@ -286,6 +297,14 @@ Result<ParsedJson> Fleet::Ask(std::size_t index, Request request, const Call& ca
   const MemberFacts& facts = member(index);
   if (!facts.machine) return facts.failure.WithContext(facts.Label()).WithCode(Code::kUnavailable);
   request.member = facts.machine->member;
+  // These steps come before the plan is printed, so no stage title explains the wait.
+  std::optional<WaitNotice> notice;
+  const Step step = request.step;
+  if (step == Step::kSample || step == Step::kCompare || step == Step::kCompareStopped) {
+    notice = AnnounceWait(index, "comparing its data");
+  } else if (step == Step::kCheckRepair || step == Step::kPreview) {
+    notice = AnnounceWait(index, "running preflight checks");
+  }
   if (!call.names_member) return Exchange(index, request, call);
   return Exchange(index, request, call).WithContext(facts.Label());
 }

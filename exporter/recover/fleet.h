@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/wait_notice.h"
 #include "exporter/recover/options.h"
 #include "exporter/recover/request.h"
 #include "exporter/recover/situation.h"
@@ -83,6 +84,7 @@ class Fleet {
   // Returns the description of the etcd if the agent runs in a helper.
   Result<std::optional<machine::WorkloadEtcd>> StartAgent(std::size_t index)
       WARDEN_EXCLUDES(mutex_);
+  WaitNotice AnnounceWait(std::size_t index, const char* task);
   Status Connect(std::size_t index) WARDEN_EXCLUDES(mutex_);
   Result<std::string> AnswerAgent(std::size_t index, const ParsedJson& head)
       WARDEN_EXCLUDES(mutex_);

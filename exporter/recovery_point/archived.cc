@@ -1,7 +1,6 @@
 #include "exporter/recovery_point/archived.h"
 
 #include <algorithm>
-#include <future>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -9,6 +8,7 @@
 #include "exporter/archive/assemble.h"
 #include "exporter/archive/write_moment.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wait_notice.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
@@ -55,11 +55,9 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
 
 Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env) {
   constexpr Seconds kSilenceMax{3};
-  std::future<Status> look =
-      std::async(std::launch::async, [&] { return destination.Look(env.After(answer_time)); });
-  if (look.wait_for(kSilenceMax) == std::future_status::timeout)
-    env.progress.Note("waiting for the destination " + destination.config().name);
-  Status looked = look.get();
+  const WaitNotice notice(env.progress, "the destination " + destination.config().name,
+                          kSilenceMax);
+  Status looked = destination.Look(env.After(answer_time));
   if (looked.code() != Code::kDeadlineExceeded) return looked;
   return {looked.code(),
           destination.config().remote + " did not respond within " + FormatDuration(answer_time)};

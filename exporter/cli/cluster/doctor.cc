@@ -14,6 +14,7 @@
 #include "exporter/cli/flags/connection.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/output/private_file.h"
+#include "exporter/cli/output/progress.h"
 #include "exporter/cli/output/status_screen.h"
 #include "exporter/config/loader.h"
 #include "exporter/doctor/bundle.h"
@@ -117,9 +118,8 @@ int ExitCodeOf(const Findings& checks) {
 
 // `show` gets the checks of each part as soon as they are made.
 Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemon,
-                        Milliseconds timeout, const std::stop_token& stop,
+                        Milliseconds timeout, const Env& env,
                         const std::function<void(const std::string&, const Findings&)>& show) {
-  const Env env{.stop = stop};
   Findings all;
   const auto add = [&](const std::string& title, Findings checks) {
     show(title, checks);
@@ -130,7 +130,7 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
     values.push_back({.severity = Severity::kWarning, .subject = "value", .found = warning});
   if (!values.empty()) add("configuration", std::move(values));
   for (const config::ClusterConfig* cluster : patient.clusters) {
-    if (stop.stop_requested()) return all;
+    if (env.stop.stop_requested()) return all;
     add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
         doctor::ExamineCluster(*cluster, patient.has_webhook(), timeout, patient.config_file, env,
                                patient.kit));
@@ -180,7 +180,8 @@ Status WriteBundle(Console& console, const std::string& file, const doctor::Bund
 
 int RunDoctor(Console& console, const DoctorFlags& flags) {
   const Interruption interruption;
-  const Env env{.stop = interruption.token()};
+  ConsoleProgress progress(console, console.err, "etcd-warden: ");
+  const Env env{.progress = progress, .stop = interruption.token()};
   for (const std::string& log : flags.bundle_logs) {
     const Status opened = env.files.Open(log).status().WithContext("--bundle-log");
     if (!opened.ok()) return Fail(console, kUsage, opened.WithRemedy("pass a readable log file"));
@@ -206,8 +207,7 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
     PrintChecks(console, checks);
     console.out.flush();  // the next cluster may take a while
   };
-  const Findings all =
-      ExaminePatient(patient, *daemon, target->timeout, interruption.token(), show);
+  const Findings all = ExaminePatient(patient, *daemon, target->timeout, env, show);
   if (interruption.token().stop_requested()) return kFailed;
   if (console.is_screen()) {
     PrintDoctorScreen(console, all, std::move(parts), patient.file.has_value());
@@ -259,7 +259,7 @@ Result<Findings> CheckNewInstallation(Console& console, Format format,
   WARDEN_ASSIGN_OR_RETURN(const doctor::DaemonSetup daemon,
                           doctor::LoadDaemonSetup(listen_address, ""));
   const Findings all =
-      ExaminePatient(patient, daemon, Seconds(10), stop, [](const auto&... /*part*/) {});
+      ExaminePatient(patient, daemon, Seconds(10), {.stop = stop}, [](const auto&... /*part*/) {});
   if (stop.stop_requested()) return Status(Code::kCancelled, "the checks were interrupted");
   if (format == Format::kJson) return all;
   Findings shown = all;
