@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/base/wait_notice.h"
 #include "exporter/history/events.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 // A user may have the right to read only the selected keys.
 Result<std::int64_t> AskForRevision(const Context& living, const kubernetes::Selector& selector) {
+  const WaitNotice notice(living.env.progress, "the cluster");
   const auto ask = [&](const std::string& key) -> Result<std::int64_t> {
     WARDEN_ASSIGN_OR_RETURN(
         const etcd::KeyPage page,
@@ -72,8 +74,11 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
   if (wanted.before) {
     history::EventSearch search = *wanted.before;
     const Result<std::int64_t> living_revision = AskForRevision(living, selector);
-    // Only "the last" change or deletion depends on the end of the archive.
-    if (!living_revision.ok() && search.incident.empty())
+    // A named incident needs no revision, so the user may lack the permission for this key. Any
+    // other error would recur in the plan, after the slow work of assembling the state.
+    const bool can_continue =
+        !search.incident.empty() && living_revision.status().code() == Code::kPermissionDenied;
+    if (!living_revision.ok() && !can_continue)
       return living_revision.error().WithContext("read the revision of the cluster");
     search.living_revision = living_revision.ok() ? *living_revision : 0;
     WARDEN_ASSIGN_OR_RETURN(

@@ -38,6 +38,7 @@ class FakeEdits final : public etcd::Edits {
 
   Result<etcd::KeyPage> Read(const etcd::KeyRange& range, const Deadline& /*deadline*/) override {
     const std::scoped_lock lock(mutex_);
+    WARDEN_RETURN_IF_ERROR(read_status);
     if (range.from == refused) return Status(Code::kPermissionDenied, "permission denied");
     etcd::KeyPage page{
         .entries = {}, .has_more = false, .cluster_id = kClusterId, .revision = revision};
@@ -90,6 +91,7 @@ class FakeEdits final : public etcd::Edits {
   std::size_t value_bytes_max = 1'000'000;
   std::size_t keys_in_answer = 1'000'000;
   std::string refused;  // the user must not read this key
+  Status read_status;   // of every read
 
  private:
   void PutNow(const std::string& key, std::string value, std::int64_t lease) {

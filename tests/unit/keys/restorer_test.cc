@@ -1,5 +1,6 @@
 #include "exporter/keys/restorer.h"
 
+#include "exporter/keys/source.h"
 #include "tests/unit/keys/fixture.h"
 #include "tests/unit/support/fake_cluster.h"
 #include "tests/unit/support/has_parts.h"
@@ -54,6 +55,14 @@ TEST_F(RestorerTest, WritesAllKeysButLocksAndUndoesThat) {
   EXPECT_EQ(undone->warning, "");
   EXPECT_TRUE(edits_.entries.empty());
   EXPECT_EQ(PrepareAndExecute().code(), Code::kAlreadyExists) << "a receipt is never replaced";
+}
+
+TEST_F(RestorerTest, DoesNotOpenAnIncidentIfTheClusterCannotBeRead) {
+  edits_.read_status = Status(Code::kDeadlineExceeded, "no quorum");
+  SourceOptions wanted;
+  wanted.before.emplace().incident = "5-085a";
+  const auto opened = OpenSource(wanted, {}, options_, context_, context_.env);
+  EXPECT_EQ(opened.status().code(), Code::kDeadlineExceeded);
 }
 
 TEST_F(RestorerTest, WritesOnlyTheNamedObjectOfAType) {
