@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "exporter/backup/preflight.h"
 #include "exporter/backup/worker.h"
 #include "exporter/base/text.h"
 
@@ -74,7 +75,7 @@ class JobClient {
     while (MayWait()) {
       const std::optional<Job> job = worker.Find(id_);
       if (job && job->ended()) return *job;
-      if (job) ReportFailedAttempt(*job);
+      if (job) ReportDelay(*job);
       Pause(options_.poll, options_.stop);
     }
     return TimeoutError();
@@ -88,15 +89,12 @@ class JobClient {
     for (int poll = 1; MayWait(); ++poll) {
       Result<Job> job = LoadRecord<Job>(context_.env.files, answer);
       if (job.status().code() == Code::kDataLoss || (job.ok() && job->ended())) return job;
-      if (job.ok()) ReportFailedAttempt(*job);
+      if (job.ok()) ReportDelay(*job);
       const auto waited = context_.env.clock.Steady() - submitted;
       if (waited >= options_.restart_timeout && poll % kPollsPerOpen == 0) {
         if (const auto worker = StartWorker(); worker.ok()) return AwaitLocalJob(**worker);
         if (waited >= options_.accept_timeout && context_.env.files.Remove(request).ok()) {
-          return Status(Code::kUnavailable,
-                        "another process holds " + directory_.string() +
-                            " and did not accept the backup request",
-                        "check its log: its queue may be full, or the process may be stopped");
+          return RequestNotAccepted(directory_);
         }
       }
       Pause(options_.poll, options_.stop);
@@ -104,6 +102,36 @@ class JobClient {
     // A request that no process has accepted yet must not run later.
     context_.env.files.Remove(request).IgnoreError("at worst, one more backup is taken");
     return TimeoutError();
+  }
+
+  std::optional<Job> FindRunningJob() const {
+    const JobStore jobs(context_.env.files, directory_ / kJobsName);
+    auto ids = jobs.Ids().IgnoreError("the job would only explain the wait");
+    if (!ids) return std::nullopt;
+    std::ranges::reverse(*ids);  // it is among the newest
+    for (const std::string& id : *ids) {
+      const Result<Job> job = LoadRecord<Job>(context_.env.files, jobs.PathOf(id));
+      if (job.ok() && job->state == JobState::kRunning) return *job;
+    }
+    return std::nullopt;
+  }
+
+  // In an outage, an alert's job is usually ahead in the queue, and only that job has the cause.
+  void ReportDelay(const Job& job) {
+    if (job.state != JobState::kQueued) {
+      if (!std::exchange(ahead_id_, "").empty()) last_error_.clear();
+      ReportFailedAttempt(job);
+      return;
+    }
+    if (++queued_polls_ % kPollsPerOpen != 0) return;
+    const std::optional<Job> ahead = FindRunningJob();
+    if (!ahead || ahead->id == id_) return;
+    if (ahead->id != ahead_id_) {
+      ahead_id_ = ahead->id;
+      last_error_ = "job " + ahead_id_ + " is ahead in the queue";
+      progress_.Note(last_error_);
+    }
+    ReportFailedAttempt(*ahead);
   }
 
   void ReportFailedAttempt(const Job& job) {
@@ -132,6 +160,8 @@ class JobClient {
   const Files::Path directory_ = options_.settings.config.directory;
   const SteadyTime end_ = context_.env.clock.Steady() + options_.timeout;
   std::string id_;
+  std::string ahead_id_;  // the running job, while ours is queued
+  int queued_polls_ = 0;
   std::string last_error_;
   std::optional<WallTime> reported_;  // the last `next_try` that was reported
 };

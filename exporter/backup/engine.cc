@@ -5,9 +5,9 @@
 
 #include "exporter/backup/changes.h"
 #include "exporter/backup/events.h"
-#include "exporter/backup/lineage.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/preflight.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/queue.h"
 #include "exporter/backup/schedule.h"
@@ -174,13 +174,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
   if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
   if (const std::optional<Manifest>& newest = (*summary)->newest_good) {
-    attempt.context.cluster_id = newest->cluster_id;
-    attempt.context.newest_revision = newest->revision;
-    attempt.context.may_follow = [this, id = newest->cluster_id](const etcd::MemberStatus& other) {
-      const Result<Lineage> lineage = Lineage::Load(context_.env.files, catalogue_.directory());
-      if (!lineage.ok()) return lineage.status();
-      return lineage->CheckFollows(id, other.cluster_id, other.revision);
-    };
+    ExpectClusterOf(*newest, catalogue_.directory(), attempt.context);
     if (job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
       job.state = JobState::kSkipped;
       job.backup_ids = {newest->id};

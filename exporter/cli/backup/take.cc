@@ -1,16 +1,20 @@
 #include <memory>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "exporter/backup/client.h"
+#include "exporter/backup/preflight.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/base/wait_notice.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/output/progress.h"
+#include "exporter/doctor/running_daemon.h"
 
 namespace warden::cli {
 namespace {
@@ -47,6 +51,36 @@ Result<backup::Job> RunRequestedJob(const BackupTakeFlags& flags, CommandEnv& co
   return RunBackupJob(command, target, std::move(request), timeout, {});
 }
 
+// The process that holds the directory would run the job, so it must be responsive.
+Status CheckDirectoryHolder(const std::string& config_file, const BackupTarget& target,
+                            const Env& env) {
+  const Files::Path& directory = target.backup().directory;
+  WARDEN_ASSIGN_OR_RETURN(const auto is_held,
+                          IfPresent(env.files.IsLocked(directory / backup::kLockName)));
+  if (!is_held.value_or(false)) return {};
+
+  const Result<doctor::DaemonReport> report = [&] {
+    const WaitNotice notice(env.progress, "the daemon");
+    return doctor::AskDaemon(config_file, *target.cluster, doctor::DaemonTopic::kItself,
+                             env.After(backup::ClientOptions().accept_timeout));
+  }();
+  if (report.ok()) return {};
+  if (report.error().code() == Code::kDeadlineExceeded)
+    return backup::RequestNotAccepted(directory);
+  // The holder can also be another command, or a daemon in another container.
+  env.progress.Note("the process that holds " + directory.string() +
+                    " was not checked: " + report.error().cause());
+  return {};
+}
+
+Result<std::vector<snapshot::Source>> PreviewJob(const BackupTakeFlags& flags,
+                                                 const BackupTarget& target, const Env& env) {
+  WARDEN_RETURN_IF_ERROR(CheckDirectoryHolder(flags.target.loaded_file(), target, env));
+  const auto cluster = etcd::MakeCluster(target.connection, env.clock);
+  return backup::PreviewSources(*cluster, target.backup().directory, env)
+      .WithContext("back up cluster " + target.cluster->name);
+}
+
 void PrintTaken(Console& console, const BackupTarget& target, const backup::Job& job) {
   for (const std::string& id : job.backup_ids) {
     const auto backup = backup::ReadManifest(MachineFiles(), target.backup().directory, id);
@@ -69,7 +103,8 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   if (flags.dry_run.given()) {
     if (const auto request = MakeRequest(flags); !request.ok())
       return Fail(console, kUsage, request.error());
-    return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target->connection,
+    const auto sources = PreviewJob(flags, *target, command.env());
+    return flags.dry_run.PreviewSnapshot(console, flags.format.format(), sources,
                                          target->backup().directory.string(), flags.all_members);
   }
   const Result<backup::Job> job = RunRequestedJob(flags, command, *target);

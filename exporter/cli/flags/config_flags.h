@@ -43,6 +43,7 @@ class ConfigFlags {
   void KeepSnapshots() const { place_->KeepSnapshots(); }
   // Fails as ChooseConfigFile and config::Load. Prints the choice only once.
   Result<config::ValidConfig> Load(Console& console) const;
+  const std::string& loaded_file() const { return chosen_; }
 
  private:
   std::string file_;

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "exporter/base/text.h"
-#include "exporter/snapshot/source.h"
 
 namespace warden::cli {
 
@@ -19,20 +18,12 @@ void DryRunFlag::Report(Console& console, Format format, const std::string& done
 }
 
 int DryRunFlag::PreviewSnapshot(Console& console, Format format,
-                                const etcd::ClusterOptions& options, const std::string& place,
-                                bool of_all_members) const {
-  constexpr Seconds kLookTime{5};
-  const SystemClock clock;
-  const auto cluster = etcd::MakeCluster(options, clock);
-  const Deadline soon{.at = clock.Steady() + kLookTime, .stop = {}};
+                                const Result<std::vector<snapshot::Source>>& sources,
+                                const std::string& place, bool of_all_members) const {
+  if (!sources.ok()) return Fail(console, kFailed, sources.error());
   std::vector<std::string> urls;
-  for (const snapshot::Source& source : snapshot::RankSources(cluster->Observe(soon)->Wait())) {
+  for (const snapshot::Source& source : *sources) {
     if (urls.empty() || of_all_members) urls.push_back(source.endpoint.url);
-  }
-  if (urls.empty()) {
-    return Fail(console, kFailed,
-                {Code::kUnavailable, "no member can send a snapshot",
-                 Remedy("run ", {"status"}, " for the cause")});
   }
   Report(console, format, "", "save a snapshot of " + Join(urls, ", ") + " to " + place,
          {{"endpoints", urls}, {"path", place}});

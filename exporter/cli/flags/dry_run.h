@@ -3,9 +3,10 @@
 
 #include <CLI/App.hpp>
 #include <string>
+#include <vector>
 
 #include "exporter/cli/output/output.h"
-#include "exporter/etcd/cluster.h"
+#include "exporter/snapshot/source.h"
 
 namespace warden::cli {
 
@@ -20,7 +21,8 @@ class DryRunFlag {
   void Report(Console& console, Format format, const std::string& done, const std::string& action,
               Json json) const;
   // Prints from which member a snapshot would be saved into `place`; returns the exit code.
-  int PreviewSnapshot(Console& console, Format format, const etcd::ClusterOptions& options,
+  int PreviewSnapshot(Console& console, Format format,
+                      const Result<std::vector<snapshot::Source>>& sources,
                       const std::string& place, bool of_all_members) const;
 
  private:

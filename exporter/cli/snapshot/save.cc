@@ -139,6 +139,11 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const backup::SaveOptions options{.path = std::filesystem::absolute(flags.file),
                                     .overwrites = flags.overwrites};
+  const auto cluster = etcd::MakeCluster(target.options, clock);
+  snapshot::Context context{.env = {.files = files, .clock = clock},
+                            .cluster = *cluster,
+                            .attest = *config::ParseAttestPolicy(flags.attest)};
+  const Format format = flags.format.format();
   if (flags.dry_run.given()) {
     const Status free =
         to_output || flags.all_members ? Status() : backup::CheckSaveTarget(files, options);
@@ -146,14 +151,9 @@ int RunSnapshotSave(Console& console, const SnapshotSaveFlags& flags, const Cloc
     const Status writable =
         to_output ? Status() : CheckWritable(Files::Path(flags.file).parent_path());
     if (!writable.ok()) return Fail(console, kFailed, writable);
-    return flags.dry_run.PreviewSnapshot(console, flags.format.format(), target.options, flags.file,
-                                         flags.all_members);
+    const auto sources = snapshot::FindSources(context, target.deadline);
+    return flags.dry_run.PreviewSnapshot(console, format, sources, flags.file, flags.all_members);
   }
-  const auto cluster = etcd::MakeCluster(target.options, clock);
-  snapshot::Context context{.env = {.files = files, .clock = clock},
-                            .cluster = *cluster,
-                            .attest = *config::ParseAttestPolicy(flags.attest)};
-  const Format format = flags.format.format();
   if (to_output) return SaveToOutput(console, format, context, target.deadline);
   if (flags.all_members) return SaveAllFiles(console, format, options, context, target.deadline);
   const auto voters = etcd::MakeCluster(target.options, clock);

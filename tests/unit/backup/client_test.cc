@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "exporter/backup/preflight.h"
 #include "tests/unit/backup/worker_fixture.h"
+#include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/recorded_progress.h"
 
 namespace warden::backup {
@@ -64,6 +66,49 @@ TEST_F(ClientTest, WithdrawsARequestThatIsNotAccepted) {
   options_.timeout = {};
   EXPECT_EQ(RunClient().status().code(), Code::kDeadlineExceeded);
   EXPECT_TRUE(disk_.List(kDirectory / kRequestsName)->empty());
+}
+
+// Lets a minute pass with each note.
+struct SlowNotes final : ProgressSink {
+  explicit SlowNotes(testing::FakeClock& fake) : clock(fake) {}
+  void Step(const std::string& /*line*/) override {}
+  void Note(const std::string& /*line*/) override { clock.Advance(Seconds(60)); }
+  ByteProgress Measure(const std::string& /*task*/) override { return {}; }
+
+  testing::FakeClock& clock;
+};
+
+TEST_F(ClientTest, ATimeoutInTheQueueAndThePreviewHaveTheCauseOfTheRunningJob) {
+  etcd::ClusterView outage = testing::MakeView();
+  for (etcd::EndpointView& endpoint : outage.endpoints) testing::FailStatus(endpoint);
+  cluster_.SetView(outage);
+  worker_ = *Worker::Open("prod", kDirectory, settings_,
+                          {context_.env, instruments_, Seconds(3600), Milliseconds(5)});
+  worker_->Start({});
+  const std::string ahead = Request();
+  while (!worker_->Find(ahead)->next_try) std::this_thread::yield();
+  const std::string cause = worker_->Find(ahead)->error;
+
+  SlowNotes notes(clock_);
+  options_.restart_timeout = Seconds(3600);
+  options_.timeout = Seconds(90);  // ends after the notes about the queue and the failed attempt
+  const auto job = RunJob({.trigger = {.kind = TriggerKind::kManual}}, options_, context_, notes);
+  EXPECT_EQ(job.status().code(), Code::kDeadlineExceeded);
+  EXPECT_TRUE(testing::HasParts(job.status().message(), {cause}));
+
+  const auto preview = PreviewSources(cluster_, kDirectory, context_.env);
+  ASSERT_FALSE(preview.ok());
+  EXPECT_TRUE(testing::HasParts(cause, {preview.error().cause()}));
+}
+
+TEST_F(ClientTest, ThePreviewRefusesAnotherClusterOnceThereIsABackup) {
+  etcd::ClusterView other = testing::MakeView();
+  for (etcd::EndpointView& endpoint : other.endpoints) ++endpoint.status.value->cluster_id;
+  cluster_.SetView(other);
+  EXPECT_TRUE(PreviewSources(cluster_, kDirectory, context_.env).ok());
+  ASSERT_TRUE(RunClient().ok());
+  EXPECT_TRUE(PreviewSources(own_cluster_, kDirectory, context_.env).ok());
+  EXPECT_FALSE(PreviewSources(cluster_, kDirectory, context_.env).ok());
 }
 
 }  // namespace

@@ -1,0 +1,22 @@
+// The checks that a backup job and its preview share.
+#pragma once
+
+#include <vector>
+
+#include "exporter/backup/manifest.h"
+#include "exporter/snapshot/take.h"
+
+namespace warden::backup {
+
+// Makes `context` accept only the cluster of the newest backup in `directory`, or a successor.
+void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
+                     snapshot::Context& context);
+
+// The members that a job would back up, best first, or the error of its first attempt.
+Result<std::vector<snapshot::Source>> PreviewSources(etcd::Cluster& cluster,
+                                                     const Files::Path& directory, const Env& env);
+
+// The error for a process that holds `directory` and does not respond.
+Status RequestNotAccepted(const Files::Path& directory);
+
+}  // namespace warden::backup
