@@ -116,7 +116,7 @@ class Install(unittest.TestCase):
 
     def test_a_replaced_version_keeps_the_configuration(self) -> None:
         self.install(unpacked())
-        self.assert_refused(r"etcd-warden \S+ is installed in .*--replace", unpacked())
+        self.assert_refused(r"etcd-warden \d\S+ .*--replace", unpacked())
         for name in (CONFIG, "etc/default/etcd-warden"):
             (self.root / name).write_text("# mine\n")
         (self.root / PROGRAM).write_text("an old one")

@@ -24,7 +24,7 @@ from transcripts import type_page
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from lab import ROOT, debian, wording
+from lab import ROOT, debian
 from lab.aging import FIRST_LOG, OldCluster, provide
 from lab.debian import ETCD_DATA, PATIENCE, apt, boot, build_package, install, stripped_binary
 from lab.machine import Result
@@ -133,6 +133,12 @@ class Manual(unittest.TestCase):
         listed = self.machine.run("etcd-warden", "backup", "list", "-w", "json", *flags)
         return json.loads(listed.out) if listed.code == 0 else []
 
+    def count_continuous(self) -> int:
+        """The number of ranges, local or off-site, in which any time can be restored."""
+        places = json.loads(self.machine.out("etcd-warden", "backup", "ranges", "-w", "json"))
+        ranges = [each for place in places for each in place["ranges"]]
+        return sum(each["every_time"] and each["from"] != each["to"] for each in ranges)
+
     def on_terminal(self, command: str) -> Result:
         """Runs the command with sudo, which would drop a NO_COLOR of the operator."""
         line = f"stty cols {COLUMNS} rows 50; sudo NO_COLOR=1 {command}"
@@ -161,11 +167,7 @@ class Manual(unittest.TestCase):
                 "every backup is copied",
             )
         elif command == "etcd-warden backup ranges":
-            wait_until(
-                lambda: machine.out(*command.split()).count("every time") == 2,
-                PATIENCE,
-                "the archive is copied",
-            )
+            wait_until(lambda: self.count_continuous() == 2, PATIENCE, "the archive is copied")
         elif "--key-file recovery.key" in command:
             machine.must("cp", "/etc/etcd-warden/recovery.key", str(HOME))
         elif command.startswith(f"etcd-warden keys history {KEYS[1]}"):
@@ -196,7 +198,7 @@ class Manual(unittest.TestCase):
         self.prepare(command)
         for _ in range(60):  # the daemon's first drill can begin at any time
             done = self.on_terminal(command)
-            if wording.DRILL_RUNNING not in done.out:
+            if "/drills/.lock" not in done.out:
                 break
             time.sleep(1)
         fails = command.endswith("status") and self.is_paused

@@ -16,7 +16,6 @@ from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from lab import wording
 from lab.debian import boot, build_package, install
 from lab.waiting import wait_until
 
@@ -142,7 +141,7 @@ class Settings(unittest.TestCase):
         self.machine.must("systemctl", "daemon-reload")
         self.machine.must("systemctl", "add-wants", "multi-user.target", "etcd.service")
         self.machine.write(f"{UNITS}/etcd.service", f"[Service]\n{ETCD} --data-dir=/srv/new\n")
-        self.assertIn(wording.SETTINGS_UNKNOWN, self.read("etcd.service"))
+        self.assertIsNone(self.read("etcd.service"))
 
     def compare(self, form: Form) -> None:
         self.machine.must("systemctl", "enable", "--now", form.name)
@@ -161,27 +160,33 @@ class Settings(unittest.TestCase):
         )
         answers["without systemd"] = self.read(form.name, "unshare", "-m", "sh", "-c", hide, "sh")
         for when, answer in answers.items():
-            if form.is_understood or not answer.startswith(wording.SETTINGS_UNKNOWN):
-                self.assertEqual(truth, answer.partition(wording.ONLY_RUNNING_SETTINGS)[0], when)
+            if form.is_understood or answer is not None:
+                self.assertEqual(truth, answer, when)
 
-    def ask_etcd(self) -> str:
+    def ask_etcd(self) -> list[str]:
+        """The name, the data directory and any separate WAL directory."""
         [member] = json.loads(self.machine.out("etcdctl", "member", "list", "-w", "json"))[
             "members"
         ]
         opened = self.machine.out("sh", "-c", "readlink /proc/$(pidof etcd)/fd/*").splitlines()
         data = next(Path(each).parents[2] for each in opened if each.endswith("/snap/db"))
         log = next(Path(each).parent for each in opened if each.endswith(".wal"))
-        apart = "" if log == data / "member" / "wal" else f", WAL in {log}"
-        return f"name {member['name']}, data in {data}{apart}"
+        apart = [] if log == data / "member" / "wal" else [str(log)]
+        return [member["name"], str(data), *apart]
 
-    def read(self, unit: str, *prefix: str) -> str:
-        """With an endpoint that does not answer, `doctor` describes every etcd of the machine."""
+    def read(self, unit: str, *prefix: str) -> list[str] | None:
+        """The same values according to `doctor`, or None if it reports them as unknown."""
+        # With an endpoint that does not answer, `doctor` describes every etcd of the machine.
         doctor = ("etcd-warden", "doctor", "--endpoints=127.0.0.1:1", "--command-timeout=1s")
         done = self.machine.run(*prefix, *doctor, "-w", "json")
-        [found] = [
-            each["found"] for each in json.loads(done.out) if each["subject"] == f"etcd of {unit}"
-        ]
-        return found
+        [check] = [each for each in json.loads(done.out) if each["subject"] == f"etcd of {unit}"]
+        values = re.split("[;:]", check["found"])[0]  # an explanation can follow
+        paths = re.findall("/[^,]*", values)
+        if not paths:
+            self.assertEqual("not checked", check["severity"], check)
+            return None
+        name = values.partition(",")[0].split()[-1]
+        return [name, *paths]
 
 
 if __name__ == "__main__":

@@ -57,7 +57,9 @@ class Trouble(LabTest):
 
         wait_until(lambda: "EtcdAlarmNoSpace" in find_alerts(), PATIENCE, "the alert arrives")
         alerts = find_alerts()
-        self.assertIn("First step: ", alerts["EtcdAlarmNoSpace"]["description"])
+        query = 'etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"}'
+        step = self.estate.prometheus.query(query)[0].labels["first_step"]
+        self.assertIn(step, alerts["EtcdAlarmNoSpace"]["description"])
         self.assertEqual(set(), {"EtcdQuotaCritical", "EtcdQuotaHigh"} & alerts.keys())
 
     def test_a_lost_member_leads_to_a_backup(self) -> None:

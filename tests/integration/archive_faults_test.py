@@ -2,6 +2,7 @@
 """Does every command use the continuous archive, and does the archive survive real faults?"""
 
 import json
+import re
 import shutil
 import time
 import unittest
@@ -175,9 +176,13 @@ class Commands(ArchivedCluster):
         [record] = (self.directory / "backups" / "archive").glob("*.json")
         record.unlink()
         config = f"--config.file={self.config}"
-        done = self.command.run("drill", "latest", config, f"--etcd={self.release.server}")
+        done = self.command.run(
+            "drill", "latest", config, f"--etcd={self.release.server}", "-w=json"
+        )
         self.assertEqual(1, done.returncode)
-        self.assertIn("missing or damaged", done.stdout + done.stderr)
+        [receipt] = json.loads(done.stdout)
+        self.assertEqual("archive", receipt["failed_step"])
+        self.assertIn(record.name.partition(".")[0], receipt["error"])
         self.command.output("snapshot", "status", self.warden.backups()[0]["id"], config)
 
     def test_a_new_member_leads_to_a_backup(self) -> None:
@@ -231,7 +236,9 @@ class Outages(ArchivedCluster):
         member.kill()
         self.config = self.configure(self.etcd)
         warden = self.serve(self.config)
-        wait_until(lambda: "is interrupted" in warden.log_text(), 30, "the archive has tried")
+        # Only the log shows the attempt: a request would make the daemon contact etcd.
+        failure = re.compile(r"(?i)level=warn .* etcd_cluster=\S+ error=")
+        wait_until(lambda: failure.search(warden.log_text()), 30, "the archive has tried")
         member.start()
         self.wait_for_base(warden)
 

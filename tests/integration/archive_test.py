@@ -25,12 +25,12 @@ from harness.seed import SEED
 from harness.support import ROOT, THOROUGH, cluster_section, write_config
 from harness.versions import for_every_minor
 
-from lab import wording
 from lab.keys import Gateway
 from lab.loopback import EtcdCluster, Warden
 from lab.waiting import LabError, wait_until
 
 HASHER = Path(os.environ.get("WARDEN_HASHER", ROOT / "build/dev/tests/integration/snapshot_hash"))
+HASH_COMPACTED = 3  # its exit code if a compaction rules out the hash
 MOMENTS = 200 if THOROUGH else 25
 ASK_PAUSE = 0 if THOROUGH else 0.15  # between two requests for a hash
 KEYS = 80
@@ -185,7 +185,7 @@ class Moments(ArchiveTest):
     def has_hash(self, file: Path, revision: int, compacted: int, expected: int) -> bool:
         command = [str(HASHER), str(file), str(revision), str(compacted)]
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
-        if wording.HASH_COMPACTED in done.stderr:
+        if done.returncode == HASH_COMPACTED:
             return False
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertEqual(expected, int(done.stdout))

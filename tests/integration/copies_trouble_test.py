@@ -2,6 +2,7 @@
 """Copies when something goes wrong: the network, the destination, the daemon, this machine."""
 
 import json
+import re
 import unittest
 from pathlib import Path
 from typing import Any
@@ -17,9 +18,9 @@ from harness.destinations import (
     binary_without,
     write_sections,
 )
+from harness.golden import assert_golden
 from harness.support import WardenThatEndsWell, sha256_of
 
-from lab import wording
 from lab.loopback import Command
 from lab.waiting import LabError, wait_until
 from lab.web import request
@@ -191,7 +192,7 @@ class KilledDaemon(TroubleTest):
         self.wait_for_state(warden, "near", up=1, pending=0)
         done = self.backup("copy", config)
         self.fail_with("destination far: ", done)
-        self.assertIn("another process", done.stderr)
+        self.assertIn("/copies/far/.lock", done.stderr)
         self.network.restore()
         self.wait_for_state(warden, "far", up=1, pending=0, stored=1)
         self.assert_far(config)
@@ -241,12 +242,13 @@ class Lies(TroubleTest):
             {lie}"""
         return Command(binary_with_rclone(self.directory, script))
 
-    def assert_found(self, words: str, command: Command, **settings: Any) -> None:
+    def assert_found(self, case: str, command: Command, **settings: Any) -> None:
         config = self.configure(self.far(**settings))
         manifest = self.take(config)
         done = self.backup("copy", config, command=command)
-        self.fail_with(words, done)
-        self.assertEqual(1, done.stderr.count(words), "the failure is printed once")
+        self.fail_with(manifest["id"], done)
+        failure = re.sub(r"\b[0-9a-f]{4,}\b", "N", done.stderr.replace(manifest["id"], "ID"))
+        assert_golden(self, f"copy_{case}", failure)
         self.assertEqual([], self.copies(config, "far"))
         self.assertNotIn(f"{manifest['id']}.json", self.far_files())
         # An honest one makes it good.
@@ -254,14 +256,14 @@ class Lies(TroubleTest):
         self.assert_far(config)
 
     def test_a_file_that_is_cut_short_is_no_copy(self) -> None:
-        self.assert_found(" size ", self.lying(".db", 'truncate -s -1 "$stored"'))
+        self.assert_found("truncated", self.lying(".db", 'truncate -s -1 "$stored"'))
 
     def test_a_file_of_other_bytes_is_no_copy(self) -> None:
         lie = 'printf x | dd of="$stored" bs=1 seek=5000 conv=notrunc status=none'
-        self.assert_found("SHA-256", self.lying(".db", lie), **self.reads_back)
+        self.assert_found("changed", self.lying(".db", lie), **self.reads_back)
 
     def test_a_file_that_vanishes_is_no_copy(self) -> None:
-        self.assert_found(wording.COPY_MISSING, self.lying(".db", 'rm "$stored"'))
+        self.assert_found("missing", self.lying(".db", 'rm "$stored"'))
 
     def test_a_manifest_that_is_cut_short_is_no_copy(self) -> None:
         command = self.lying(".json", 'truncate -s 10 "$stored"')
@@ -498,7 +500,8 @@ class Checked(TroubleTest):
         ):
             done = self.command.run("check-config", self.configure(self.far(**settings)))
             self.assertEqual(USAGE, done.returncode, done.stdout)
-            self.assertIn("private key", done.stderr)
+            [key] = settings
+            assert_golden(self, f"private_key_in_{key}", done.stderr[done.stderr.index("clusters[0]") :])
             self.assertNotIn(self.key.secret, done.stderr)
 
 

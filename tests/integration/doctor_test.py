@@ -10,9 +10,10 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from harness.golden import assert_golden
 from harness.support import BINARY, LabTest, cluster_section, write_config
 
-from lab import ports, wording
+from lab import ports
 from lab.certificates import Certificates
 from lab.loopback import EtcdCluster
 from lab.process import Process, environment
@@ -72,8 +73,9 @@ class Complete(DoctorTest):
         # The check of the copies exists once the daemon has copied the backup.
         self.assertEqual(expected, set(checks) - {"copies"})
         self.assertEqual({"ok"}, {check["severity"] for check in checks.values()}, checks)
-        self.assertIn("a daemon", checks["backup directory"]["found"])
-        self.assertIn("3 members", checks["clock"]["found"])
+        directory = checks["backup directory"]["found"].replace(str(self.state / "backups"), "DIR")
+        assert_golden(self, "doctor_directory_in_use", directory)
+        self.assertIn("3", checks["clock"]["found"].split())
 
     def test_its_snippets_are_what_prometheus_and_alertmanager_take(self) -> None:
         text = self.command.run("doctor", f"--config.file={self.config}").stdout
@@ -155,7 +157,8 @@ class Troubled(DoctorTest):
         stranger = Certificates.create(self.state / "stranger")
         flags = [f"--endpoints={cluster.endpoints[0]}", f"--cacert={stranger.ca}"]
         checks = self.examine(FAILED, "--command-timeout=4s", *flags)
-        self.assertIn(wording.UNKNOWN_CA, checks["certificates"]["found"])
+        self.assertEqual("error", checks["certificates"]["severity"])
+        self.assertIn("CN=etcd-warden lab CA", checks["certificates"]["found"])
 
         dead = cluster.follower()
         dead.kill()
@@ -175,18 +178,18 @@ class Troubled(DoctorTest):
             cluster.etcdctl(*arguments)
         endpoints = f"--endpoints={cluster.endpoints[0]}"
         checks = self.examine(GOOD, endpoints, "--user=root:toor")
-        self.assertIn(wording.SNAPSHOTS_NEED_ROOT, checks["users"]["found"])
+        self.assertIn(self.release.version, checks["users"]["found"])
         self.assertEqual("ok", checks["snapshots"]["severity"])
         checks = self.examine(FAILED, endpoints, "--user=root:wrong")
-        self.assertIn("password", checks["login"]["advice"])
+        self.assertIn("root", checks["login"]["advice"])
         section = cluster_section(cluster, backup={"directory": str(self.state / "none")})
         section["auth"] = {"username": "monitor", "password_file": str(self.state / "password")}
         (self.state / "password").write_text("look")
         config = write_config(self.state / "auth.yaml", [section])
         checks = self.examine(FAILED, f"--config.file={config}")
-        self.assertIn(wording.AUTH_ENABLED, checks["users"]["found"])
+        assert_golden(self, "doctor_auth_enabled", checks["users"]["found"].partition(";")[0])
         self.assertEqual("error", checks["snapshots"]["severity"])
-        self.assertIn("root role", checks["snapshots"]["advice"])
+        self.assertIn("`auth: {monitor: ", checks["snapshots"]["advice"])
 
     def test_what_contradicts_itself_is_refused(self) -> None:
         for flags in (

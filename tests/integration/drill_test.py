@@ -162,7 +162,7 @@ class Drills(DrillCase, VersionTest):
         release = etcd_release(older[-1])
         receipt = self.fail_at("start", self.catalogue, "--etcd", release.server)
         self.assertIn(f"etcd {self.minor} ", receipt["error"])
-        self.assertIn(f"/etcd is {release.version}", receipt["error"])
+        self.assertRegex(receipt["error"], rf"/etcd\D+{release.version}")
 
 
 class Trouble(DrillCase):

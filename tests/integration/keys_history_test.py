@@ -15,7 +15,6 @@ from harness.stages import put
 from harness.support import BINARY
 from harness.versions import for_every_minor
 
-from lab import wording
 from lab.keys import Gateway
 from lab.waiting import LabError, wait_until
 from lab.web import request
@@ -111,7 +110,7 @@ class History(ArchiveTest):
         for command in ("history", "top"):
             done = self.command.run("keys", command, f"--config.file={self.config}")
             self.assertEqual(1, done.returncode, done.stdout)
-            self.assertRegex(done.stderr, r"(?s)revisions \d+ to \d+.*backup verify")
+            self.assertRegex(done.stderr, r"(?s) \d+ \w+ \d+ .*backup verify")
 
     def test_a_mass_deletion_is_reported_kept_and_undone(self) -> None:
         self.follow(named_prefixes=["/app/"])
@@ -216,8 +215,10 @@ class History(ArchiveTest):
         self.newest_is_archived(self.warden, self.write("put", "/key", "2"))
         self.warden.stop()
         self.etcd.members[0].kill()
-        with self.assertRaisesRegex(LabError, wording.CLUSTER_REVISION_UNKNOWN):
-            self.keys("restore", "/key", "--before-change", "--command-timeout=1s")
+        # The archive must not answer first, not even to say that a key has never changed.
+        for key in ("/key", "/unchanged"):
+            with self.assertRaisesRegex(LabError, self.etcd.endpoints[0]):
+                self.keys("restore", key, "--before-change", "--command-timeout=1s")
         history = ("keys", "history", f"--config.file={self.config}")
         wait_until(lambda: " UTC" in self.command.run(*history).stderr, 40, "its end is reported")
 

@@ -16,7 +16,7 @@ from harness.versions import VersionTest, for_every_minor
 from harness.writers import BackgroundWriter
 
 # isort: split
-from lab import keys, wording
+from lab import keys
 from lab.process import environment
 from lab.waiting import LabError, wait_until
 
@@ -166,11 +166,13 @@ class KeysRestore(KeysTest):
                     value = self.command.run_binary("snapshot", "get", backup, last).stdout
                     self.client.write(last, value)
                 arguments = ["keys", "undo", receipt, *self.cluster.client_flags()]
-                undone = self.command.run(*arguments)
-                self.assertEqual(0, undone.returncode, undone.stderr)
-                self.assertIn(f"{len(written)} key", undone.stdout)
+                done = self.command.run(*arguments, "-w=json")
+                self.assertEqual(0, done.returncode, done.stderr)
+                undone = json.loads(done.stdout)
+                self.assertEqual(len(written), undone["deleted"])
                 killed = number is signal.SIGKILL
-                self.assertEqual(killed, wording.KEY_RESTORE_KILLED in undone.stderr, undone.stderr)
+                self.assertEqual(not killed, undone["receipt_complete"])
+                self.assertEqual(killed, "NOTE:" in done.stderr, done.stderr)
                 self.assertEqual([] if killed else [last], self.names(f"{number.name}/"))
 
     def test_the_snapshot_of_another_cluster(self) -> None:

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from harness.golden import assert_golden
 from harness.support import cluster_section, write_config
 from harness.versions import VersionTest, for_every_minor
 
@@ -66,7 +67,7 @@ class Maintenance(VersionTest):
         self.assertEqual([leader.name], self.in_maintenance())
         screen = self.command.run("status", "-w", "summary", *self.etcd.client_flags())
         self.assertEqual(1, screen.returncode)
-        self.assertIn("maintenance", screen.stdout.splitlines()[0])
+        assert_golden(self, "status_in_maintenance", screen.stdout.splitlines()[0])
 
         with ThreadPoolExecutor() as pool:
             waiting = pool.submit(self.maintenance, "start", other.name, "--wait")
@@ -133,10 +134,19 @@ class Maintenance(VersionTest):
         start = ("maintenance", "start", member, "--config.file", config)
         self.command.json(*start, "--dry-run")
         self.assertEqual([], list((self.state / "backups").glob("*.db")))
+        self.etcd.etcdctl("put", "/sample", "1")
         for _ in range(2):
             self.command.json(*start)
             self.assertEqual(1, len(self.command.backups(config)))
         self.assertEqual([member], self.in_maintenance())
+
+        # The manifest still has the cluster's ID, but the data can no longer be compared.
+        [snapshot] = (self.state / "backups").glob("*.db")
+        content = snapshot.read_bytes()
+        snapshot.write_bytes(bytes(len(content)))
+        self.command.json(*start)
+        snapshot.write_bytes(content)
+        self.assertEqual(2, len(self.command.backups(config)))
 
         warden = self.serve(self.configure("root", backup={"directory": "backups", "archive": {}}))
         with ThreadPoolExecutor() as pool:
@@ -148,8 +158,9 @@ class Maintenance(VersionTest):
             {member: page.value(f"exporter_{WINDOW}")}, page.by_label(WINDOW, "member")
         )
         [shown] = get_json(f"{warden.url}/api/v1/status")["clusters"]
-        self.assertEqual(started.result()["until"], shown["maintenance"]["until"])
-        self.assertIn("in maintenance", request(f"{warden.url}/").text)
+        until = started.result()["until"]
+        self.assertEqual(until, shown["maintenance"]["until"])
+        self.assertIn(f'datetime="{until}"', request(f"{warden.url}/").text)
 
         self.assertEqual(0, self.maintenance("end", member))
         wait_until(lambda: not warden.page().select(WINDOW), 30, "the window closes", interval=1)

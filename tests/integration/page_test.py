@@ -9,6 +9,7 @@ import contextlib
 import http.server
 import json
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -264,7 +265,14 @@ class States(PageTest):
         self.quarantine(warden.config.parent / "staging")
         self.take(warden, "edge")
         page = self.open(warden.url)
-        wait = "document.body.innerText.includes('copies to s3')"
+
+        def find_copy_failures() -> list[str]:
+            findings = [each for one in self.clusters_of(warden).values() for each in one["findings"]]
+            return [each["text"] for each in findings if each["alert"] == "EtcdBackupCopyFailing"]
+
+        failure = wait_until(find_copy_failures, 60, "a copy fails", [warden])[0].partition(":")[0]
+        self.assertIn("s3", failure)
+        wait = f"document.body.innerText.includes({json.dumps(failure)})"
         page.wait_for(f"document.getElementById('reload').click() || {wait}")
         self.assertRegex(page.text("h1"), r"^2 of 3\D+1\D+down")
         clusters = self.clusters_of(warden).values()
@@ -403,7 +411,7 @@ class Interactions(PageTest):
         def shows_all() -> bool:
             page.goto(warden.url)  # on a busy machine, the first connections can be too slow
             # A cluster has a note until the pages of its members have been read.
-            return page.text("h1").startswith("All 12 clusters are healthy")
+            return re.findall(r"\d+", page.text("h1")) == ["12"]  # no count of unhealthy ones
 
         wait_until(shows_all, 90, "the page calls all 12 clusters working", [warden], 1)
         self.assertFalse(page.evaluate("!!document.getElementById('pause')"))

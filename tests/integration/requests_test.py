@@ -14,7 +14,7 @@ from harness.payload import alert, notification
 from harness.requested import Job, files_in, ids, wait_for_end, wait_for_rest
 from harness.support import LabTest, cluster_section, sha256_of, write_config
 
-from lab import keys, ports, templates, wording
+from lab import keys, ports, templates
 from lab.loopback import EtcdCluster, Warden
 from lab.waiting import wait_until
 from lab.web import Response, get_json, request
@@ -271,10 +271,14 @@ class OnTheCommandLine(RequestedTest):
     def test_a_daemon_that_is_frozen_is_no_reason_to_wait_for_ever(self) -> None:
         warden = self.serve(self.config)
         self.take()
+        self.assertEqual(GOOD, self.backup("take", "--dry-run").returncode)
         warden.pause()
         try:
+            self.assert_fails(self.backup("take", "--dry-run", timeout=60), str(self.backups))
             done = self.backup("take", timeout=60)
-            self.assert_fails(done, str(self.backups), wording.REQUEST_NOT_ACCEPTED)
+            self.assert_fails(done, str(self.backups))
+            self.assertNotIn("--timeout", done.stderr)
+            self.assertEqual([], list(self.backups.glob("requests/*.json")), "it is withdrawn")
             # What only reads, or changes one file, needs no daemon.
             self.assertEqual(1, len(self.listed()))
             self.assertEqual(GOOD, self.backup("pin", "latest").returncode)

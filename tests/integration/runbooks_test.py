@@ -31,8 +31,8 @@ LEFT_OUT = re.compile(
     rf"{calls(NOT_HERE).pattern}|/etc/kubernetes/manifests| --kubeadm$|^etcd-warden (member replace|recover)"
     r"|^#|^(export )?[A-Z_]+=[^$ ]+$"
 )
-# What passes by itself.
-BUSY = re.compile("another process|far has no known copy|backup .*at far;|unhealthy cluster|in sync with leader")
+# What passes by itself: a lock file is held, a copy is not known yet, or etcd is not ready.
+BUSY = re.compile(r"/\.lock\b|backup rebuild .*--destination far|unhealthy cluster|in sync with leader")
 CURL_CUT_SHORT = 23  # `head` has seen enough
 # Where a host has the files that are in the test's directory.
 HOST_DIRECTORY = re.compile(
@@ -312,7 +312,7 @@ class States(RunbookTest):
         self.type(take)
         damaged = {"BACKUP_ID": self.wait_copied()}
         (self.backups / f"{damaged['BACKUP_ID']}.db").write_bytes(b"half")
-        self.type(verify, fails="no trailer", **damaged)
+        self.type(verify, fails=rf"etcd-warden: .*{damaged['BACKUP_ID']}\.db: level 0", **damaged)
         self.type(fetch, **damaged)
         self.type(verify, **damaged)
         self.change_a_byte(damaged["BACKUP_ID"])
@@ -328,7 +328,8 @@ class States(RunbookTest):
         self.type(look)
         backup_id = self.backup_ids()[-1]
         self.change_a_byte(backup_id)
-        self.type([drill], fails="quarantined")
+        self.type([drill], fails=backup_id)
+        self.assertTrue(json.loads((self.backups / f"{backup_id}.json").read_text())["quarantined"])
         self.change_a_byte(backup_id)
         self.type(release)
 

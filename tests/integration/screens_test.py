@@ -20,6 +20,7 @@ from pathlib import Path
 
 from harness.archived import ArchiveTest
 from harness.destinations import AgeKey
+from harness.golden import assert_golden
 from harness.support import BINARY
 
 from lab.waiting import wait_until
@@ -158,6 +159,7 @@ class Screens(ArchiveTest):
     def test_every_command_holds_the_width(self) -> None:
         warden = self.serve(self.config)
         self.wait_for_base(warden)
+        base = warden.backups()[-1]
         self.etcd.etcdctl("put", "/shop/cart", "1\n")
         self.etcd.etcdctl("put", KEY, "1\n")
         self.wait_until_covered(warden, time.time())
@@ -185,8 +187,9 @@ class Screens(ArchiveTest):
             is_typed = any(f"{line} ".startswith(f"{command} ") for line in screens)
             self.assertTrue(is_typed or command in NOT_SCREENS, f"add {command} to WALK")
 
-        self.assertRegex(screens["backup list"], rf"{backup[-8:]} .* by quorum +far +manual")
-        self.assertIn("the archive", screens["backup list"])
+        [row] = re.findall(rf"(?m)^{backup[-8:]} .*B +(.*)", screens["backup list"])
+        assert_golden(self, "backup_list_after_size", " ".join(row.split()))
+        self.assertIn(base["trigger"]["needed_by"], screens["backup list"])
         self.assertNotIn("scrape_configs", screens["doctor"])
         self.assertNotIn("etcdctl", screens["restore plan {backup} --output plan.json"])
         self.assertIn("keys show", screens["get /shop/cart"])

@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Does a scheduled backup with a low bandwidth limit hurry before it harms the member?"""
 
+import re
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -22,7 +23,7 @@ DATABASE_MEGABYTES = 40
 SMALL_QUOTA = 100 * MEGABYTE
 LARGE_QUOTA = 2000 * MEGABYTE
 PATIENCE = 120.0
-HURRY = "receiving the rest of a slow snapshot at full speed"
+HURRY = re.compile(r"\breason=(apply_stuck|no_status|quota_near)\b")
 
 
 class SlowBackup(VersionTest):
@@ -64,14 +65,15 @@ class SlowBackup(VersionTest):
         return 0
 
     def hurries(self) -> bool:
-        return HURRY in self.warden.log_text()
+        return bool(HURRY.search(self.warden.log_text()))
 
-    def assert_hurried(self, reason: str) -> None:
+    def assert_hurried(self, *reasons: str) -> None:
         [job] = self.warden.jobs()
         self.assertEqual("succeeded", self.warden.wait_for_job(job["id"], PATIENCE)["state"])
         [manifest] = self.warden.backups()
         self.assert_good_backup(self.backups, manifest)
-        self.assertRegex(self.warden.log_text(), f"{HURRY}.*({reason})")
+        logged = HURRY.findall(self.warden.log_text())
+        self.assertTrue(set(logged) & set(reasons), self.warden.log_tail())
 
     def test_hurries_for_a_defragmentation_but_not_for_normal_writes(self) -> None:
         self.start(LARGE_QUOTA)
@@ -95,7 +97,7 @@ class SlowBackup(VersionTest):
                 with suppress(LabError):
                     keys.fill(self.cluster, 1, 10, "meanwhile")
             defragmented.result()
-        self.assert_hurried("has stopped applying writes|does not report its status")
+        self.assert_hurried("apply_stuck", "no_status")
 
     def test_hurries_before_the_database_grows_to_its_quota(self) -> None:
         def size() -> int:
@@ -106,7 +108,7 @@ class SlowBackup(VersionTest):
         halfway = (size() + SMALL_QUOTA) // 2
         while size() < halfway:
             keys.fill(self.cluster, 20, 100_000, "meanwhile")
-        self.assert_hurried("quota")
+        self.assert_hurried("quota_near")
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:

@@ -16,10 +16,11 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
+from harness.golden import assert_golden
 from harness.stages import put
 from harness.support import BINARY, THOROUGH, LabTest, sha256_of
 
-from lab import keys, wording
+from lab import keys
 from lab.keys import Gateway
 from lab.process import environment
 
@@ -29,7 +30,6 @@ META_CHECKED = 56  # bytes of a meta page that its checksum is of
 MEBIBYTE, TEBIBYTE = 1 << 20, 1 << 40
 NOBODY = 65_534
 WILD_KEYS = (b"\xff\xfe/wild/key", b"\x1b[31m/wild/key", b"wild\r\n", b"\xc2\x9b31m")
-ZEROS = " zeros "
 READERS = ("verify", "status", "keys")  # that take a file and nothing else
 
 
@@ -81,14 +81,18 @@ class FilesTest(LabTest):
         return path
 
     def assert_refused(self, file: Path, reason: str, readers: tuple[str, ...] = READERS) -> None:
-        """Exit code 1, one that names the file and the reason, and nothing that looks like data."""
+        """Exit code 1, and an error that names the file. `reason` selects its golden file, if any."""
+        errors = []
         for reader in readers:
             with self.subTest(reader, file=file.name):
                 done = self.command.run("snapshot", reader, file, timeout=15)
                 said = done.stdout + done.stderr
                 self.assertEqual(1, done.returncode, said)
                 self.assertIn(str(file), said)
-                self.assertIn(reason, said)
+                error = done.stderr.partition("\n")[0].replace(str(file), "FILE")
+                errors.append(f"{reader}: {error}")
+        if reason:
+            assert_golden(self, f"snapshot_{reason}", "\n".join(errors))
 
     def assert_accepted(self, file: Path, warning: str = "") -> None:
         [verified] = self.command.json("snapshot", "verify", file)
@@ -116,8 +120,8 @@ class BadFiles(FilesTest):
             ("empty", b"", "empty"),
             ("tiny", b"\0", ""),
             ("digest", bytes(DIGEST), ""),
-            ("text", b"To be, or not to be\n" * 999, "text instead of a snapshot"),
-            ("zeros", bytes(16 * PAGE), ZEROS),
+            ("text", b"To be, or not to be\n" * 999, "text"),
+            ("zeros", bytes(16 * PAGE), "zeros"),
             ("noise", random.Random(1).randbytes(16 * PAGE + DIGEST), ""),
         ):
             self.assert_refused(self.file(content, name), reason)
@@ -125,13 +129,13 @@ class BadFiles(FilesTest):
     def test_what_is_no_file_is_refused(self) -> None:
         pipe = self.directory / "pipe"
         os.mkfifo(pipe)
-        self.assert_refused(pipe, wording.NOT_A_FILE)
+        self.assert_refused(pipe, "not_a_file")
         empty = self.directory / "empty"
         empty.mkdir()
-        self.assert_refused(empty, wording.NO_SNAPSHOT, ("verify",))
+        self.assert_refused(empty, "empty_directory", ("verify",))
         self.assert_refused(empty, "", ("status", "keys"))
-        self.assert_refused(self.directory / "missing.db", "No such file or directory")
-        self.assert_refused(Path("/dev/null"), wording.NOT_A_FILE)
+        self.assert_refused(self.directory / "missing.db", "missing")
+        self.assert_refused(Path("/dev/null"), "not_a_file")
         for before, after in ((pipe, self.snapshot), (self.snapshot, pipe)):
             done = self.command.run("snapshot", "diff", before, after, timeout=30)
             self.assertEqual((1, ""), (done.returncode, done.stdout))
@@ -149,7 +153,7 @@ class BadFiles(FilesTest):
         file = self.file(b"")
         for size in (TEBIBYTE, TEBIBYTE + DIGEST):
             os.truncate(file, size)
-            self.assert_refused(file, ZEROS)
+            self.assert_refused(file, "zeros")
 
     def test_a_tebibyte_of_nothing_behind_a_database_is_passed_over(self) -> None:
         file = self.file(self.database)
@@ -161,11 +165,14 @@ class BadFiles(FilesTest):
     def test_without_a_trailer_it_is_the_file_of_a_member(self) -> None:
         for file in (self.file(self.database), self.member_file):
             self.assert_accepted(file)
-            self.assertIn("2 (no trailer)", self.command.output("snapshot", "verify", file))
+            [verified] = self.command.json("snapshot", "verify", file)
+            self.assertFalse(verified["trailer"])
+            row = self.command.output("snapshot", "verify", file).partition(str(file))[2]
+            assert_golden(self, "snapshot_level_without_trailer", row.split("|")[1].strip())
 
     def test_the_trailer_of_another_file_is_refused(self) -> None:
         other = self.file(self.database + bytes(range(DIGEST)), "other.db")
-        self.assert_refused(other, "SHA-256 trailer", ("verify", "status"))
+        self.assert_refused(other, "wrong_trailer", ("verify", "status"))
         [verified] = self.command.json("snapshot", "verify", other, "--skip-hash-check")
         self.assertEqual(2, verified["level"])
 
@@ -173,7 +180,7 @@ class BadFiles(FilesTest):
         at = self.database.index(b"wild", self.database.index(WILD_KEYS[0]) + len(WILD_KEYS[0]))
         rotten = self.database[:at] + b"wilt" + self.database[at + 4 :]
         file = self.file(rotten + self.snapshot.read_bytes()[-DIGEST:])
-        self.assert_refused(file, "SHA-256 trailer", ("verify", "status"))
+        self.assert_refused(file, "wrong_trailer", ("verify", "status"))
         self.assert_accepted(self.file(sealed(rotten), "sealed.db"))
 
     def test_one_bad_meta_page_is_served_by_the_other(self) -> None:
@@ -185,7 +192,7 @@ class BadFiles(FilesTest):
                 file = self.file(sealed(self.with_metas(damage, page)), f"{page}.db")
                 self.assert_accepted(file, f"page {page}: ")
         both = self.file(sealed(self.with_metas(damage, 0, 1)), "both.db")
-        self.assert_refused(both, "meta pages")
+        self.assert_refused(both, "meta_pages")
 
     def test_a_changed_page_size_is_refused_or_passed_over(self) -> None:
         def change(meta: bytearray) -> None:
@@ -209,14 +216,15 @@ class BadFiles(FilesTest):
         secret.chmod(0o600)
         program = shutil.copy(BINARY, Path(tempfile.gettempdir()) / f"warden-{os.getpid()}")
         self.addCleanup(os.unlink, program)
-        for file, reason in ((secret, "Permission denied"), (open_one, wording.NOT_A_FILE)):
+        as_root = self.command.run("snapshot", "verify", open_one).stderr
+        for file, error in ((secret, f"{secret}: Permission denied"), (open_one, as_root)):
             done = subprocess.run(
                 ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
                 + [program, "snapshot", "verify", str(file)],
                 capture_output=True, text=True, env=environment(), timeout=30, check=False,
             )  # fmt: skip
             self.assertEqual((1, ""), (done.returncode, done.stdout))
-            self.assertIn(f"{file}: {reason}", done.stderr)
+            self.assertIn(error, done.stderr)
 
 
 class GoodFiles(FilesTest):

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from harness.destinations import AgeKey
+from harness.golden import assert_golden
 from harness.support import BINARY, LabTest, cluster_section, sha256_of, write_config
 
 # isort: split
@@ -144,11 +145,7 @@ class Directories(FormsTest):
         self.assertEqual(0, done.returncode, done.stderr)
         verified = {Path(each["file"]).name: each["level"] for each in json.loads(done.stdout)}
         self.assertEqual({name: 2 for name in [*good, packed]}, verified)
-        for left_out in (
-            "README: not snapshots", "older: directories", "log.gz: packed files that are not snapshots",
-            "secret: encrypted with age; add --identity", "1766342000.zip: a zip archive: unpack it",
-        ):  # fmt: skip
-            self.assertIn(left_out, done.stderr)
+        assert_golden(self, "snapshot_skipped", done.stderr.replace(str(self.directory), "DIR"))
         cut = self.directory / "on-demand-server-1-1766341000"
         cut.write_bytes(whole[:12_000])
         done = self.command.run("snapshot", "verify", self.directory, "-w", "json")

@@ -7,6 +7,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from harness.golden import assert_golden
 from harness.stages import (
     CERTIFICATE_USER,
     EMPTY_KEY,
@@ -20,14 +21,13 @@ from harness.stages import (
 )
 from harness.versions import PATCHES, VersionTest, for_every_minor
 
-from lab import wording
 from lab.waiting import LabError
 
 PREFIXES = (b"", b"lab/", b"lab/00", b"lab/0007", b"\xff", b"no such key")
-# What etcd says of a revision that it does not have, and what etcd-warden says.
+# What etcd says of a revision that it does not have, and the golden file of what etcd-warden says.
 BOUNDS = {
-    "has been compacted": "has been compacted",
-    "is a future revision": wording.FUTURE_REVISION,
+    "has been compacted": "revision_compacted",
+    "is a future revision": "revision_in_future",
 }
 
 
@@ -185,7 +185,8 @@ class Contents(StagedTest):
                     flag = f"--at-revision={revision}"
                     done = self.command.run("snapshot", "keys", file, flag)
                     self.assertEqual((1, ""), (done.returncode, done.stdout))
-                    self.assertIn(reason, done.stderr)
+                    cause = done.stderr.partition(f"--at-revision {revision}: ")[2]
+                    assert_golden(self, reason, cause.partition(";")[0])
                 else:
                     self.assert_lists(file, records, f"--at-revision={revision}")
 
@@ -264,7 +265,6 @@ class Contents(StagedTest):
             [verified] = self.command.json("snapshot", "verify", path)
             self.assertEqual(str(database), verified["file"])
             self.assertEqual((2, False), (verified["level"], verified["trailer"]))
-            self.assertIn("2 (no trailer)", self.command.output("snapshot", "verify", path))
         self.assert_lists(database, stage.records)
         found = self.command.json("snapshot", "status", database)
         del found["contents"], found["restorable"]

@@ -6,6 +6,7 @@ WARDEN_TICKS says how many ticks are waited for, 10 unless it is set; 100 take f
 
 import json
 import os
+import re
 import time
 import unittest
 from collections import Counter
@@ -13,7 +14,6 @@ from pathlib import Path
 
 from harness.support import LabTest, cluster_section, write_config
 
-from lab import wording
 from lab.loopback import Warden
 
 TICKS = int(os.environ.get("WARDEN_TICKS", "10"))
@@ -34,6 +34,7 @@ class SharedWork(LabTest):
             )
             config = write_config(self.state / f"{self.group}-{number}.yaml", [section])
             wardens.append(self.serve(config))
+        self.wardens = wardens
         return wardens
 
     def setUp(self) -> None:
@@ -44,10 +45,12 @@ class SharedWork(LabTest):
         ticks: Counter[str] = Counter()
         unlocked = set()
         for number in range(count):
+            log = self.wardens[number].log_text()
+            unlocked_jobs = re.findall(r"\bjob=(\S+) reason=lock_unavailable\b", log)
             for file in Path(self.state / f"{self.group}-{number}").glob("*Z-*.json"):
                 manifest = json.loads(file.read_text())
                 tick = manifest["trigger"]["tick"]
-                if any(wording.TAKEN_WITHOUT_LOCK in note for note in manifest.get("notes", [])):
+                if manifest["job"] in unlocked_jobs:
                     unlocked.add(tick)
                 else:
                     ticks[tick] += 1

@@ -124,7 +124,7 @@ class Checker(unittest.TestCase):
     def test_finds_wrong_examples(self) -> None:
         self.assertIn("README.md:2", promql_error([self.page("```promql\nsum by (up\n```")]))
         for text, expected in (
-            ("clusters:\n  - name: x\n    endpoint: [a]", "unknown key"),
+            ("clusters:\n  - name: x\n    endpoint: [a]", "clusters[0].endpoint: "),
             ("scrape_configs:\n  - job: x", "field job not found"),
             ("basic_auth_users: [x]", "cannot unmarshal"),
             ("colour: red", "no program is known"),

@@ -108,10 +108,14 @@ class Clear(LabTest):
         for number in range(ROUNDS):
             self.kube.kubectl("delete", "namespace", "shop")
             time.sleep(0.5)  # the archive syncs four times a second
-            listed = self.keys("history", "--deleted", "--since=2h")
+            listed = json.loads(self.keys("history", "--deleted", "--since=2h", "-w=json"))
             # The addresses of the Services belong to the incident, too.
             count = len(uids) + sum(kind == "Service" for kind, *_ in uids)
-            sizes = [int(each) for each in re.findall(r"namespace shop, (\d+) objects", listed)]
+            sizes = [
+                each["keys"]
+                for each in listed
+                if "shop" in each["namespaces"] and "/registry/namespaces/" in each["prefixes"]
+            ]
             self.assertEqual(number + 1, len(sizes), listed)
             self.assertTrue(all(len(uids) <= each <= count for each in sizes), listed)
             self.restore("--namespace=shop", *self.opening[: number % 2])

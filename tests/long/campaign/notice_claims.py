@@ -4,7 +4,6 @@ import json
 import time
 from contextlib import suppress
 
-from lab import wording
 from lab.destination import UNRELATED_SECRET
 from lab.faults.base import Fault
 from lab.report import NotCheckedError
@@ -63,7 +62,9 @@ def check_silence(world: World) -> set[str]:
         again = _ask_doctor(warden)
         complaints = {key: text for key, text in complaints.items() if key in again}
     is_careless = world.installation.auth and not world.installation.tls
-    wrong = {k: v for k, v in complaints.items() if not (is_careless and wording.CLEAR_TEXT in v)}
+    wrong = dict(complaints)
+    if is_careless and wrong.get("configuration/", "").startswith("auth: "):
+        del wrong["configuration/"]  # the password really is sent without TLS
     for key, text in wrong.items():
         judge("silent", f"`doctor` reports {key}: {text}", tags)
     files = [each for each in warden.machine.path(warden.files).iterdir() if each.is_file()]
