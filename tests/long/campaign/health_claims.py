@@ -123,10 +123,20 @@ def _find_needless_page(world: World) -> str | None:
     return None
 
 
+def find_removed_on_advice(world: World, members: set[Member]) -> set[Member]:
+    """These members need no alert. One that any other command has dropped still does."""
+    step = world.report.step
+    advised = {each for each in members if (f"member remove {each.name}", step) in world.typed}
+    if advised and world.witness.is_writing():  # without a quorum, the outage needs its alert
+        return advised - world.cluster.listed().keys()
+    return set()
+
+
 def check_alerts(world: World) -> None:
     first = time.time()
     blocked = world.witness.blocked_lately()
-    if not blocked:
+    removed = find_removed_on_advice(world, blocked)
+    if blocked == removed:
         return
     if world.monitoring.warden not in world.present_wardens():
         raise NotCheckedError("a fault keeps the daemon that Prometheus scrapes from answering")
@@ -138,7 +148,7 @@ def check_alerts(world: World) -> None:
         alerts[:] = world.monitoring.firing()
         # One alert reports an incident, and its text names the other members.
         texts = " ".join(each["summary"] + each["description"] for each in alerts)
-        unnamed = {each.id for each in blocked if f"{each.name} (" not in texts}
+        unnamed = {each.id for each in blocked - removed if f"{each.name} (" not in texts}
         return is_reported(alerts, unnamed, is_outage)
 
     with suppress(LabError):

@@ -3,6 +3,7 @@
 import json
 import re
 import unittest
+from unittest.mock import Mock
 
 from lab import ROOT, alerting, known
 from lab.attempts import Attempt, was_blocked, was_writable
@@ -21,7 +22,7 @@ from lab.report import Report, Violation
 from lab.runner import Outcome
 from lab.witness import LONG_LIFE, SHORT_LIFE
 from long.campaign.command_claims import describe_dead_end, describe_disagreement, find_advice
-from long.campaign.health_claims import Opinion, contradiction, is_reported
+from long.campaign.health_claims import Opinion, contradiction, find_removed_on_advice, is_reported
 from long.campaign.notice_claims import describe_excess
 from long.campaign.plan import Plan
 from long.campaign.restore_claims import describe_revision
@@ -134,6 +135,16 @@ class HealthTest(unittest.TestCase):
         self.assertFalse(is_reported([member, quorum], {0xAB, 0xCD}, is_outage=False))
         self.assertTrue(is_reported([quorum], {0xAB}, is_outage=True))
         self.assertFalse(is_reported([member, backup], {0xAB}, is_outage=True))
+
+    def test_only_a_member_that_was_removed_on_advice_needs_no_alert(self) -> None:
+        removed, refused, dropped = members = Mock(), Mock(), Mock()
+        removed.name, refused.name, dropped.name = "m1", "m2", "m3"
+        world = Mock(report=Mock(step=2))
+        world.typed = {("member remove m1", 2), ("member remove m2", 2), ("member remove m3", 1)}
+        world.cluster.listed.return_value = {refused: {}}
+        self.assertEqual({removed}, find_removed_on_advice(world, set(members)))
+        world.witness.is_writing.return_value = False
+        self.assertEqual(set(), find_removed_on_advice(world, set(members)))
 
     def test_only_the_waiting_times_of_the_shipped_rules_change(self) -> None:
         self.assertEqual(alerting.shorten("  for: 1h30m\n"), "  for: 180s\n")
