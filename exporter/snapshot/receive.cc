@@ -107,13 +107,10 @@ std::optional<TakeError> Stream(const Context& context, const Deadline& deadline
 }
 
 // Levels 1 and 2, from what the kernel still has in memory.
-std::optional<TakeError> Prove(const Context& context, const ReadableFile& file,
-                               const Deadline& deadline, Taken& taken) {
+std::optional<TakeError> Prove(const ReadableFile& file, const Deadline& deadline, Taken& taken) {
   const std::uint64_t database_bytes = taken.stream.size_bytes - kSha256Bytes;
-  // A throttled backup is in no hurry, and etcd may need the other CPU of a small host.
-  const int threads = context.rest ? 1 : 2;
-  Result<Verification> verification = FromInspection(mvcc::Inspect(
-      file, database_bytes, {.threads = threads, .stop = deadline.stop, .progress = {}}));
+  Result<Verification> verification = FromInspection(
+      mvcc::Inspect(file, database_bytes, {.threads = 2, .stop = deadline.stop, .progress = {}}));
   if (!verification.ok()) {
     const bool cancelled = verification.error().code() == Code::kCancelled;
     return TakeError{cancelled ? Stage::kStream : Stage::kWrite, verification.error()};
@@ -201,7 +198,7 @@ TakeOutcome Receive(const Context& context, const Source& source, const Files::P
   if (written.ok()) written = shown.status();
   if (!written.ok()) return Failure(Stage::kWrite, std::move(written));
   // Before the sync: the disk is busy with the file meanwhile.
-  if (auto error = Prove(context, **shown, limit, taken)) {
+  if (auto error = Prove(**shown, limit, taken)) {
     return {.taken = std::nullopt, .error = *std::move(error)};
   }
   taken.verify_duration = context.env.clock.Steady() - streamed;
