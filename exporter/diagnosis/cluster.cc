@@ -34,6 +34,17 @@ bool MayWorkUnseen(const Subject& subject) {
          (error->reason == etcd::Reason::kTimeout || etcd::SaysNoRoute(*error));
 }
 
+// The member that responds, if a majority of the voters can only be seen through it, as on k0s.
+const etcd::Member* FindOnlyVisibleMember(const Verdict& verdict) {
+  const auto hidden = std::ranges::count_if(
+      verdict.members, [](const MemberVerdict& each) { return each.is_hidden && each.is_voter(); });
+  if (2 * hidden <= verdict.voters || verdict.voters_answering != 1) return nullptr;
+  for (const MemberVerdict& member : verdict.members) {
+    if (member.listed && member.answers) return &*member.listed;
+  }
+  return nullptr;
+}
+
 void CheckQuorum(const Context& context) {
   const Verdict& verdict = context.verdict;
   const auto unknown = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
@@ -65,8 +76,14 @@ void CheckQuorum(const Context& context) {
     }
     const bool may_be_cut_off =
         2 * std::ranges::count_if(context.subjects, MayWorkUnseen) > verdict.voters;
-    if (may_be_cut_off) {
+    const etcd::Member* only_visible = FindOnlyVisibleMember(verdict);
+    if (only_visible != nullptr) {
+      text = "quorum may be lost: reads through " + etcd::Describe(*only_visible) +
+             " are failing, and the other members cannot be queried from this host";
+    } else if (may_be_cut_off) {
       text += "; the others may still have quorum if this host is partitioned from them";
+    }
+    if (only_visible != nullptr || may_be_cut_off) {
       advice =
           Remedy("run ", {.command = "status", .runs_elsewhere = true},
                  " on another host; if it also reports no quorum, start the members that are down");

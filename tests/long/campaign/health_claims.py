@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
 from lab.cluster import Member
 from lab.gateway import TIMEOUT
@@ -34,7 +35,11 @@ def _status(warden: Warden) -> Opinion:
 
 
 def _health(warden: Warden) -> Opinion:
-    return Opinion(warden.run("health").code == 0, set())
+    result = warden.run("health", "-w", "json")
+    hosts = {urlsplit(row["endpoint"]).hostname for row in json.loads(result.out or "[]")}
+    if result.code == 0 and hosts == {"127.0.0.1"}:  # it speaks only for the endpoints it lists
+        return Opinion(False, {warden.member.name})
+    return Opinion(result.code == 0, set())
 
 
 def _page(warden: Warden) -> Opinion:

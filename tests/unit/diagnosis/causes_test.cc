@@ -481,6 +481,19 @@ TEST_F(Causes, ALoopbackMemberThatStopsReplyingToTheLeaderIsDown) {
   EXPECT_EQ(state_after(7000), MemberState::kWorks);
 }
 
+TEST_F(Causes, AFailingLocalMemberIsNamedIfTheOthersServeOnlyLoopback) {
+  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
+  view.endpoints.resize(1);
+  testing::SetList(view, members);
+  FailRead(view.endpoints[0], etcd::Reason::kNoLeader);
+  Pass(kOneReading);
+  const auto quorum = std::ranges::find(verdict.findings, Cause::kNoQuorum, &Finding::cause);
+  ASSERT_NE(quorum, verdict.findings.end());
+  EXPECT_EQ(quorum->severity, Severity::kError);
+  EXPECT_TRUE(testing::HasParts(quorum->found, {"m1"}));
+  EXPECT_FALSE(quorum->advice.empty());
+}
+
 TEST_F(Causes, AMemberWithTheSameKeysInMorePagesIsNoFault) {
   for (std::size_t i = 0; i < 3; ++i) {
     StatusOf(i).db_bytes = StatusOf(i).db_in_use_bytes = i == 1 ? 110'000'000 : 54'000'000;
