@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "exporter/base/files.h"
+#include "exporter/base/file_system_probe.h"
 #include "exporter/base/mutex.h"
 #include "exporter/base/no_signals.h"
 #include "exporter/offsite/rclone_errors.h"
@@ -72,13 +72,7 @@ Status AccessShare(const std::string& directory, std::function<Status()> access,
 
 Status PingShare(const std::string& remote, const std::stop_token& stop) {
   if (!remote.starts_with('/')) return {};
-  // A share answers other calls from its cache, but asks its server for the free space.
-  const auto ask = [remote] {
-    Files::Path path = remote;
-    while (!PosixFiles().FreeBytes(path).ok() && path.has_relative_path())
-      path = path.parent_path();
-    return Status();
-  };
+  const auto ask = [remote] { return AwaitFileSystem(remote); };
   return AccessShare(remote, ask, {.at = SystemClock().Steady() + kPingTime, .stop = stop});
 }
 

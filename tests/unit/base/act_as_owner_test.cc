@@ -1,14 +1,19 @@
 // Root in a directory that is somebody else's. Only root can try it.
 #include "exporter/base/act_as_owner.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <string>
 
+#include "exporter/base/file_system_probe.h"
 #include "exporter/base/files.h"
 #include "exporter/base/process.h"
 #include "exporter/base/text.h"
@@ -115,6 +120,32 @@ TEST_F(ActAsOwnerTest, TellsWhatOthersCouldChange) {
   EXPECT_EQ(CheckIsOurs(ours_ / "new").code(), Code::kPermissionDenied);
   ASSERT_EQ(chmod(ours_.c_str(), 01777), 0);
   EXPECT_TRUE(CheckIsOurs(ours_ / "new").ok());
+}
+
+// Mounts a file system that hangs until `fuse` is closed. Only this thread and its children see it.
+bool MountHangingShare(const std::filesystem::path& path, int fuse) {
+  const std::string options =
+      "rootmode=40000,user_id=0,group_id=0,allow_other,fd=" + std::to_string(fuse);
+  return unshare(CLONE_NEWNS) == 0 && mount("", "/", "", MS_REC | MS_PRIVATE, nullptr) == 0 &&
+         mount("hung", path.c_str(), "fuse", 0, options.c_str()) == 0;
+}
+
+TEST_F(ActAsOwnerTest, EndsWhileAThreadWaitsForAHangingShare) {
+  const int fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+  bool is_mounted = false;
+  std::future<Status> probe;
+  std::future<void> command = std::async(std::launch::async, [&] {
+    is_mounted = MountHangingShare(ours_, fuse);
+    if (!is_mounted) return;
+    const auto acting = ActAsOwner::Of(theirs_);
+    EXPECT_TRUE(AwaitFileSystem(theirs_ / "missing").ok());
+    probe = std::async(std::launch::async, [&] { return AwaitFileSystem(ours_); });
+    EXPECT_EQ(probe.wait_for(Milliseconds(300)), std::future_status::timeout);
+  });
+  EXPECT_EQ(command.wait_for(Seconds(20)), std::future_status::ready);
+  close(fuse);
+  command.get();
+  if (!is_mounted) GTEST_SKIP() << "FUSE cannot be mounted";
 }
 
 }  // namespace
