@@ -39,7 +39,8 @@ endfunction()
 warden_module(base
   LAYER ground
   SOURCES act_as_owner.cc aes.cc background.cc base64.cc cause.cc channel.cc clock.cc crc32c.cc descriptors.cc
-          env.cc environment.cc files.cc finding.cc host.cc http_date.cc interruption.cc ip_address.cc json.cc
+          env.cc environment.cc file_system_probe.cc
+          files.cc finding.cc host.cc http_date.cc interruption.cc ip_address.cc json.cc
           key_source.cc key_text.cc variables.cc
           keyed_digest.cc listing.cc local_socket.cc log.cc memory_file.cc open_directory.cc posix_file.cc
           process.cc prompt.cc record.cc record_store.cc redact.cc remedy.cc resolver.cc result.cc scratch_file.cc
