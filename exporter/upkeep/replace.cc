@@ -32,6 +32,12 @@ const etcd::Member* FindStranger(const ReplaceJournal& journal, const Look& look
   return may_be_ours ? nullptr : found;
 }
 
+// A member that rejects our login is running too, although it reports no status.
+bool IsRunning(const Look& look, std::uint64_t id) {
+  return etcd::StatusByMember(look.view).contains(id) ||
+         etcd::ReachedMembers(look.view, look.members).contains(id);
+}
+
 class Run {
  public:
   Run(ReplaceJournal& journal, const ReplacerContext& context)
@@ -154,7 +160,7 @@ class Run {
     WARDEN_RETURN_IF_ERROR(members_.GiveAwayLeadership(journal_.old_id));
     WARDEN_RETURN_IF_ERROR(context_.node.Stop());
     WARDEN_ASSIGN_OR_RETURN(const Look look, members_.LookNow());
-    if (journal_.replaces.empty() && etcd::StatusByMember(look.view).contains(journal_.old_id)) {
+    if (journal_.replaces.empty() && IsRunning(look, journal_.old_id)) {
       return {Code::kFailedPrecondition,
               "etcd is stopped on this host, but the member still responds",
               "run the command on the member's host"};
@@ -293,13 +299,12 @@ class Run {
 bool IsContinued(const ReplaceJournal& journal, const Look& look, WallTime now) {
   if (journal.is_over() || FindStranger(journal, look) != nullptr) return false;
   const bool is_listed = look.Find(journal.old_id) != nullptr;
-  if (is_listed && etcd::StatusByMember(look.view).contains(journal.old_id)) return false;
+  if (is_listed && IsRunning(look, journal.old_id)) return false;
   // A member that had its vote is judged anew if it has gone or failed since then.
   const etcd::Member* added = look.Find(journal.new_id);
   const bool had_vote =
       journal.step == ReplaceStep::kPromoted || (added != nullptr && !added->is_learner);
-  if (had_vote)
-    return added != nullptr && etcd::ReachedMembers(look.view, look.members).contains(added->id);
+  if (had_vote) return added != nullptr && IsRunning(look, added->id);
   if (journal.step >= ReplaceStep::kRemoving && !is_listed) return true;
   return journal.step >= ReplaceStep::kSaved && is_listed &&
          now - journal.started < kInterruptedMax;

@@ -163,6 +163,22 @@ TEST_F(ReplaceTest, RemovesNoMemberThatRunsOnAnotherMachine) {
   EXPECT_EQ(upkeep_.calls(), Calls());
 }
 
+TEST_F(ReplaceTest, AMemberThatRejectsTheLoginIsStillRunning) {
+  upkeep_.Change([](etcd::ClusterView& view) {
+    testing::FailStatus(view.endpoints[1], etcd::Reason::kUnauthenticated);
+    view.endpoints.push_back(view.endpoints[1]);  // survives the stop, as on another host
+  });
+  ReplaceJournal interrupted = journal_;
+  interrupted.step = ReplaceStep::kSaved;
+  const auto look = LookAtMembers(cluster_, clock_, Milliseconds(500), {});
+  ASSERT_TRUE(look.ok());
+  EXPECT_FALSE(IsContinued(interrupted, *look, interrupted.started));
+
+  EXPECT_EQ(Run().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(machine_.events, (Calls{"stop", "start"}));
+  EXPECT_EQ(upkeep_.calls(), Calls());
+}
+
 TEST_F(ReplaceTest, AddsAnotherLearnerIfTheFirstWasRemoved) {
   journal_.step = ReplaceStep::kStarted;
   journal_.new_id = 98;
