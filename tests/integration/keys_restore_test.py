@@ -127,6 +127,7 @@ class KeysRestore(KeysTest):
         [found] = json.loads(self.cluster.etcdctl("get", "old/b", "-w", "json"))["kvs"]
         self.assertEqual(lease, str(found["lease"]))
         undone = self.undo(receipt)
+        self.assertTrue(undone.pop("receipt_complete"))
         self.assertEqual({"deleted": 1, "put_back": 1, "unneeded": 0, "left": []}, undone)
         self.assertEqual(b"third", self.client.get("old/a"))
         receipt.unlink()
