@@ -239,7 +239,7 @@ class Kubeadm(RestoreTest):
         steps = [each["step"] for each in journal["procedure"]["steps"]]
         self.assertIn("swapped", steps, output)
         self.assertNotIn("etcd started", steps, output)
-        self.assertIn(second.member.client_url, output.rpartition("\netcd-warden: ")[2])
+        self.assertIn(second.member.peer_url, output.rpartition("\netcd-warden: ")[2])
         self.assertEqual(before, sha256_of(damaged))
         self.assert_node_is_whole(second)
         for run in others:  # two are a quorum
