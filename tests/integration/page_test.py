@@ -333,10 +333,12 @@ class States(PageTest):
 
     def serve_fleet(self) -> WardenThatEndsWell:
         """Two hundred, most of which are the same one, and every fifth is nowhere."""
+        # With three members and TLS, the 480 connections take minutes to settle on a busy host.
+        site = self.start_cluster("site", size=1)
         sections = [
             {"name": f"site-{number}", "endpoints": [DEAD]}
             if number % 5 == 0
-            else cluster_section(self.prod, f"site-{number}")
+            else cluster_section(site, f"site-{number}")
             for number in range(1, 201)
         ]
         return self.serve_clusters(*sections)
