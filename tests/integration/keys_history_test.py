@@ -110,7 +110,7 @@ class History(ArchiveTest):
         for command in ("history", "top"):
             done = self.command.run("keys", command, f"--config.file={self.config}")
             self.assertEqual(1, done.returncode, done.stdout)
-            self.assertRegex(done.stderr, r"(?s) \d+ \w+ \d+ .*backup verify")
+            self.assertRegex(done.stderr, r"(?s) \d+ \w+ \d+\b.*backup verify")
 
     def test_a_mass_deletion_is_reported_kept_and_undone(self) -> None:
         self.follow(named_prefixes=["/app/"])
