@@ -81,12 +81,13 @@ class StoreRecovery(Scenario):
 
         # As from a password manager: wrapped, and through a pipe.
         pasted = f"<(fold -w 72 {KEY_FILE})"
-        command = f"etcd-warden recover --yes --destination {store.url} --key-file {pasted}"
+        command = f"etcd-warden recover --yes -w json --destination {store.url} --key-file {pasted}"
         recovered = host.machine.run(*host.terminal.prefix, "bash", "-c", command)
         expect(world.report, recovered, 0)
-        LostMachine.check_data(world, recovered, floor)
+        answer = json.loads(recovered.out)
+        LostMachine.check_data(world, answer["kept_revision"], floor)
 
-        [advice] = re.findall(r"sudo etcd-warden (init .*)", recovered.out)
+        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(answer["next_steps"]))
         advice = re.sub(r"--key-file \S+", f"--key-file {KEY_FILE}", advice)
         expect(world.report, host.run(*advice.split()), 0)
         is_rewritten = host.machine.path(host.files / "recovery.key").exists()
