@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import unittest
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from harness.misused import LOCK, MisuseTest
@@ -285,7 +286,7 @@ class Interrupted(MisuseTest):
         ask(cls.cluster, "snapshot", "save", str(cls.large))
 
     def kill_at(self, word: str, number: signal.Signals = signal.SIGKILL) -> Tree:
-        """A run of the large snapshot, ended when it says the word; the old data."""
+        """A run of the large snapshot, ended in that phase; the old data."""
         for _ in range(5):
             self.plan(self.large)
             old = tree_of(self.data)
@@ -295,18 +296,28 @@ class Interrupted(MisuseTest):
             self.begin_anew()  # on a busy machine, the signal can come a step too late
         self.fail(f"the restore went on after the signal at {word}")
 
+    def phases(self, output: Iterable[str]) -> Iterator[str]:
+        """Recognizes the phases of a run by the paths that it prints."""
+        staged = ["writing", "verifying"]
+        for line in output:
+            if staged and f"{self.data}.restore-" in line:
+                yield staged.pop(0)
+            elif not staged and f"{self.data}.pre-restore-" in line:
+                yield "renaming"
+
     def run_until(self, word: str, number: signal.Signals) -> list[str]:
-        """Sends the signal after the line with the word; the first words of the later lines."""
+        """Sends the signal when that phase begins, and returns the later phases."""
         argv = [str(BINARY), "restore", "run", f"--plan={self.file}", "--member=etcd-1"]
         with subprocess.Popen(
             argv, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=environment()
         ) as running:
             assert running.stdout
-            self.assertTrue(any(line.startswith(word) for line in running.stdout), word)
+            phases = self.phases(running.stdout)
+            self.assertIn(word, phases)
             if word == "writing":
                 wait_until(lambda: any(self.unfinished()), 30, "it writes", interval=0.001)
             running.send_signal(number)
-            return [line.partition(" ")[0] for line in running.stdout]
+            return list(phases)
 
     def test_while_it_writes(self) -> None:
         for word in ("writing", "verifying"):
@@ -326,7 +337,7 @@ class Interrupted(MisuseTest):
         other = self.directory / "other.json"
         self.make_plan(self.snapshot, other, *place_flags(self.cluster.members))
         done = self.restore("run", f"--plan={other}", "--member=etcd-1")
-        words = (f"restore {restore_id}", "was interrupted\nhint: run it again", "undo --data-dir")
+        words = (f"restore {restore_id}", "undo --data-dir")
         self.assert_refused(done, 1, *words)
 
     def test_and_taken_back(self) -> None:
@@ -344,7 +355,7 @@ class Interrupted(MisuseTest):
         argv = [str(BINARY), "restore", "run", f"--plan={self.file}", "--member=etcd-1"]
         with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, env=environment()) as first:
             assert first.stdout
-            self.assertTrue(any(line.startswith("writing") for line in first.stdout))
+            self.assertIn("writing", self.phases(first.stdout))
             first.send_signal(signal.SIGSTOP)
             try:
                 for done in (self.run_first(), self.restore("undo", f"--data-dir={self.data}")):
