@@ -451,49 +451,6 @@ TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
   EXPECT_TRUE(testing::HasParts(Text(), {"31 min"}));
 }
 
-TEST_F(Causes, AMemberThatServesOnlyLoopbackIsJudgedByItsPeers) {
-  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
-  view.endpoints.resize(1);
-  testing::SetList(view, members);
-  const auto state = [&] { return DiagnoseNow().Find(kMemberIds[3])->state; };
-  EXPECT_EQ(state(), MemberState::kWorks);
-  history = {};
-  EXPECT_EQ(state(), MemberState::kUnknown);
-  EXPECT_FALSE(DiagnoseNow().IsToleranceKnown());
-}
-
-TEST_F(Causes, ALoopbackMemberThatStopsReplyingToTheLeaderIsDown) {
-  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
-  view.endpoints.resize(1);
-  testing::SetList(view, members);
-  const auto state_after = [&](double reply_bytes) {
-    Pass(kOneReading, [&] {
-      pages[0].peers[kMemberIds[3]].sent_bytes += 7000;
-      pages[0].peers[kMemberIds[3]].received_bytes += reply_bytes;
-    });
-    return verdict.Find(kMemberIds[3])->state;
-  };
-  EXPECT_EQ(state_after(7000), MemberState::kWorks);
-  ++pages[0].leader_changes;
-  EXPECT_EQ(state_after(0), MemberState::kWorks) << "the leader may have just been elected";
-  EXPECT_EQ(state_after(0), MemberState::kUnreachable);
-  EXPECT_EQ(verdict.FailureTolerance(), 0);
-  EXPECT_EQ(state_after(7000), MemberState::kWorks);
-}
-
-TEST_F(Causes, AFailingLocalMemberIsNamedIfTheOthersServeOnlyLoopback) {
-  for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
-  view.endpoints.resize(1);
-  testing::SetList(view, members);
-  FailRead(view.endpoints[0], etcd::Reason::kNoLeader);
-  Pass(kOneReading);
-  const auto quorum = std::ranges::find(verdict.findings, Cause::kNoQuorum, &Finding::cause);
-  ASSERT_NE(quorum, verdict.findings.end());
-  EXPECT_EQ(quorum->severity, Severity::kError);
-  EXPECT_TRUE(testing::HasParts(quorum->found, {"m1"}));
-  EXPECT_FALSE(quorum->advice.empty());
-}
-
 TEST_F(Causes, AMemberWithTheSameKeysInMorePagesIsNoFault) {
   for (std::size_t i = 0; i < 3; ++i) {
     StatusOf(i).db_bytes = StatusOf(i).db_in_use_bytes = i == 1 ? 110'000'000 : 54'000'000;

@@ -1,7 +1,10 @@
 // Which member is which, also when a command continues the daemon's readings.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "exporter/diagnosis/shared_readings.h"
+#include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/incident.h"
 
 namespace warden::diagnosis {
@@ -115,6 +118,53 @@ TEST_F(Roster, ACommandUsesTheDaemonsConnections) {
   history.readings[url].NotePort(true, view.began - Seconds(15));
   history.readings[url].NotePort(true, view.began);
   EXPECT_TRUE(DiagnoseShared().Has(Cause::kNoNewConnections));
+}
+
+// As on k0s, only the local member can be queried.
+class LoopbackRoster : public Roster {
+ protected:
+  static constexpr Seconds kScrape{15};
+
+  LoopbackRoster() {
+    Pass(2 * kScrape);
+    for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
+    view.endpoints.resize(1);
+    testing::SetList(view, members);
+  }
+};
+
+TEST_F(LoopbackRoster, AMemberThatServesOnlyLoopbackIsJudgedByItsPeers) {
+  const auto state = [&] { return DiagnoseNow().Find(kMemberIds[3])->state; };
+  EXPECT_EQ(state(), MemberState::kWorks);
+  history = {};
+  EXPECT_EQ(state(), MemberState::kUnknown);
+  EXPECT_FALSE(DiagnoseNow().IsToleranceKnown());
+}
+
+TEST_F(LoopbackRoster, ALoopbackMemberThatStopsReplyingToTheLeaderIsDown) {
+  const auto state_after = [&](double reply_bytes) {
+    Pass(kScrape, [&] {
+      pages[0].peers[kMemberIds[3]].sent_bytes += 7000;
+      pages[0].peers[kMemberIds[3]].received_bytes += reply_bytes;
+    });
+    return verdict.Find(kMemberIds[3])->state;
+  };
+  EXPECT_EQ(state_after(7000), MemberState::kWorks);
+  ++pages[0].leader_changes;
+  EXPECT_EQ(state_after(0), MemberState::kWorks) << "the leader may have just been elected";
+  EXPECT_EQ(state_after(0), MemberState::kUnreachable);
+  EXPECT_EQ(verdict.FailureTolerance(), 0);
+  EXPECT_EQ(state_after(7000), MemberState::kWorks);
+}
+
+TEST_F(LoopbackRoster, AFailingLocalMemberIsNamedIfTheOthersServeOnlyLoopback) {
+  testing::FailRead(view.endpoints[0], Reason::kNoLeader);
+  Pass(kScrape);
+  const auto quorum = std::ranges::find(verdict.findings, Cause::kNoQuorum, &Finding::cause);
+  ASSERT_NE(quorum, verdict.findings.end());
+  EXPECT_EQ(quorum->severity, Severity::kError);
+  EXPECT_TRUE(testing::HasParts(quorum->found, {"m1"}));
+  EXPECT_FALSE(quorum->advice.empty());
 }
 
 }  // namespace
