@@ -1,4 +1,5 @@
 // Disks that fail, files that shrink, files that are huge: findings, and memory that stays small.
+#include <absl/base/config.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
@@ -112,7 +113,7 @@ TEST(Reading, TakesALeafOfFourLargeValues) {
 }
 
 TEST(Reading, CostsForASparseFileWhatItsTreeCosts) {
-#ifdef __SANITIZE_THREAD__
+#ifdef ABSL_HAVE_THREAD_SANITIZER
   GTEST_SKIP() << "the thread sanitizer's calloc writes to all that it gives";
 #endif
   constexpr std::uint64_t kTebibyte = 1ULL << 40;

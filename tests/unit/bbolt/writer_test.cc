@@ -1,6 +1,7 @@
 // What was written is read back, whatever its sizes; every page is in use, and full.
 #include "exporter/bbolt/writer.h"
 
+#include <absl/base/config.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -325,7 +326,7 @@ std::int64_t PeakSinceStartKiB() {
 }
 
 TEST(Writer, NeedsLittleMemoryForADatabaseOfAnySize) {
-#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
+#if defined(ABSL_HAVE_THREAD_SANITIZER) || defined(ABSL_HAVE_ADDRESS_SANITIZER)
   GTEST_SKIP() << "sanitizers keep memory for themselves";
 #endif
   constexpr std::uint64_t kTotal = 128ULL << 20;
