@@ -279,6 +279,35 @@ class Losses(ArchiveTest):
         [new] = self.command.json(*history)
         self.assertEqual((False, True), (bool(old["command"]), bool(new["command"])))
 
+    def test_an_abandoned_cluster_is_not_archived_until_it_is_adopted(self) -> None:
+        """The first host was rebuilt as a new cluster, and the other two return with old data."""
+        old = self.start_cluster("abandoned", flags=FLAGS, release=self.release)
+        self.command.json("backup", "take", f"--config.file={self.configure(old)}")
+        old.members[0].kill()
+        config = self.configure(self.cluster)
+        self.adopt(config, self.cluster)
+        warden = self.serve(config)
+        self.wait_for_base(warden, 2)
+        written = self.write("rebuilt", 10)
+        self.newest_is_archived(warden, written)
+        self.wait_until_covered(warden, time.time())
+        warden.kill()
+
+        self.configure(old)
+        returned = time.time()
+        warden.start()
+        warden.wait_ready()
+        wait_until(lambda: "backup adopt" in warden.log.read_text(), 60, "a refusal", [warden])
+        self.assertEqual(written, warden.page().value("archive_revision"))
+        self.assertLess(warden.page().value("archive_covered_timestamp_seconds"), returned)
+        self.adopt(config, old)
+        self.wait_until_covered(warden, time.time())
+
+    def adopt(self, config: Path, cluster: EtcdCluster) -> None:
+        answer = json.loads(ask(cluster, "member", "list", "-w=json", member=cluster.members[-1]))
+        flag = f"--cluster-id={answer['header']['cluster_id']:x}"
+        self.command.json("backup", "adopt", flag, f"--config.file={config}")
+
     def prefixes_in(self, made: dict[str, Any]) -> set[str]:
         file = self.directory / "backups" / f"{made['id']}.db"
         return {each["key"].partition("/")[0] for each in self.command.json("snapshot", "keys", file)}
