@@ -1,5 +1,3 @@
-#include <fmt/core.h>
-
 #include <memory>
 #include <ostream>
 #include <string>
@@ -7,7 +5,6 @@
 
 #include "exporter/backup/client.h"
 #include "exporter/backup/preflight.h"
-#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
 #include "exporter/base/wait_notice.h"
@@ -18,7 +15,6 @@
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/output/progress.h"
 #include "exporter/doctor/running_daemon.h"
-#include "exporter/snapshot/disk_reserve.h"
 
 namespace warden::cli {
 namespace {
@@ -53,20 +49,7 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
 Status CheckRoomForEtcd(const BackupTakeFlags& flags, const BackupTarget& target, Files& files) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds hold, ParseDuration(flags.hold));
   if (hold > Milliseconds(0) || flags.all_members) return {};  // as in an incident
-  const Files::Path& directory = target.backup().directory;
-  const auto summary = backup::SummaryCache::Of(files, directory)->Read(backup::Freshness::kNames);
-  const Result<std::uint64_t> free_bytes = files.FreeBytes(directory);
-  // The job reports and records an unreadable or completely full directory.
-  if (!summary.ok() || !free_bytes.ok() || !(*summary)->newest_good) return {};
-  const std::uint64_t size = (*summary)->newest_good->size_bytes;
-  const std::uint64_t reserve = snapshot::EtcdReserve(directory, size);
-  if (*free_bytes < size || *free_bytes - size >= reserve) return {};
-  return {Code::kResourceExhausted,
-          fmt::format("{} has {} free, but a backup needs {} and must leave {} for etcd",
-                      directory.string(), FormatBytes(*free_bytes), FormatBytes(size),
-                      FormatBytes(reserve)),
-          Remedy("free some space, or shorten retention and run ", {"backup prune"},
-                 ". In an emergency, add --hold 1d: a pinned backup may use this reserve")};
+  return backup::CheckDiskReserve(files, target.backup().directory);
 }
 
 Result<backup::Job> RunRequestedJob(const BackupTakeFlags& flags, CommandEnv& command,
