@@ -131,6 +131,10 @@ class WithTls(NodeTest):
                 self.assert_reaches(self.cluster, done)
                 self.assertRegex(done.stderr, rf"\A.*{URL} .*\n\Z")
 
+    def test_status_without_a_configuration_says_that_data_loss_is_unchecked(self) -> None:
+        node = self.make_node("unconfigured", self.nodes["kubeadm"])
+        self.assertIn("data loss", self.type(node, "status", "-w", "summary").stdout)
+
     def test_settings_that_name_no_cluster_never_lead_to_another_cluster(self) -> None:
         node = self.make_node("unnamed", self.nodes["kubeadm"])
         self.assert_reaches(

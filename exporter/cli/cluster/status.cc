@@ -193,8 +193,9 @@ void PrintScreen(Console& console, const config::ClusterConfig& config,
   std::string unknown = "not configured for this cluster";
   if (config.name.empty()) {
     const Invocation init{.command = "init", .needs_root = true};
-    unknown =
-        Remedy("no configuration in use; run ", init, " to set up backups").Format(console.printer);
+    const Remedy hint("no configuration in use, so data loss is not checked; run ", init,
+                      " to set up backups");
+    unknown = hint.Format(console.printer);
   }
   Findings lines = config.backup ? health::SummarizeBackups(sources)
                                  : Findings{{.subject = "backups", .found = unknown}};
