@@ -377,7 +377,7 @@ clusters:
             terminals.append(terminal)
         for line, wanted in (
             ("etcd-warden snap", "snapshot"),
-            ("etcd-warden snapshot sa", "save"),
+            ("etcd-warden snapshot sav", "save"),
             ("etcd-warden serve --log.form", "--log.format"),
             ("etcd-warden serve --log.format=j", "--log.format=json"),
             ("etcd-warden status -w j", "json"),
