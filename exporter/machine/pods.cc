@@ -42,7 +42,24 @@ Status StaticPods::Stop(const Pod& pod, const std::function<Status()>& while_wai
     WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(node_.holding));
     WARDEN_RETURN_IF_ERROR(Move(node_.manifests, node_.holding, pod.file));
   }
-  return WaitUntilGone(pod, while_waiting);
+  WARDEN_RETURN_IF_ERROR(WaitUntilGone(pod, while_waiting));
+  return pod.name == kEtcdPod ? WaitForTeardown(pod, while_waiting) : Status();
+}
+
+// A crash-looping etcd looks stopped between two attempts, although its next container may already
+// have the old data directory mounted. The kubelet stops the sandbox after the last attempt. If the
+// kubelet is down, the sandbox stays but nothing restarts, so the wait is limited.
+Status StaticPods::WaitForTeardown(const Pod& pod, const std::function<Status()>& while_waiting) {
+  const Clock& clock = context_.env.clock;
+  const SteadyTime end =
+      clock.Steady() + std::min<Milliseconds>(kTeardownTimeout, context_.timeout / 2);
+  const auto left = [&]() -> Result<std::string> {
+    WARDEN_RETURN_IF_ERROR(while_waiting());
+    if (clock.Steady() < end && context_.probes.SeesSandbox(pod.name, context_.env.stop))
+      return "the kubelet has not stopped the " + pod.name + " pod yet";
+    return WhatIsLeft(pod);
+  };
+  return WaitFor(context_, left).WithContext("stop " + pod.name);
 }
 
 Status StaticPods::WaitUntilGone(const Pod& pod, const std::function<Status()>& while_waiting) {

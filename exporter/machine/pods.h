@@ -52,6 +52,8 @@ class StaticPods {
  public:
   // How long crictl may fail, at most half of the wait, before ports and locks have to do.
   static constexpr Seconds kCrictlPatience{15};
+  // Longer than the 20 seconds between the kubelet's scans of its manifests.
+  static constexpr Seconds kTeardownTimeout{30};
 
   // `node` outlives it. `databases` are the files of which this node's etcd may lock one; not all
   // of them need be there.
@@ -88,6 +90,7 @@ class StaticPods {
 
   Status Move(const Files::Path& from, const Files::Path& to, const std::string& file);
   Status WaitUntilGone(const Pod& pod, const std::function<Status()>& while_waiting);
+  Status WaitForTeardown(const Pod& pod, const std::function<Status()>& while_waiting);
   // What is not yet as it is wanted; empty if all is.
   Result<std::string> PortMissing(const Pod& pod, Wanted wanted);
   Result<std::string> LockLeft();

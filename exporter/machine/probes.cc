@@ -46,6 +46,16 @@ class MachineProbes final : public NodeProbes {
     return std::optional(std::move(ids));
   }
 
+  bool SeesSandbox(const std::string& name, const std::stop_token& stop) override {
+    const auto program = crictl_.empty() ? std::nullopt : FindProgram(crictl_);
+    if (!program) return false;
+    const auto ids = ReadOutput({program->string(), "pods", "--quiet", "--state=ready",
+                                 "--label=tier=control-plane", "--label=component=" + name},
+                                kCrictlMax, stop)
+                         .IgnoreError("Containers reports a crictl that fails");
+    return ids && !Trim(*ids).empty();
+  }
+
   Status CanCheckHealth(const std::string& client_url) override {
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint endpoint, config::ParseEndpoint(client_url));
     if (!endpoint.tls) return {};

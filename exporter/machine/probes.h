@@ -31,6 +31,8 @@ class NodeProbes {
   // has no crictl.
   virtual Result<std::optional<std::vector<std::string>>> Containers(
       const std::string& name, const std::stop_token& stop) = 0;
+  // Whether crictl lists a ready sandbox for that control plane pod.
+  virtual bool SeesSandbox(const std::string& name, const std::stop_token& stop) = 0;
 
   // Whether CheckHealth of that URL can be asked at all: kInvalidArgument says what is missing
   // or has expired.

@@ -99,6 +99,9 @@ class FakeNode final : public machine::NodeProbes {
     if (!has_crictl) return std::optional<Ids>();
     return std::optional(lingering == name ? Ids{"c0ffee"} : Ids());
   }
+  bool SeesSandbox(const std::string& name, const std::stop_token& /*stop*/) override {
+    return name == "etcd" && clock_.Steady() < sandbox_until;
+  }
   Status CanCheckHealth(const std::string& client_url) override {
     EXPECT_EQ(client_url, "https://127.0.0.1:2379");
     return can_check;
@@ -129,6 +132,7 @@ class FakeNode final : public machine::NodeProbes {
   bool has_crictl = false;
   int crictl_failures = 0;  // so many calls of it fail
   std::string lingering;    // the pod whose container stays
+  SteadyTime sandbox_until = SteadyTime::min();
   Status can_check;
   std::function<void()> on_wait;
 

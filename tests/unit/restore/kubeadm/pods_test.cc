@@ -53,6 +53,22 @@ TEST_F(KubeadmPodsStop, AContainerThatStaysKeepsItFromGoingOn) {
   EXPECT_TRUE(Run().ok());
 }
 
+TEST_F(KubeadmPodsStop, DataStaysInPlaceWhileTheKubeletCanRestartEtcd) {
+  node.sandbox_until = clock.Steady() + Seconds(20);
+  swap = [this](Journal& journal, const Plan& of, const Env& env) {
+    EXPECT_GE(clock.Steady(), node.sandbox_until);
+    return Swap(journal, of, env);
+  };
+  EXPECT_TRUE(Run().ok());
+  ExpectAllRunOn("new");
+}
+
+TEST_F(KubeadmPodsStop, AnAbandonedSandboxDoesNotBlockTheRestore) {
+  node.sandbox_until = SteadyTime::max();
+  EXPECT_TRUE(Run().ok());
+  ExpectAllRunOn("new");
+}
+
 TEST_F(KubeadmPodsStop, WithoutAWorkingCrictlPortsAndTheLockDo) {
   node.crictl_failures = 1'000'000;
   const SteadyTime begun = clock.Steady();
