@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <string_view>
 
@@ -22,24 +23,49 @@ bool NeedTls(const std::vector<config::Endpoint>& configured) {
                      [](const config::Endpoint& endpoint) { return endpoint.tls; });
 }
 
+std::vector<config::Endpoint> UsableEndpoints(const Member& member, bool need_tls) {
+  std::vector<config::Endpoint> usable;
+  if (member.name.empty()) return usable;
+  for (const std::string& url : member.client_urls) {
+    const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
+    if (!endpoint.ok() || IsUnspecified(*endpoint)) continue;
+    if (endpoint->tls || !need_tls) usable.push_back(*endpoint);
+  }
+  return usable;
+}
+
+// Bitnami's chart makes every member also advertise the Service. An authentication error from there
+// does not name its sender, so it would pass for a response from a member that is down.
+std::vector<config::Endpoint> WithoutSharedAddresses(const MemberList& members, bool need_tls) {
+  std::map<std::string, std::set<std::uint64_t>> advertisers;
+  std::vector<std::vector<config::Endpoint>> by_member;
+  for (const Member& member : members) {
+    by_member.push_back(UsableEndpoints(member, need_tls));
+    for (const config::Endpoint& each : by_member.back())
+      advertisers[each.target].insert(member.id);
+  }
+  const auto is_shared = [&](const auto& each) { return advertisers[each.target].size() > 1; };
+  std::vector<config::Endpoint> endpoints;
+  for (std::vector<config::Endpoint>& usable : by_member) {
+    // A shared address is still better than none.
+    if (!std::ranges::all_of(usable, is_shared)) std::erase_if(usable, is_shared);
+    endpoints.insert(endpoints.end(), usable.begin(), usable.end());
+  }
+  return endpoints;
+}
+
 }  // namespace
 
 std::vector<config::Endpoint> DiscoveredEndpoints(const MemberList& members,
                                                   const std::vector<config::Endpoint>& configured) {
-  std::set<std::string> urls;
-  for (const Member& member : members) {
-    if (!member.name.empty()) urls.insert(member.client_urls.begin(), member.client_urls.end());
-  }
-  const bool need_tls = NeedTls(configured);
+  std::vector<config::Endpoint> candidates = WithoutSharedAddresses(members, NeedTls(configured));
+  std::ranges::sort(candidates, {}, &config::Endpoint::url);
   std::set<std::string> targets;
   for (const config::Endpoint& endpoint : configured) targets.insert(endpoint.target);
   std::vector<config::Endpoint> discovered;
-  for (const std::string& url : urls) {
+  for (const config::Endpoint& endpoint : candidates) {
     if (discovered.size() == kDiscoveredMax) break;
-    const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
-    if (!endpoint.ok() || IsUnspecified(*endpoint)) continue;
-    if (need_tls && !endpoint->tls) continue;
-    if (targets.insert(endpoint->target).second) discovered.push_back(*endpoint);
+    if (targets.insert(endpoint.target).second) discovered.push_back(endpoint);
   }
   return discovered;
 }

@@ -14,7 +14,8 @@ inline constexpr std::size_t kDiscoveredMax = 64;
 // scheme) is neither among `configured` nor twice; sorted by URL. A member that was never started
 // has none. If every configured endpoint is dialled with TLS, so is every discovered one: tokens
 // are sent to all of them, and a URL in clear text is left out. "0.0.0.0" and "[::]" are what a
-// server listens on and no place to go to.
+// server listens on and no place to go to. An address that several members share is used only for a
+// member that has no other.
 std::vector<config::Endpoint> DiscoveredEndpoints(const MemberList& members,
                                                   const std::vector<config::Endpoint>& configured);
 

@@ -85,6 +85,16 @@ TEST(DiscoveredEndpoints, AreThoseOfStartedMembers) {
             Strings{"http://a:2379"});
 }
 
+TEST(DiscoveredEndpoints, IncludeASharedAddressOnlyAsALastResort) {
+  MemberList members = {Started(1, {"http://a:2379", "http://service:2379"}),
+                        Started(2, {"http://b:2379", "http://service:2379"})};
+  EXPECT_EQ(UrlsOf(DiscoveredEndpoints(members, {*config::ParseEndpoint("http://a:2379")})),
+            Strings{"http://b:2379"});
+  members[1].client_urls[0] = "http://0.0.0.0:2379";
+  EXPECT_EQ(UrlsOf(DiscoveredEndpoints(members, {})),
+            (Strings{"http://a:2379", "http://service:2379"}));
+}
+
 TEST(DiscoveredEndpoints, AreLimited) {
   Strings urls;
   for (int port = 1000; port < 1100; ++port) urls.push_back("http://a:" + std::to_string(port));
