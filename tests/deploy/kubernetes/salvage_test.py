@@ -84,7 +84,8 @@ def play(cluster: Cluster) -> None:
     expected = list_objects(node)
     destroy_database(node)
 
-    print(node.must("etcd-warden", "recover", f"--base={SNAPSHOT}", "--yes", limit=LIMIT))
+    report = f"--report={node.logs}/report.txt"
+    print(node.must("etcd-warden", "recover", f"--base={SNAPSHOT}", report, "--yes", limit=LIMIT))
     recovered = time.time()
     found = wait_until(lambda: list_objects(node), LIMIT, "the API server responds", interval=1)
     if found != expected:
