@@ -54,10 +54,10 @@ Status StaticPods::WaitForTeardown(const Pod& pod, const std::function<Status()>
   const SteadyTime end =
       clock.Steady() + std::min<Milliseconds>(kTeardownTimeout, context_.timeout / 2);
   const auto left = [&]() -> Result<std::string> {
+    if (clock.Steady() >= end || !context_.probes.SeesSandbox(pod.name, context_.env.stop))
+      return WhatIsLeft(pod);
     WARDEN_RETURN_IF_ERROR(while_waiting());
-    if (clock.Steady() < end && context_.probes.SeesSandbox(pod.name, context_.env.stop))
-      return "the kubelet has not stopped the " + pod.name + " pod yet";
-    return WhatIsLeft(pod);
+    return "the kubelet has not stopped the " + pod.name + " pod yet";
   };
   return WaitFor(context_, left).WithContext("stop " + pod.name);
 }
