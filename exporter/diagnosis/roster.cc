@@ -8,6 +8,7 @@
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/discovery.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/shared_address.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -137,6 +138,7 @@ std::vector<const EndpointView*> MatchEndpoints(Context& context, const etcd::Me
       const int rate = Rate(context, member, endpoints[i]);
       // Members can advertise the same URL, but one answer proves only one member.
       if (rate == 0 || (rate == 2 && is_matched[i])) continue;
+      if (etcd::IsAmbiguousRefusal(endpoints[i], members)) continue;
       is_matched[i] = true;
       if (rate > std::exchange(best_rate, std::max(best_rate, rate))) best = &endpoints[i];
     }
@@ -267,7 +269,8 @@ void FindMembers(Context& context) {
     agreed = etcd::AgreedMembers(evidence.view, evidence.cluster_id).value_or(agreed);
   }
   const bool is_given = evidence.members != nullptr && !context.verdict.is_kine;
-  const auto aliases = MatchEndpoints(context, is_given ? *evidence.members : agreed);
+  const etcd::MemberList& members = is_given ? *evidence.members : agreed;
+  const auto aliases = MatchEndpoints(context, members);
   FindLeaderAndLag(context);
   // Each silent member without a configured endpoint accounts for one of the possible aliases.
   auto unidentified = std::ssize(aliases);
@@ -282,9 +285,9 @@ void FindMembers(Context& context) {
     MemberVerdict& member = subject.member;
     if (subject.answer != nullptr) continue;
     // Another server may answer at its address.
-    const bool is_displaced = std::ranges::any_of(
-        evidence.view.endpoints,
-        [&](const EndpointView& endpoint) { return etcd::Advertises(*member.listed, endpoint); });
+    const bool is_displaced = std::ranges::any_of(evidence.view.endpoints, [&](const auto& each) {
+      return etcd::Advertises(*member.listed, each) && !etcd::IsAmbiguousRefusal(each, members);
+    });
     const bool is_hidden = IsHiddenByDesign(*member.listed);
     // A silent endpoint may be this member's, or that of a removed member. Do not guess if a peer
     // is connected to the member, or if its own address is about to be tried.

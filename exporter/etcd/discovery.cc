@@ -35,7 +35,7 @@ std::vector<config::Endpoint> UsableEndpoints(const Member& member, bool need_tl
 }
 
 // Bitnami's chart makes every member also advertise the Service. An authentication error from there
-// does not name its sender, so it would pass for a response from a member that is down.
+// does not name its sender, and any other response only repeats that of a member.
 std::vector<config::Endpoint> WithoutSharedAddresses(const MemberList& members, bool need_tls) {
   std::map<std::string, std::set<std::uint64_t>> advertisers;
   std::vector<std::vector<config::Endpoint>> by_member;

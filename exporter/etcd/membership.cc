@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "exporter/base/text.h"
+#include "exporter/etcd/shared_address.h"
 
 namespace warden::etcd {
 namespace {
@@ -192,7 +193,8 @@ std::set<std::uint64_t> ReachedMembers(const ClusterView& view, const MemberList
   std::set<std::uint64_t> reached;
   for (const Member& member : members) {
     const auto refuses = [&](const EndpointView& endpoint) {
-      return !IdentityOf(endpoint) && IsAnswered(endpoint.status) && Advertises(member, endpoint);
+      return !IdentityOf(endpoint) && IsAnswered(endpoint.status) && Advertises(member, endpoint) &&
+             !IsAmbiguousRefusal(endpoint, members);
     };
     if (known.contains(member.id) || std::ranges::any_of(view.endpoints, refuses))
       reached.insert(member.id);

@@ -47,6 +47,23 @@ TEST_F(Roster, ASilentMemberWithTwoAddressesHasOneEntry) {
   EXPECT_EQ(Diagnose({.view = view}).members.size(), 3U) << "also without discovery";
 }
 
+TEST_F(Roster, ALoginErrorFromASharedAddressProvesNoMemberAlive) {
+  view.endpoints.push_back(testing::MakeEndpoint(4, "3.5.21", {}));
+  FailStatus(view.endpoints.back(), Reason::kUnauthenticated);
+  for (etcd::Member& member : members)
+    member.client_urls.push_back(view.endpoints.back().endpoint.url);
+  FailStatus(view.endpoints[0], Reason::kConnect);
+  verdict = Diagnose({.view = view, .members = &members});
+  EXPECT_EQ(verdict.Find(kMemberIds[1])->state, MemberState::kUnreachable);
+  EXPECT_EQ(verdict.voters_answering, 2);
+  EXPECT_TRUE(verdict.Has(Cause::kUserRefused));
+
+  view.endpoints.erase(view.endpoints.begin(), view.endpoints.begin() + 2);
+  verdict = Diagnose({.view = view, .members = &members});
+  EXPECT_EQ(verdict.voters_answering, 1);
+  EXPECT_EQ(verdict.Find(kMemberIds[2])->state, MemberState::kUnknown) << "it was not queried";
+}
+
 TEST_F(Roster, ANewMemberIsNotBlamedForTheAddressOfItsPredecessor) {
   view.endpoints.pop_back();
   Pass(Seconds(15));

@@ -224,6 +224,16 @@ TEST(ReachedMembers, AreThoseThatAnsweredOrRefusedOurUser) {
   EXPECT_TRUE(ReachedMembers(view, {}).empty()) << "only listed members";
 }
 
+TEST(ReachedMembers, IgnoreALoginErrorFromASharedAddress) {
+  ClusterView view = MakeView(4);
+  MemberList members = MakeList(3);
+  for (Member& member : members) member.client_urls.push_back(view.endpoints[3].endpoint.url);
+  FailStatus(view.endpoints[0], Reason::kConnect);
+  FailStatus(view.endpoints[1], Reason::kUnauthenticated);
+  FailStatus(view.endpoints[3], Reason::kUnauthenticated);
+  EXPECT_EQ(ReachedMembers(view, members), (std::set{kMemberIds[2], kMemberIds[3]}));
+}
+
 // The member refuses Status for want of rights and answers MemberList.
 void ShowListOnly(EndpointView& endpoint, int n) {
   const auto list = endpoint.member_list;
