@@ -53,13 +53,19 @@ Status StaticPods::WaitForTeardown(const Pod& pod, const std::function<Status()>
   const Clock& clock = context_.env.clock;
   const SteadyTime end =
       clock.Steady() + std::min<Milliseconds>(kTeardownTimeout, context_.timeout / 2);
+  bool has_sandbox = false;
   const auto left = [&]() -> Result<std::string> {
-    if (clock.Steady() >= end || !context_.probes.SeesSandbox(pod.name, context_.env.stop))
-      return WhatIsLeft(pod);
+    has_sandbox = context_.probes.SeesSandbox(pod.name, context_.env.stop);
+    if (!has_sandbox || clock.Steady() >= end) return WhatIsLeft(pod);
     WARDEN_RETURN_IF_ERROR(while_waiting());
     return "the kubelet has not stopped the " + pod.name + " pod yet";
   };
-  return WaitFor(context_, left).WithContext("stop " + pod.name);
+  WARDEN_RETURN_IF_ERROR(WaitFor(context_, left).WithContext("stop " + pod.name));
+  if (has_sandbox) {
+    context_.env.progress.Step("  the kubelet did not stop the " + pod.name +
+                               " pod; continuing because its ports and locks are free");
+  }
+  return {};
 }
 
 Status StaticPods::WaitUntilGone(const Pod& pod, const std::function<Status()>& while_waiting) {

@@ -66,6 +66,7 @@ TEST_F(KubeadmPodsStop, DataStaysInPlaceWhileTheKubeletCanRestartEtcd) {
 TEST_F(KubeadmPodsStop, AnAbandonedSandboxDoesNotBlockTheRestore) {
   node.sandbox_until = SteadyTime::max();
   EXPECT_TRUE(Run().ok());
+  EXPECT_TRUE(Said({"kubelet", "etcd pod", "continuing"}));
   ExpectAllRunOn("new");
 }
 
