@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 from .buckets import BUCKET, S3_KEYS, empty_bucket
-from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Bitnami, Object, quota
+from .layouts import LAYOUTS, MEMBERS, NAMESPACE, Object, quota
 from .nodes import provide_image
 from .page import WITHOUT_STATUS, commands_of
 from .place import PATIENCE, Place
@@ -27,13 +27,13 @@ KINDS = (
 
 class StatefulSet(Place):
     members = MEMBERS
+    may_heal_members = True
 
     def __init__(self, state: Path, machines: list[Machine], layout: str) -> None:
         self.operator, *self._nodes = machines
         self._state, self._key = state, state / "recovery.key"
         self._layout = LAYOUTS[layout](state)
         self.mount, self.data = self._layout.mount, self._layout.data
-        self.may_heal_members = isinstance(self._layout, Bitnami)
         self.has_hook = self._layout.has_hook
         self._tag = provide_image(state, self._nodes)
         self.kubectl = partial(self.operator.must, "kubectl", f"--namespace={NAMESPACE}")

@@ -75,7 +75,7 @@ class Trial:
         time.sleep(CRASHES)
 
     def lose_member(self, member: str) -> None:
-        """Under Bitnami's scripts, it can catch up instead of crashing. Then its log is damaged."""
+        """In a StatefulSet, it can catch up instead of crashing. Then its log is damaged."""
         self.lose_volumes([member])
         if not self.place.may_heal_members:
             return
