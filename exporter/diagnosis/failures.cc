@@ -42,7 +42,7 @@ Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& membe
                   .found = "is unreachable: it is probably behind an endpoint that is down",
                   .alert = "EtcdMemberUnreachable"};
   for (const etcd::EndpointView& endpoint : context.evidence.view.endpoints) {
-    if (!etcd::Advertises(member, endpoint)) continue;
+    if (!etcd::Advertises(member, endpoint) || !etcd::IdentityOf(endpoint)) continue;
     finding.found = "is unreachable: a different member is running at " + endpoint.endpoint.url;
   }
   return finding;

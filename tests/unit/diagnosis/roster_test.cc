@@ -64,6 +64,21 @@ TEST_F(Roster, ALoginErrorFromASharedAddressProvesNoMemberAlive) {
   EXPECT_EQ(verdict.Find(kMemberIds[2])->state, MemberState::kUnknown) << "it was not queried";
 }
 
+TEST_F(Roster, AnEndpointWithoutAMemberIdIsNotCalledADifferentMember) {
+  view.endpoints.pop_back();
+  AddDeadEndpoint();
+  view.endpoints.push_back(testing::MakeEndpoint(1, "3.5.21", {}));
+  etcd::EndpointView& service = view.endpoints.back();
+  service.endpoint.url = "http://etcd.example:2379";
+  FailStatus(service, Reason::kUnauthenticated);
+  for (etcd::Member& member : members) member.client_urls = {service.endpoint.url};
+
+  verdict = Diagnose({.view = view, .members = &members});
+  const auto finding = std::ranges::find(verdict.findings, Cause::kNoConnection, &Finding::cause);
+  ASSERT_NE(finding, verdict.findings.end());
+  EXPECT_NE(finding->found.find("an endpoint that is down"), std::string::npos) << finding->found;
+}
+
 TEST_F(Roster, ANewMemberIsNotBlamedForTheAddressOfItsPredecessor) {
   view.endpoints.pop_back();
   Pass(Seconds(15));
