@@ -182,10 +182,11 @@ function(warden_set_for_subjects property value)
     set_tests_properties(${tests} PROPERTIES ${property} "${value}")
   endforeach()
 endfunction()
-# These tests need etcd without the flags of tests/run. The quickstart must run as users see it. The others read
-# the database file of a member, which has spare room at its end only if etcd syncs.
+# These tests need etcd without the flags of tests/run. The quickstart must run as users see it, and `alerts`
+# checks the fsync latency panel. The others read the database file of a member, which has spare room at its end
+# only if etcd syncs.
 warden_set_for_subjects(ENVIRONMENT_MODIFICATION "LAB_ETCD_FLAGS=unset:;PATH=path_list_prepend:${warden_servers}"
-                        quickstart restore_places snapshot_files versions_snapshot)
+                        alerts quickstart restore_places snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock
                         member_changes member_service restore_kills space)
