@@ -61,7 +61,13 @@ Status Make(Files& files, const Move& move, const Path& usual) {
   WARDEN_ASSIGN_OR_RETURN(const bool is_left, Exists(files, move.from));
   if (is_left) {
     WARDEN_RETURN_IF_ERROR(files.MakeDirectories(move.to.parent_path()));
-    const Status renamed = files.RenameNew(move.from, move.to);
+    Status renamed = files.RenameNew(move.from, move.to);
+    // The kubelet and Docker create a missing volume directory, and can do so between two renames.
+    // Removing it loses nothing, because rmdir fails unless the directory is empty.
+    if (renamed.code() == Code::kAlreadyExists && move.to == usual &&
+        files.RemoveDirectory(usual).ok()) {
+      renamed = files.RenameNew(move.from, move.to);
+    }
     if (renamed.code() == Code::kAlreadyExists) {
       return CreatedAgain(renamed.code(), renamed.message() + ";", usual);
     }

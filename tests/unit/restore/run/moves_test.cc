@@ -124,6 +124,31 @@ TEST(Moves, AreMadeAndTakenBack) {
   }
 }
 
+// The kubelet recreated the data directory halfway through a swap or its rollback.
+TEST(Moves, ReplaceARecreatedDirectoryOnlyIfItIsEmpty) {
+  for (const bool is_rollback : {false, true}) {
+    SCOPED_TRACE(is_rollback ? "rollback" : "swap");
+    const auto finish = is_rollback ? TakeBackMoves : MakeMoves;
+    MemoryFiles files;
+    const OldData old{.is_there = true};
+    const MemberDirectories place{.name = "a", .data_dir = "/d/etcd", .wal_dir = {}};
+    Journal journal{.id = kId, .member = "a", .data_dir = place.data_dir};
+    journal.staging = StagingOf(kId, place, old);
+    journal.moves = *PlanMoves(files, kId, place, old);
+    journal.moved = 1;
+    Put(files, journal.moves.front().to / "db", "old");
+    Put(files, journal.staging.data_dir / "db", "new");
+
+    Put(files, "/d/etcd/db", "other");
+    EXPECT_EQ(finish(files, journal).code(), Code::kAlreadyExists);
+    EXPECT_EQ(*files.ReadAll("/d/etcd/db", 10), "other");
+
+    ASSERT_TRUE(files.Remove("/d/etcd/db").ok());
+    ASSERT_EQ(finish(files, journal).message(), "");
+    EXPECT_EQ(*files.ReadAll("/d/etcd/db", 10), is_rollback ? "old" : "new");
+  }
+}
+
 // An etcd that ran on a log of its own mount point has made further files, and purged the first.
 TEST(Moves, TakeAwayTheLogThatWasWrittenSince) {
   MemoryFiles files;
