@@ -74,7 +74,10 @@ TEST_F(Authentication, IsNotAskedForUntilACallIsRefused) {
   options.endpoints = {open[0].endpoint(), open[1].endpoint()};
   EXPECT_TRUE(ObserveOnce(options, Within(kPlenty)).endpoints[0].status.ok());
   EXPECT_EQ(open[0].Count(Rpc::kAuthenticate) + open[1].Count(Rpc::kAuthenticate), 0);
-  EXPECT_EQ(open[0].Tokens(Rpc::kStatus), Strings{""});
+  // Status is repeated after a slow read, so the number of calls varies.
+  const Strings tokens = open[0].Tokens(Rpc::kStatus);
+  EXPECT_FALSE(tokens.empty());
+  EXPECT_EQ(tokens, Strings(tokens.size(), ""));
 }
 
 TEST_F(Authentication, FetchesOneTokenForAllMembersAndAsksEachAgain) {
