@@ -261,6 +261,14 @@ Result<std::uint64_t> PosixFiles::FreeBytes(const Path& directory) {
   return static_cast<std::uint64_t>(info.f_bavail) * info.f_frsize;
 }
 
+Result<std::uint64_t> PosixFiles::CapacityBytes(const Path& directory) {
+  struct statvfs info = {};
+  if (RetryOnInterrupt([&] { return ::statvfs(directory.c_str(), &info); }) < 0) {
+    return SystemError("get the capacity of", directory);
+  }
+  return static_cast<std::uint64_t>(info.f_blocks) * info.f_frsize;
+}
+
 Result<std::unique_ptr<FileLock>> PosixFiles::Lock(const Path& path) {
   // Never through a symbolic link, and only a new file is given away: the directory may be somebody
   // else's, and the link lead to a file that is not.

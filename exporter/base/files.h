@@ -72,6 +72,8 @@ class Files {
   virtual Result<bool> IsMountPoint(const Path& path) = 0;
   // Bytes that an unprivileged process may still write there.
   virtual Result<std::uint64_t> FreeBytes(const Path& directory) = 0;
+  // The size of the file system.
+  virtual Result<std::uint64_t> CapacityBytes(const Path& directory) = 0;
   // An exclusive advisory lock on the file, created if missing; kFailedPrecondition if another
   // process (or this one) holds it.
   virtual Result<std::unique_ptr<FileLock>> Lock(const Path& path) = 0;
@@ -114,6 +116,7 @@ class PosixFiles : public Files {
   Result<std::uint64_t> Device(const Path& path) override;
   Result<bool> IsMountPoint(const Path& path) override;
   Result<std::uint64_t> FreeBytes(const Path& directory) override;
+  Result<std::uint64_t> CapacityBytes(const Path& directory) override;
   Result<std::unique_ptr<FileLock>> Lock(const Path& path) override;
   Result<bool> IsLocked(const Path& path) override;
   Status RemoveTree(const Path& path) override;

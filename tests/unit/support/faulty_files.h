@@ -121,6 +121,10 @@ class FaultyFiles final : public FakeFiles {
     WARDEN_RETURN_IF_ERROR(Allow(FileOperation::kFreeBytes, directory));
     return files_.FreeBytes(directory);
   }
+  Result<std::uint64_t> CapacityBytes(const Path& directory) override {
+    WARDEN_RETURN_IF_ERROR(Allow(FileOperation::kFreeBytes, directory));
+    return files_.CapacityBytes(directory);
+  }
   Result<std::unique_ptr<FileLock>> Lock(const Path& path) override {
     WARDEN_RETURN_IF_ERROR(Allow(FileOperation::kLock, path));
     return files_.Lock(path);

@@ -111,6 +111,7 @@ class MemoryFiles final : public FakeFiles {
     MutexLock lock(mutex_);
     return free_bytes_;
   }
+  Result<std::uint64_t> CapacityBytes(const Path& /*directory*/) override { return 1ULL << 40; }
   Result<std::unique_ptr<FileLock>> Lock(const Path& path) override {
     MutexLock lock(mutex_);
     if (!disk_.Find(path)) disk_.Link(path, std::make_shared<MemoryDisk::Inode>());
