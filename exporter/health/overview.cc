@@ -38,8 +38,8 @@ std::string DescribeCopies(const offsite::DestinationSubject& destination,
   std::string recovery = until ? "recoverable to " + Relative(*until, now) : "no recovery point";
   if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
   return fmt::format("{}: {}, latest {}; {}{}", destination.name, Count(copies.size(), "backup"),
-                     Relative(copies.front().created, now), recovery,
-                     is_behind ? "; the newest backup has not been uploaded" : "");
+                     Relative(destination.NewestCopy().value_or(copies.front().created), now),
+                     recovery, is_behind ? "; the newest backup has not been uploaded" : "");
 }
 
 Finding DescribeArchive(const archive::Kept& kept, WallTime now) {

@@ -15,9 +15,10 @@ backup::Brief Ledger::WithMarks(backup::Brief copy) const {
   return copy;
 }
 
-std::optional<WallTime> Ledger::NewestCopyTime(const backup::Summary& copies) const {
+std::optional<WallTime> Ledger::NewestCopyTime(const backup::Summary& copies,
+                                               WallTime until) const {
   for (const backup::Brief& copy : copies.backups) {
-    if (lost.contains(copy.id) || !WithMarks(copy).verified()) continue;
+    if (copy.created > until || lost.contains(copy.id) || !WithMarks(copy).verified()) continue;
     return copy.started == WallTime() ? copy.created : copy.started;
   }
   return std::nullopt;

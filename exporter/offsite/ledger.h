@@ -27,7 +27,7 @@ struct Ledger {
   // The copy with the pins and the quarantine that it has today.
   backup::Brief WithMarks(backup::Brief copy) const;
   // The time of the newest copy that can be restored; nullopt: there is none.
-  std::optional<WallTime> NewestCopyTime(const backup::Summary& copies) const;
+  std::optional<WallTime> NewestCopyTime(const backup::Summary& copies, WallTime until) const;
   void ListFields(RecordFields& fields);
 };
 

@@ -7,8 +7,16 @@
 namespace warden::offsite {
 
 std::optional<WallTime> DestinationSubject::RestorableUntil() const {
-  const std::optional<WallTime> copy = ledger.NewestCopyTime(*copies);
+  const std::optional<WallTime> copy = ledger.NewestCopyTime(*copies, latest_plausible);
+  if (archived > latest_plausible) return copy;
   return copy ? std::max(copy, archived) : std::nullopt;
+}
+
+std::optional<WallTime> DestinationSubject::NewestCopy() const {
+  for (const backup::Brief& copy : copies->backups) {
+    if (copy.created <= latest_plausible) return copy.created;
+  }
+  return std::nullopt;
 }
 
 void Render(metrics::Page& page, const std::string& cluster,
@@ -23,7 +31,7 @@ void Render(metrics::Page& page, const std::string& cluster,
     const std::vector<backup::Brief>& copies = destination.copies->backups;
     page.Gauge("backup_copy_last_success_timestamp_seconds",
                "Completion time of the latest backup stored at the destination.",
-               copies.empty() ? 0 : ToUnixSeconds(copies.front().created), {here, there});
+               ToUnixSeconds(destination.NewestCopy().value_or(WallTime())), {here, there});
     page.Gauge("backup_copy_stored", "Backups known to be at the destination.",
                static_cast<double>(copies.size()), {here, there});
     page.Gauge("backup_copy_stored_bytes",

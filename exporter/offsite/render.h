@@ -20,9 +20,13 @@ struct DestinationSubject {
   Ledger ledger = {};
   // The newest time that the copies of the archive can restore; nullopt: none is known.
   std::optional<WallTime> archived = {};
+  // Later dates come from a clock that was ahead, and must not hide that uploads have stopped.
+  WallTime latest_plausible = WallTime::max();
 
   // Whether the copies were compared with a listing of the destination.
   bool is_known() const { return ledger.can_read; }
+  // When the newest copy was taken; nullopt: there is none with a plausible date.
+  std::optional<WallTime> NewestCopy() const;
   // The newest time that this destination alone can restore; nullopt: it can restore nothing.
   std::optional<WallTime> RestorableUntil() const;
 };

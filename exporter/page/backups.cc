@@ -130,7 +130,7 @@ Html Destinations(const Backups& backups, WallTime now) {
     }
     const std::vector<backup::Brief>& copies = each.copies->backups;
     text += " " + (copies.size() == 1 ? "1 copy" : std::to_string(copies.size()) + " copies");
-    if (!copies.empty()) text += ", latest " + RelativeTime(copies.front().created, now);
+    if (const auto newest = each.NewestCopy()) text += ", latest " + RelativeTime(*newest, now);
     if (each.pending > 0) text += ", " + std::to_string(each.pending) + " pending";
     if (const std::optional<WallTime> until = each.RestorableUntil(); until && each.is_known()) {
       text += Tag("span", {{"class", "sub"}}, "recoverable to " + RelativeTime(*until, now));
