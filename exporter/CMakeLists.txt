@@ -54,11 +54,16 @@ warden_module(config
   LAYER ground
   USES base
   SOURCES access.cc allowed_targets.cc attest_policy.cc backup.cc clusters.cc config.cc cron.cc
-          destinations.cc drill.cc endpoint.cc fields.cc limits.cc loader.cc matcher.cc matcher_list.cc
+          destinations.cc disk.cc drill.cc endpoint.cc fields.cc limits.cc loader.cc matcher.cc matcher_list.cc
           member_metrics.cc pasted_time.cc probe.cc problems.cc retention.cc shown.cc space.cc spelling.cc
           storage.cc time_zone.cc timing.cc tls_names.cc typed_time.cc warnings.cc web.cc web_fields.cc web_tls.cc
           webhook.cc yaml.cc yaml_advice.cc
   LIBRARIES absl::time yaml-cpp::yaml-cpp re2::re2)
+
+warden_module(disk
+  LAYER ground
+  USES base config
+  SOURCES policy.cc reservation.cc)
 
 warden_module(bbolt
   LAYER formats

@@ -152,6 +152,7 @@ constexpr Field<BackupConfig> kBackupFields[] = {
      [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
        backup.retention = ReadRetention(reading, node);
      }},
+    {"disk", false, ReadDisk},
     {"destinations", false, ReadDestinations},
     {"drill", false, ReadDrill},
     {"archive", false,
@@ -191,6 +192,7 @@ void AppendBackupKeys(std::vector<std::string>& keys, const std::string& prefix)
   AppendKeys(keys, prefix, kBackupFields);
   AppendKeys(keys, prefix + "schedules[].", kScheduleFields);
   AppendRetentionKeys(keys, prefix + "retention.");
+  AppendDiskKeys(keys, prefix + "disk.");
   AppendKeys(keys, prefix + "archive.", kArchiveFields);
   AppendDestinationKeys(keys, prefix + "destinations[].");
   AppendDrillKeys(keys, prefix + "drill.");

@@ -12,6 +12,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/variables.h"
 #include "exporter/config/attest_policy.h"
+#include "exporter/config/disk_config.h"
 #include "exporter/config/retention_config.h"
 #include "exporter/config/schedule_config.h"
 #include "exporter/config/storage.h"
@@ -99,6 +100,7 @@ struct BackupConfig {
   std::optional<DrillConfig> drill;  // how restores are rehearsed
   std::optional<ArchiveConfig> archive;
   std::vector<std::string> named_prefixes = {};  // that metrics may name
+  DiskConfig disk = {};
 
   friend bool operator==(const BackupConfig&, const BackupConfig&) = default;
 };

@@ -178,6 +178,9 @@ constexpr Field<DestinationConfig> kDestinationFields[] = {
     {"retention", false,
      [](Reading& reading, const TreeNode& node, DestinationConfig& destination) {
        destination.retention = ReadRetention(reading, node);
+       if (destination.retention->keep_incidents == 0) return;
+       reading.Fail(*node.Find("keep_incidents"), "applies only to local backups",
+                    "use a rule for the class alert here");
      }},
     {"verify_interval", false, ReadVerifyInterval},
     // Read after the other keys, because it depends on `remote`.

@@ -76,6 +76,10 @@ constexpr Field<RetentionConfig> kRetentionFields[] = {
          retention.keep_quarantined = *count;
        }
      }},
+    {"keep_incidents", false,
+     [](Reading& reading, const TreeNode& node, RetentionConfig& retention) {
+       retention.keep_incidents = ReadNumber(reading, node, 0, kCountMax).value_or(0);
+     }},
     {"time_zone", false,
      [](Reading& reading, const TreeNode& node, RetentionConfig& retention) {
        retention.time_zone = ReadTimeZone(reading, node);

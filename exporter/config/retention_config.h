@@ -46,6 +46,8 @@ struct RetentionConfig {
   int keep_verified_min = 2;
   int keep_quarantined = 5;  // so many of the newest in quarantine stay as evidence
   TimeZone time_zone;        // in which hours, days, weeks, months and years begin
+  // Replaces the rules for the backups of alerts (backup/alert_incidents.h); 0: the rules apply.
+  int keep_incidents = 0;
 
   friend bool operator==(const RetentionConfig&, const RetentionConfig&) = default;
 };

@@ -33,6 +33,10 @@ void ReadDrill(Reading& reading, const TreeNode& node, BackupConfig& backup);
 void CheckDrill(Reading& reading, const TreeNode& node, const BackupConfig& backup);
 void AppendDrillKeys(std::vector<std::string>& keys, const std::string& prefix);
 
+// In disk.cc: clusters[].backup.disk.
+void ReadDisk(Reading& reading, const TreeNode& node, BackupConfig& backup);
+void AppendDiskKeys(std::vector<std::string>& keys, const std::string& prefix);
+
 // In space.cc: clusters[].space.
 void ReadSpace(Reading& reading, const TreeNode& node, ClusterConfig& cluster);
 void AppendSpaceKeys(std::vector<std::string>& keys, const std::string& prefix);
