@@ -141,6 +141,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
+          backup_disk.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
@@ -172,14 +173,15 @@ warden_module(collector
 
 warden_module(snapshot
   LAYER stores
-  USES base config diagnosis etcd mvcc
+  USES base config diagnosis disk etcd mvcc
   SOURCES attest.cc brake.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
           take.cc verify.cc)
 
 warden_module(backup
   LAYER stores
-  USES base config diagnosis etcd kubernetes metrics mvcc snapshot
+  USES base config diagnosis disk etcd kubernetes metrics mvcc snapshot
   SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc id_part.cc jobs.cc lineage.cc
+          alert_incidents.cc engine_maintenance.cc housekeeper.cc projection.cc reclaim_plan.cc
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
           prune.cc quarantine.cc queue.cc render.cc resources.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
@@ -187,7 +189,7 @@ warden_module(backup
 
 warden_module(offsite
   LAYER stores
-  USES backup base bbolt config metrics mvcc snapshot
+  USES backup base bbolt config disk metrics mvcc snapshot
   SOURCES age.cc copier.cc
           background_check.cc backup_collection.cc metadata_collection.cc reconcile.cc round.cc succession.cc transfer.cc
           copy.cc copy_retention.cc description.cc destination.cc digests.cc fetch.cc
@@ -203,8 +205,9 @@ warden_module(deletions
 
 warden_module(archive
   LAYER stores
-  USES backup base bbolt config datadir deletions etcd kubernetes metrics mvcc offsite snapshot
+  USES backup base bbolt config datadir deletions disk etcd kubernetes metrics mvcc offsite snapshot
   SOURCES activity.cc archiver.cc assemble.cc bases.cc branches.cc chain.cc copies.cc copy_names.cc copy_records.cc
+          window.cc
           coverage.cc deleted.cc destination.cc destination_check.cc eras.cc folders.cc
           follower.cc history.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
@@ -229,7 +232,7 @@ warden_module(restore
 
 warden_module(drill
   LAYER procedures
-  USES archive backup base config datadir etcd machine metrics mvcc offsite recovery_point snapshot
+  USES archive backup base config datadir disk etcd machine metrics mvcc offsite recovery_point snapshot
   SOURCES archive_step.cc choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc
           scratch.cc steps.cc worker.cc)
 
@@ -276,7 +279,7 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis drill etcd machine mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis disk drill etcd machine mvcc offsite snapshot upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
           incident_store.cc overview.cc)
 
@@ -336,8 +339,9 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base config diagnosis drill etcd health http machine offsite snapshot upkeep workload
+  USES archive backup base config diagnosis disk drill etcd health http machine offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
+          disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc down_members.cc maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc)
 
@@ -361,6 +365,7 @@ warden_module(app
   USES archive backup base collector config diagnosis doctor drill etcd health http machine manual metrics offsite
        page snapshot upkeep webhook
   SOURCES actions.cc alerts.cc archive.cc backups.cc bearer.cc build.cc describe.cc discovery.cc drills.cc
+          reclaim_sources.cc
           endpoint_log.cc heartbeat.cc host.cc local_etcds.cc local_reports.cc manual_routes.cc member_pages.cc
           page_look.cc page_routes.cc probe.cc public_address.cc routes.cc runtime.cc scrape.cc serve.cc space.cc
           maintenance.cc sidecar.cc supervision.cc targets.cc)

@@ -5,6 +5,8 @@
 namespace warden::app {
 namespace {
 
+constexpr const char* kArchiveNeed = "the archive";
+
 // Retention judges the backups that the archive needs like those of the first schedule.
 std::string ClassOfBackups(const config::BackupConfig& backup) {
   return backup.schedules.empty() ? std::string(config::kManualClass)
@@ -12,8 +14,12 @@ std::string ClassOfBackups(const config::BackupConfig& backup) {
 }
 
 Status AskForBackup(backup::Worker& worker, const std::string& backup_class) {
+  // A crash loop would otherwise queue another job at each start.
+  for (const backup::Job& job : worker.History()) {
+    if (job.state == backup::JobState::kQueued && job.trigger.needed_by == kArchiveNeed) return {};
+  }
   WARDEN_ASSIGN_OR_RETURN(const std::string job,
-                          worker.Reserve({.trigger = {.needed_by = "the archive"},
+                          worker.Reserve({.trigger = {.needed_by = kArchiveNeed},
                                           .order = {.backup_class = backup_class}}));
   return worker.Confirm(job);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/app/reclaim_sources.h"
 #include "exporter/app/space.h"
 #include "exporter/app/targets.h"
 #include "exporter/base/descriptors.h"
@@ -225,6 +226,11 @@ backup::Settings Runtime::MakeSettings(const ClusterRuntime& cluster) const {
   if (config.space) {
     settings.space = MakeSpaceWork(config, cluster.observer->highest_revision(), common_);
     settings.space_schedule = config.space->schedule;
+  }
+  settings.reclaim = MakeReclaimSources(config, {env(), common_.instruments});
+  if (cluster.archiver) {
+    settings.reclaim.archive =
+        std::shared_ptr<backup::ArchiveWindow>(cluster.archiver, &cluster.archiver->window());
   }
   settings.on_kept = [copier = std::weak_ptr(cluster.copier),
                       archiver = std::weak_ptr(cluster.archiver)] {

@@ -55,7 +55,7 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
       cluster_(std::move(cluster)),
       context_(context),
       watcher_(etcd::MakeWatcher(etcd::OptionsOf(config), context.env.clock)),
-      store_(context.env.files, config.backup->directory),
+      store_(context.env.files, config.backup->directory, config.backup->disk),
       activity_(config.backup->named_prefixes, context.env.clock.Now()),
       follower_(MakeFollowerContext(), store_,
                 {.segment_time = config.backup->destinations.empty()
@@ -173,7 +173,12 @@ DigestKeys Archiver::ReadKeys() const {
 
 ClusterSettings Archiver::ReadSettings(bool with_users, const std::stop_token& stop) const {
   const Deadline deadline{.at = context_.env.clock.Steady() + kSettingsTime, .stop = stop};
-  ClusterSettings settings = SettingsOf(cluster_->Observe(deadline)->Wait());
+  const auto observation = cluster_->Observe(deadline);
+  // A write storm grows the database, and with it the room that the archive must leave.
+  if (const auto members = snapshot::RankSources(observation->Wait()); !members.empty()) {
+    store_.NoteDatabaseSize(static_cast<std::uint64_t>(members.front().status.db_bytes));
+  }
+  ClusterSettings settings = SettingsOf(observation->Wait());
   if (!with_users) return settings;
   const Result<std::uint64_t> revision = watcher_->AuthRevision(deadline);
   if (revision.ok()) settings.auth_revision = *revision;

@@ -51,6 +51,7 @@ class Archiver {
   ArchiveSubject Subject() const;
   RecentChanges Recent() const { return activity_.Recent(); }
   const ArchiveStore& store() const { return store_; }
+  backup::ArchiveWindow& window() { return keeper_; }
 
  private:
   FollowerContext MakeFollowerContext();

@@ -9,6 +9,7 @@
 #include "exporter/backup/risk_note.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/snapshot/report.h"
 #include "exporter/snapshot/verify.h"
 
@@ -17,15 +18,10 @@ namespace {
 
 constexpr const char* kAssembledBy = "assemble";
 
-Status CheckFreeSpace(Files& files, const Files::Path& catalogue, const FoundMoment& moment) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes, files.FreeBytes(catalogue));
-  // The next backup needs room as well.
-  const std::uint64_t needed = 2 * moment.base.manifest.size_bytes + moment.bytes;
-  if (free_bytes >= needed) return {};
-  return {Code::kResourceExhausted,
-          catalogue.string() + ": " + FormatBytes(free_bytes) + " are free, but " +
-              FormatBytes(needed) + " are needed",
-          "free some space"};
+disk::Request SpaceForMoment(const FoundMoment& moment, const AssembleContext& context) {
+  disk::Request request = context.space;
+  request.bytes = moment.base.manifest.size_bytes + moment.bytes;
+  return request;
 }
 
 // What is known of the new file. Its time is that of the moment, so it is never taken for a newer
@@ -127,9 +123,11 @@ std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
 Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
                                         const FoundMoment& found, const AssembleContext& context) {
   Files& files = context.env.files;
-  WARDEN_RETURN_IF_ERROR(CheckFreeSpace(files, catalogue, found));
   const std::string name = backup::MakeId(context.env.clock.Now(), std::random_device()()) + ".db";
   const TemporaryFile output(files, catalogue / (name + std::string(kPartialSuffix)));
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto space,
+      disk::Reservation::Make(files, output.path(), SpaceForMoment(found, context)));
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(output.path()));
   WARDEN_RETURN_IF_ERROR(WriteMoment(
@@ -154,7 +152,10 @@ Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const Archi
                                        const AssembleContext& context) {
   // On a new machine, only the restore creates the catalogue.
   WARDEN_ASSIGN_OR_RETURN(const bool has_catalogue, Exists(context.env.files, catalogue));
-  if (has_catalogue) WARDEN_RETURN_IF_ERROR(CheckFreeSpace(context.env.files, catalogue, found));
+  if (has_catalogue) {
+    WARDEN_RETURN_IF_ERROR(
+        disk::CheckSpace(context.env.files, catalogue, SpaceForMoment(found, context)));
+  }
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   const Status written = WriteMoment(
       archive, found,

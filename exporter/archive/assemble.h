@@ -24,6 +24,7 @@ struct AssembleContext {
   DigestKeys keys = {};
   std::optional<std::uint64_t> quota_bytes = {};  // see ChoosePast
   mvcc::Progress meter = {};                      // of the writing
+  disk::Request space = {};                       // without the size
 };
 
 // Writes a replayed moment, verifies the file, and publishes it in the catalogue, dated to the

@@ -46,12 +46,14 @@ Result<std::unique_ptr<RemoteArchive>> ArchiveDestination::OpenRemote(
   WARDEN_RETURN_IF_ERROR(place_.Open(backup::kArchiveName).status());
   WARDEN_ASSIGN_OR_RETURN(const CopyRecords records,
                           CopyRecords::Read(store_.files(), catalogue_, destination_.name));
-  return RemoteArchive::Open(store_.files(), {.destination = destination_,
-                                              .keys = keys_,
-                                              .fetch = {.identity_file = identity_file},
-                                              .scratch = store_.spool(),
-                                              .records = records,
-                                              .deadline = deadline});
+  return RemoteArchive::Open(store_.files(),
+                             {.destination = destination_,
+                              .keys = keys_,
+                              .fetch = {.identity_file = identity_file},
+                              .scratch = store_.spool(),
+                              .records = records,
+                              .deadline = deadline,
+                              .space = store_.RequestSpace(disk::Purpose::kUpkeep, 0)});
 }
 
 Status ArchiveDestination::RecoverState(CopiedArchive& state, const Deadline& deadline) const {
@@ -90,7 +92,9 @@ Result<std::vector<Hole>> ArchiveDestination::ListHoles(const Chain& chain,
                                                                .scratch = store_.spool(),
                                                                .records = records,
                                                                .deadline = deadline,
-                                                               .lists_on_demand = true}));
+                                                               .lists_on_demand = true,
+                                                               .space = store_.RequestSpace(
+                                                                   disk::Purpose::kUpkeep, 0)}));
   const std::span<const SegmentFile> files = there->listing().SegmentsOf(chain);
   std::vector<std::string> due;
   for (const SegmentFile& file : files) {

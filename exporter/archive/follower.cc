@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "exporter/base/text.h"
-#include "exporter/snapshot/disk_reserve.h"
 
 namespace warden::archive {
 namespace {
@@ -13,9 +12,8 @@ namespace {
 constexpr Seconds kAnswerTime{5};
 constexpr Milliseconds kRetryFirst{250};
 constexpr Milliseconds kRetryLast{4'000};
-// Room that the archive leaves: for two backups, and more.
-constexpr std::uint64_t kBackupsLeft = 2;
-constexpr std::uint64_t kSpareBytes = std::uint64_t{64} << 20;
+// The free space is checked after this many bytes, and after this time.
+constexpr std::uint64_t kSpaceCheckBytes = disk::kMarginBytes / 16;
 constexpr Seconds kSpaceInterval{5};
 // Of so many watches in a row that leave out a revision, the chain ends.
 constexpr int kGapsMax = 2;
@@ -161,20 +159,9 @@ std::vector<snapshot::Source> Follower::ListCandidates(
   return members;
 }
 
-Status Follower::CheckFreeSpace() const {
+Status Follower::CheckFreeSpace() {
   WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(store_.directory()));
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
-                          context_.env.files.FreeBytes(store_.directory()));
-  const Standing standing = context_.board.Get();
-  const std::uint64_t backup_bytes = standing.kept ? standing.kept->backup_bytes : 0;
-  const std::uint64_t size = std::max(database_bytes_, backup_bytes);
-  const std::uint64_t reserve = snapshot::EtcdReserve(store_.directory(), size);
-  const std::uint64_t needed = std::max(kBackupsLeft * size + kSpareBytes, size + reserve);
-  if (free_bytes >= needed) return {};
-  return {Code::kResourceExhausted,
-          store_.directory().string() + ": " + FormatBytes(free_bytes) +
-              " are free, and the next backups need " + FormatBytes(needed),
-          "free some space"};
+  return store_.CheckSpace(disk::Purpose::kOptional, std::exchange(unchecked_bytes_, 0));
 }
 
 Status Follower::BeginWatch(const std::stop_token& stop) {
@@ -195,7 +182,7 @@ Status Follower::BeginWatch(const std::stop_token& stop) {
                                     std::to_string(recorder_.recorded().received) + " yet"};
   }
   const snapshot::Source& member = candidates[(attempts_ - 1) % candidates.size()];
-  database_bytes_ = static_cast<std::uint64_t>(member.status.db_bytes);
+  store_.NoteDatabaseSize(static_cast<std::uint64_t>(member.status.db_bytes));
   WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
   if (member.status.quota_bytes) recorder_.NoteQuota(*member.status.quota_bytes);
   watch_ = {.seen = newest,
@@ -237,6 +224,10 @@ void Follower::Finish() {
 
 Status Follower::Take(const etcd::WatchMessage& message) {
   WARDEN_RETURN_IF_ERROR(TakePulses());
+  std::size_t bytes = 0;
+  for (const etcd::KeyEvent& event : message.events) bytes += event.record.size();
+  unchecked_bytes_ += bytes;
+  if (unchecked_bytes_ > kSpaceCheckBytes) WARDEN_RETURN_IF_ERROR(CheckFreeSpace());
   const std::int64_t before = recorder_.recorded().received;
   WARDEN_RETURN_IF_ERROR(Recording(recorder_.Accept(message)));
   if (context_.activity != nullptr) {
@@ -244,7 +235,7 @@ Status Follower::Take(const etcd::WatchMessage& message) {
     const std::int64_t known = std::max(before, recorder_.lowest_base());
     context_.activity->Add(message, known, context_.env.clock.Now());
   }
-  for (const etcd::KeyEvent& event : message.events) watch_.batch_bytes += event.record.size();
+  watch_.batch_bytes += bytes;
   watch_.last_message = context_.env.clock.Steady();
   if (message.is_first) {
     watch_.began = watch_.last_message;

@@ -82,7 +82,7 @@ class Follower {
   // Ends a chain that the cluster does not continue, or continues too far ahead.
   Status CheckChain(const std::vector<snapshot::Source>& members, std::int64_t newest);
   std::vector<snapshot::Source> ListCandidates(std::vector<snapshot::Source> members) const;
-  Status CheckFreeSpace() const;
+  Status CheckFreeSpace();
   Status BeginWatch(const std::stop_token& stop);
   Status EndWatch(const etcd::RpcError& end);
   Nanoseconds Rest() const;
@@ -109,7 +109,7 @@ class Follower {
   int gaps_ = 0;              // in a row
   // The URLs of the members that have contradicted the newest archived revision.
   std::set<std::string> dissenters_;
-  std::uint64_t database_bytes_ = 0;
+  std::uint64_t unchecked_bytes_ = 0;  // received since the last check of the free space
   SteadyTime looked_for_space_{};
   std::string reported_;
   Recorded announced_;

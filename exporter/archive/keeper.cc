@@ -42,9 +42,26 @@ void EraseHold(backup::Manifest& backup) {
   std::erase_if(backup.holds, [](const backup::Hold& hold) { return hold.by == kArchiveHold; });
 }
 
+// Leaves out the backups whose following segments were cut, so that they are not pinned again.
+std::vector<backup::Manifest> WithoutCutBases(const ArchiveReader& archive,
+                                              std::vector<backup::Manifest> backups) {
+  std::set<std::string> usable;
+  for (const Chain& chain : archive.listing().chains) {
+    for (const backup::Manifest* base :
+         BackupsOn(chain, std::numeric_limits<std::int64_t>::max(), backups, archive.eras())) {
+      if (*base->revision >= archive.DeletedUntil(chain)) usable.insert(base->id);
+    }
+  }
+  std::erase_if(backups, [&](const backup::Manifest& backup) {
+    return !usable.contains(backup.id) && !HasArchiveHold(backup);
+  });
+  return backups;
+}
+
 }  // namespace
 
 Nanoseconds Keeper::Run(const std::stop_token& stop) {
+  const MutexLock lock(run_mutex_);
   NoticeMassDeletions();
   const Recorded now = context_.board.Get().recorded;
   const SteadyTime steady = context_.env.clock.Steady();
@@ -95,8 +112,9 @@ Status Keeper::Look(const std::stop_token& stop) {
   reported_holes_ = kept.holes;
   if (inspection.unchecked > 0) Wake();
   KeepStates(archive, inspection.intact_backups, keys, stop);
-  KeepPlan plan = PlanKeeping(inspection.intact_backups, archive.listing(), archive.eras(),
-                              context_.keep_within, context_.env.clock.Now());
+  KeepPlan plan =
+      PlanKeeping(WithoutCutBases(archive, inspection.intact_backups), archive.listing(),
+                  archive.eras(), context_.keep_within, context_.env.clock.Now());
   const bool deletes = !plan.old_segments.empty() || !plan.old_chains.empty();
   if (deletes && !backup::CheckRetentionMayDelete(context_.env.files, context_.catalogue).ok())
     plan = {.hold = std::move(plan.hold), .release = {}, .old_segments = {}, .old_chains = {}};
@@ -160,7 +178,9 @@ void Keeper::KeepStates(const ArchiveReader& archive, const std::vector<backup::
   std::erase_if(unkept_, [&](const deletions::DeletionIncident& each) {
     const Result<std::string> kept =
         KeepStateBefore(each, context_.catalogue, archive, backups,
-                        {.env = context_.env.WithStop(stop), .keys = keys});
+                        {.env = context_.env.WithStop(stop),
+                         .keys = keys,
+                         .space = store_.RequestSpace(disk::Purpose::kUpkeep, 0)});
     if (kept.ok()) {
       context_.env.log.Log(LogLevel::kInfo, "the state before a mass deletion is pinned",
                            {{"etcd_cluster", context_.cluster}, {"backup", *kept}});
@@ -189,7 +209,7 @@ Status Keeper::LookAfterChain(const ArchiveReader& archive, const Chain& chain,
     base_settings_ = SettingsOf(newest);
   }
   const std::string need = FindNeed(archive, chain, bases, inspection);
-  awaits_range_ = need.empty() && !is_growing;
+  awaits_range_ = need.empty() && !bases.empty() && !is_growing;
   WARDEN_RETURN_IF_ERROR(AskForBackup(need));
   // The first backup after a restart also proves the end of the earlier chains.
   for (const Chain* earlier : archive.listing().ListFollowed(chain)) {
@@ -219,6 +239,9 @@ Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& ke
   }
   for (const Merge& merge : merges) {
     if (stop.stop_requested()) break;
+    std::uint64_t bytes = 0;
+    for (const SegmentFile& part : merge.parts) bytes += part.size_bytes;
+    if (!store_.CheckSpace(disk::Purpose::kUpkeep, bytes).ok()) break;  // the parts serve as well
     const Result<SegmentFacts> facts = ExecuteMerge(store_, merge, keys);
     if (!facts.ok()) {
       inspector_.Distrust(listing, merge.merged.first - 1, merge.merged.last);
@@ -235,13 +258,19 @@ Status Keeper::MergeSegments(const ArchiveListing& listing, const DigestKeys& ke
 
 std::string Keeper::FindNeed(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
                              const Inspection& inspection) {
-  if (bases.empty()) return "chain " + chain.id + " has no backup";
+  const bool is_restorable =
+      std::ranges::count(inspection.coverage.ranges, chain.id, &Range::chain) > 0;
+  const bool may_request = MayRequestBase(inspection.intact_backups, is_restorable,
+                                          context_.keep_within, context_.env.clock.Now());
+  if (bases.empty() || *bases.back()->revision < archive.DeletedUntil(chain)) {
+    return may_request ? "chain " + chain.id + " has no backup" : "";
+  }
   const backup::Manifest& newest = *bases.back();
   for (const Hole& hole : inspection.coverage.holes) {
     if (hole.chain == chain.id && hole.last > *newest.revision) return hole.Describe();
   }
   // If the machine was set back, a destination has another history after the link.
-  if (!chain.follows.empty() && *newest.revision == chain.lowest_base() &&
+  if (may_request && !chain.follows.empty() && *newest.revision == chain.lowest_base() &&
       archive.listing().NewestOf(chain) > *newest.revision) {
     return "chain " + chain.id + " has no backup of its own";
   }
@@ -295,6 +324,7 @@ Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bas
   const std::int64_t proven = std::max(chain.proven, judged_);
   const backup::Manifest* before = nullptr;
   for (const backup::Manifest* backup : bases) {
+    if (*backup->revision < archive.DeletedUntil(chain)) continue;
     if (before != nullptr && *backup->revision > std::max(proven, *before->revision)) {
       const bool has_arrived = *backup->revision <= archive.listing().NewestOf(chain);
       // For the next backup, or until the archive has the revision.
@@ -335,6 +365,38 @@ Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
         {.chain = earlier->id, .revision = *after.revision, .backup = after.id, .fault = *fault});
   }
   context_.on_judgement();
+  return {};
+}
+
+Result<std::vector<WindowCut>> Keeper::FindCuts() {
+  NoticeMassDeletions();
+  // Only the archive has the state before that deletion.
+  if (!unkept_.empty()) return std::vector<WindowCut>();
+  const DigestKeys keys = context_.keys();
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store_, nullptr, keys));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          backup::SummaryCache::Of(context_.env.files, context_.catalogue)
+                              ->Read(backup::Freshness::kFiles));
+  return PlanCuts(SelectRelevant(archive, *summary), archive.listing(), archive.eras());
+}
+
+Result<std::vector<backup::ArchiveCut>> Keeper::ListCuts() {
+  const MutexLock lock(run_mutex_);
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<WindowCut> cuts, FindCuts());
+  std::vector<backup::ArchiveCut> summaries;
+  summaries.reserve(cuts.size());
+  for (const WindowCut& cut : cuts) summaries.push_back(cut.summary);
+  return summaries;
+}
+
+Status Keeper::CutBefore(const std::string& base) {
+  const MutexLock lock(run_mutex_);
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<WindowCut> cuts, FindCuts());
+  const auto last =
+      std::ranges::find_if(cuts, [&](const WindowCut& cut) { return cut.summary.base == base; });
+  if (last == cuts.end()) return {Code::kAborted, "the archive has changed meanwhile"};
+  Wake();
+  for (auto cut = cuts.begin(); cut <= last; ++cut) WARDEN_RETURN_IF_ERROR(Carry(cut->plan));
   return {};
 }
 

@@ -16,7 +16,9 @@
 #include "exporter/archive/retention.h"
 #include "exporter/archive/settings.h"
 #include "exporter/archive/standing.h"
+#include "exporter/archive/window.h"
 #include "exporter/base/env.h"
+#include "exporter/base/mutex.h"
 #include "exporter/base/result.h"
 
 namespace warden::archive {
@@ -43,7 +45,7 @@ struct KeeperContext {
   std::function<std::string(const std::string&)> find_key_change = {};
 };
 
-class Keeper {
+class Keeper final : public backup::ArchiveWindow {
  public:
   Keeper(KeeperContext context, const ArchiveStore& store)
       : context_(std::move(context)),
@@ -59,6 +61,10 @@ class Keeper {
   void Finish() { inspector_.SaveScrub(); }
   // There is a new backup, or a file was repaired. Thread-safe.
   void Wake() { is_woken_ = true; }
+
+  // Thread-safe: they wait for the end of Run.
+  Result<std::vector<backup::ArchiveCut>> ListCuts() override;
+  Status CutBefore(const std::string& base) override;
 
  private:
   using Bases = std::vector<const backup::Manifest*>;
@@ -79,6 +85,7 @@ class Keeper {
   void NoticeMassDeletions();
   void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
+  Result<std::vector<WindowCut>> FindCuts();
   Status Carry(const KeepPlan& plan);
   Status LookAfterChain(const ArchiveReader& archive, const Chain& chain,
                         const Inspection& inspection, bool is_growing, const std::stop_token& stop);
@@ -87,6 +94,7 @@ class Keeper {
 
   const KeeperContext context_;
   const ArchiveStore& store_;
+  Mutex run_mutex_;  // held during I/O, so that a cut never meets a merge
   Inspector inspector_;
   std::atomic<bool> is_woken_ = true;
   bool awaits_range_ = false;  // the chain has a base, but no time after it is covered yet

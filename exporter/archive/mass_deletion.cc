@@ -73,6 +73,15 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                      {.revision = incident.first_revision - 1}));
   Result<backup::Manifest> kept = moment.base.manifest;
   if (moment.is_replayed()) kept = AssembleBackup(catalogue, archive, moment, context);
+  if (kept.status().code() == Code::kResourceExhausted) {
+    // Making room must not take the closest state that there is.
+    const backup::Hold closest{.by = "archive, before a mass deletion",
+                               .since = incident.began,
+                               .until = incident.began + kAssembledHold,
+                               .reason = "there was no room to assemble the exact state"};
+    WARDEN_RETURN_IF_ERROR(
+        backup::Pin(context.env.files, catalogue, moment.base.manifest.id, closest).status());
+  }
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
   const backup::Hold hold{.by = kDeletionHold,

@@ -6,6 +6,7 @@
 
 #include "exporter/archive/folders.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
 
 namespace warden::archive {
 namespace {
@@ -161,13 +162,9 @@ Status RemoteArchive::Prefetch(const std::vector<std::string>& names) {
   if (directory_ == nullptr) {
     WARDEN_ASSIGN_OR_RETURN(directory_, TemporaryDirectory::Create(files_, options_.scratch));
   }
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes, files_.FreeBytes(directory_->path()));
-  if (free_bytes / 2 < bytes) {
-    return {Code::kResourceExhausted,
-            options_.scratch.string() + ": " + FormatBytes(free_bytes) +
-                " are free, but the archive needs " + FormatBytes(2 * bytes),
-            "free some space"};
-  }
+  disk::Request request = options_.space;
+  request.bytes = 2 * bytes;  // encrypted and decrypted
+  WARDEN_RETURN_IF_ERROR(disk::CheckSpace(files_, directory_->path(), request));
   WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(destination()))
                              .DownloadAll(wanted, directory_->path(), options_.deadline,
                                           kCopyBytesMax, options_.fetch.Measure("the archive")));

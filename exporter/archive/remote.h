@@ -37,6 +37,7 @@ struct RemoteOptions {
   // an entry fails with kAborted, and ListWanted then replaces the entry by its segments.
   bool lists_on_demand = false;
   offsite::ClusterIds strangers = {};  // their chains are left out
+  disk::Request space = {};            // for the downloads, without their size
 };
 
 // Downloads segments when they are needed, and removes them at its end. For one thread.

@@ -40,7 +40,7 @@ void PlanHolds(std::span<const backup::Manifest* const> backups, Seconds keep_wi
                KeepPlan& plan) {
   const backup::Manifest* held = nullptr;
   for (const backup::Manifest* backup : backups) {
-    const bool is_needed = held == nullptr || HasHold(*backup, WallTime::min()) ||
+    const bool is_needed = held == nullptr || HasArchiveHold(*backup) ||
                            backup->created - held->created >= keep_within / 4;
     if (!is_needed) continue;
     // One that ends soon is renewed.
@@ -59,18 +59,47 @@ std::size_t CountOldBases(const std::vector<const backup::Manifest*>& bases, con
   return old;
 }
 
+// The oldest chain that is needed to restore `chain` from its beginning. After a restart, a chain
+// without a base of its own relies on that of a chain before it.
+const Chain* FindChainWithBase(const Chain& chain, const std::vector<backup::Manifest>& backups,
+                               const ArchiveListing& archive, const Eras& eras) {
+  const auto has_base = [&](const Chain* each) {
+    return !BackupsOn(*each, archive.NewestOf(*each), backups, eras).empty();
+  };
+  if (has_base(&chain)) return &chain;
+  const std::vector<const Chain*> earlier = archive.ListFollowed(chain);
+  const auto found = std::ranges::find_if(earlier, has_base);
+  return found == earlier.end() ? &chain : *found;
+}
+
 }  // namespace
+
+bool HasArchiveHold(const backup::Manifest& backup) {
+  return HasHold(backup, WallTime::min());
+}
+
+bool MayRequestBase(const std::vector<backup::Manifest>& backups, bool is_restorable,
+                    Seconds keep_within, WallTime now) {
+  constexpr int kRestartBasesMax = 3;
+  constexpr int kGapBasesMax = 12;
+  const Seconds period = std::min<Seconds>(keep_within / 4, std::chrono::hours(6));
+  const auto recent = std::ranges::count_if(backups, [&](const backup::Manifest& backup) {
+    return HasArchiveHold(backup) && !backup.IsFromFuture(now) && now - backup.created < period;
+  });
+  return recent < (is_restorable ? kRestartBasesMax : kGapBasesMax);
+}
 
 KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
                      const Eras& eras, Seconds keep_within, WallTime now) {
   KeepPlan plan;
   const std::optional<Cutoff> cutoff = FindCutoff(archive, keep_within);
+  const Chain* first = cutoff ? FindChainWithBase(*cutoff->chain, backups, archive, eras) : nullptr;
   std::vector<std::string> needed;
   for (const Chain& chain : archive.chains) {
     const auto bases = BackupsOn(chain, archive.NewestOf(chain), backups, eras);
     const std::span<const SegmentFile> segments = archive.SegmentsOf(chain);
     const bool is_old = chain.is_fetched() ? chain.ended_at < now - keep_within
-                                           : cutoff && !chain.is_open() && &chain < cutoff->chain;
+                                           : cutoff && !chain.is_open() && &chain < first;
     std::size_t old = is_old ? bases.size() : 0;
     if (is_old) {
       plan.old_chains.push_back(chain);

@@ -13,7 +13,9 @@
 
 namespace warden::archive {
 
-inline constexpr const char* kArchiveHold = "archive";
+using backup::kArchiveHold;
+// Also true after the hold has lapsed.
+bool HasArchiveHold(const backup::Manifest& backup);
 
 // The backups from which the archive is restored are held: one in each quarter of the time, so that
 // the archive never has to reach back much further than the time.
@@ -26,5 +28,11 @@ struct KeepPlan {
 
 KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
                      const Eras& eras, Seconds keep_within, WallTime now);
+
+// Whether a chain that lacks a base of its own may ask for one now. Each chain pins its first base,
+// so a crash loop or a series of gaps would otherwise fill the disk. `is_restorable`: it continues
+// an earlier chain that has a base. A chain that must wait also gets one from the next schedule.
+bool MayRequestBase(const std::vector<backup::Manifest>& backups, bool is_restorable,
+                    Seconds keep_within, WallTime now);
 
 }  // namespace warden::archive

@@ -12,6 +12,7 @@
 #include "exporter/base/number.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
 
 namespace warden::archive {
 namespace {
@@ -124,6 +125,15 @@ Files::Path ArchiveStore::OpenPath(std::string_view chain, std::int64_t first) c
 Files::Path ArchiveStore::IndexPath(const SegmentFile& segment) const {
   return directory_ / "index" /
          (segment.chain + "." + Digits(segment.first) + "-" + Digits(segment.last) + ".index");
+}
+
+disk::Request ArchiveStore::RequestSpace(disk::Purpose purpose, std::uint64_t bytes) const {
+  if (!disk_) return {.purpose = disk::Purpose::kOperator, .bytes = bytes};
+  return {.purpose = purpose, .bytes = bytes, .budget = {disk_->min_free, *database_bytes_}};
+}
+
+Status ArchiveStore::CheckSpace(disk::Purpose purpose, std::uint64_t bytes) const {
+  return disk::CheckSpace(*files_, directory_, RequestSpace(purpose, bytes));
 }
 
 Result<ArchiveListing> ArchiveStore::List() const {

@@ -8,7 +8,10 @@
 // Segments can overlap: a merged segment and its parts exist together for a while (merge.h).
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +25,7 @@
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/record.h"
 #include "exporter/base/result.h"
+#include "exporter/disk/policy.h"
 
 namespace warden::archive {
 
@@ -79,8 +83,15 @@ Result<Segment> ParseSegmentFile(const SegmentFile& file, std::string_view bytes
 class ArchiveStore {
  public:
   // `catalogue` is the cluster's backup directory. Nothing is created here.
-  ArchiveStore(Files& files, const Files::Path& catalogue)
-      : files_(&files), directory_(catalogue / backup::kArchiveName) {}
+  // The daemon passes `disk`. Without it, the work is an operator's, and may cross the floor.
+  ArchiveStore(Files& files, const Files::Path& catalogue,
+               const std::optional<config::DiskConfig>& disk = {})
+      : files_(&files), directory_(catalogue / backup::kArchiveName), disk_(disk) {}
+
+  // The floor depends on the size of the database. Thread-safe.
+  void NoteDatabaseSize(std::uint64_t bytes) const { *database_bytes_ = bytes; }
+  disk::Request RequestSpace(disk::Purpose purpose, std::uint64_t bytes) const;
+  Status CheckSpace(disk::Purpose purpose, std::uint64_t bytes) const;
 
   // Nothing is there yet: an empty listing. A chain whose file makes no sense is in quarantine.
   Result<ArchiveListing> List() const;
@@ -106,6 +117,8 @@ class ArchiveStore {
  private:
   Files* files_;
   Files::Path directory_;
+  std::optional<config::DiskConfig> disk_;
+  std::shared_ptr<std::atomic_uint64_t> database_bytes_ = std::make_shared<std::atomic_uint64_t>();
 };
 
 }  // namespace warden::archive

@@ -22,6 +22,8 @@ Status WriteToSpool(Files& files, const Files::Path& path, std::string_view byte
 }  // namespace
 
 bool UploadBatch::is_full() const {
+  // On a nearly full disk, a large batch would fail every time.
+  if (bytes_ > 0 && !store_.CheckSpace(disk::Purpose::kUpkeep, 2 * bytes_).ok()) return true;
   // A slow line must finish a batch within its time limit.
   const std::uint64_t rate = destination_.config().bandwidth_limit;
   return paths_.size() >= kUploadBatchFiles ||
@@ -52,6 +54,8 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
   const bool can_repair = destination_.abilities().can_repair;
   std::string path = Files::Path(folder) / (can_repair ? segment.name : UniqueCopyName(segment));
   WARDEN_ASSIGN_OR_RETURN(const Files::Path plain, PrepareFile(path));
+  const std::uint64_t spooled_bytes = bytes->size() * (config.encrypts() ? 2 : 1);
+  WARDEN_RETURN_IF_ERROR(store_.CheckSpace(disk::Purpose::kUpkeep, spooled_bytes));
   WARDEN_RETURN_IF_ERROR(WriteToSpool(files, plain, *bytes));
   if (config.encrypts()) {
     path += kEncryptedSuffix;

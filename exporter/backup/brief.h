@@ -38,6 +38,7 @@ struct Brief {
   // Of the file of the manifest when it was read, as in DirectoryEntry.
   std::uint64_t inode = 0;
   std::uint64_t version = 0;
+  LocalFile local = {};
 
   static Brief Of(const Manifest& manifest);
   // A manifest with these fields, for code that takes manifests. It is marked as abridged.

@@ -14,6 +14,7 @@
 //   copies/, spool/    what is known of the copies, and copies in the making (offsite/)
 //   claims/            which copies retention may delete (offsite/claims.h)
 //   unpinned.json      pins that were removed (marks.h)
+//   thinned.json       when a lack of space last overrode retention (thinning.h)
 //   archive/           the continuous archive (archive/store.h)
 //   drills/, scratch/  what drills have found, and where they restore (restore/)
 //   .summary           a cache of the manifests, if there are many (summary_cache.h)
@@ -41,6 +42,7 @@ inline constexpr std::string_view kIncidentsName = "incidents.json";
 inline constexpr std::string_view kCopiesName = "copies";
 inline constexpr std::string_view kClaimsName = "claims";
 inline constexpr std::string_view kUnpinnedName = "unpinned.json";
+inline constexpr std::string_view kThinnedName = "thinned.json";
 inline constexpr std::string_view kArchiveName = "archive";
 inline constexpr std::string_view kSpoolName = "spool";
 inline constexpr std::string_view kDrillsName = "drills";

@@ -49,6 +49,7 @@ class JobClient {
   Result<std::unique_ptr<Worker>> StartWorker() {
     Settings settings = options_.settings;
     settings.config.schedules.clear();
+    settings.is_one_shot = true;
     auto worker = Worker::Open(options_.cluster_name, directory_, std::move(settings),
                                {{context_.env.files, context_.env.clock, log_},
                                 context_.instruments,

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/alert_incidents.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/events.h"
+#include "exporter/backup/housekeeper.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/preflight.h"
@@ -40,7 +42,7 @@ Nanoseconds WallOverSteady(const Clock& clock) {
 }
 
 std::string DescribeAlert(const Trigger& trigger) {
-  return "alert " + (trigger.alertname.empty() ? trigger.fingerprint : trigger.alertname);
+  return kAlertHoldPrefix + (trigger.alertname.empty() ? trigger.fingerprint : trigger.alertname);
 }
 
 }  // namespace
@@ -80,7 +82,14 @@ void Engine::CarryOut(Job& job, const std::function<Settings()>& settings,
   if (job.order.action == config::RuleAction::kFreeSpace) FreeSpace(job, settings(), waits, stop);
 }
 
-void Engine::Prepare(Job& job) {
+void Engine::Prepare(Job& job, const Settings& settings, const std::vector<Job>& history) {
+  const std::optional<config::RetentionConfig>& retention = settings.config.retention;
+  if (job.trigger.kind == TriggerKind::kWebhook && retention && retention->keep_incidents > 0) {
+    const IncidentRole role = FindIncidentRole(job, history);
+    job.trigger.incident = role.incident;
+    if (role.has_backup) job.order.hold = Seconds(0);
+    if (role.is_repeat) return;
+  }
   const bool frees_space = job.order.action == config::RuleAction::kFreeSpace;
   // A scheduled job deletes no history, so it needs no pin.
   const bool pins = job.order.action == config::RuleAction::kPinBefore ||
@@ -91,6 +100,7 @@ void Engine::Prepare(Job& job) {
 }
 
 void Engine::End(Job& job, Failure failure) {
+  if (!failure || failure->status.code() != Code::kResourceExhausted) job.database_bytes.reset();
   job.finished = context_.env.clock.Now();
   if (job.state == JobState::kSkipped) {
     context_.env.log.Log(LogLevel::kInfo, "backup skipped",
@@ -112,6 +122,7 @@ void Engine::End(Job& job, Failure failure) {
     return;
   }
   job.state = JobState::kSucceeded;
+  has_new_backup_ = true;
   CountSuccess(context_.instruments, cluster_name_);
   context_.env.log.Log(LogLevel::kInfo, "backup taken",
                        {{"etcd_cluster", cluster_name_},
@@ -173,6 +184,7 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
                               .attest = settings.config.attest},
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
   if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
+  LimitSpace(attempt);
   if (const std::optional<Manifest>& newest = (*summary)->newest_good) {
     ExpectClusterOf(*newest, catalogue_.directory(), attempt.context);
     if (job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
@@ -184,6 +196,18 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
   }
   const bool all = job.order.action == config::RuleAction::kSnapshotAllMembers;
   return all ? BackUpEveryMember(attempt) : BackUpBestMember(attempt);
+}
+
+void Engine::LimitSpace(Attempt& attempt) const {
+  attempt.context.min_free = attempt.settings.config.disk.min_free;
+  attempt.context.purpose =
+      attempt.job.order.may_cross_floor ? disk::Purpose::kOperator : disk::Purpose::kSnapshot;
+  attempt.context.make_room = [this, &attempt](const etcd::MemberStatus& member) {
+    attempt.job.database_bytes = static_cast<std::uint64_t>(member.db_bytes);
+    const Status made =
+        MakeHousekeeper(attempt.settings, attempt.deadline.stop).MakeRoomForSnapshot(member);
+    if (!made.ok()) Note(attempt.job, "cannot make room: " + made.message());
+  };
 }
 
 void Engine::SlowDown(Attempt& attempt) const {
@@ -345,6 +369,10 @@ Engine::Failure Engine::PinBefore(Job& job) {
   }
   Note(job, "pinned backup " + found->id + ", " + hold.reason);
   return std::nullopt;
+}
+
+Nanoseconds Engine::ClockStep() const {
+  return WallOverSteady(context_.env.clock) - wall_over_steady_;
 }
 
 bool Engine::ClockWasSet() {

@@ -9,6 +9,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/jobs.h"
+#include "exporter/backup/reclaim_sources.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/backup/space_work.h"
 #include "exporter/base/env.h"
@@ -41,6 +42,8 @@ struct Settings {
   std::shared_ptr<SpaceWork> space;  // null: the cluster allows no work on its space
   std::optional<config::ScheduleConfig> space_schedule;  // when it is due
   std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
+  ReclaimSources reclaim = {};
+  bool is_one_shot = false;  // the process exits when its job has ended
 };
 
 // The configured limit for the snapshot of the job, in bytes a second. Only plain scheduled backups
@@ -49,6 +52,8 @@ std::optional<std::uint64_t> BandwidthLimitOf(const Job& job, const Settings& se
 
 // Tries of one job as long as no member can be reached: with the pauses some five minutes.
 inline constexpr int kTriesMax = 6;
+
+class Housekeeper;
 
 // Used by one thread.
 class Engine {
@@ -60,12 +65,15 @@ class Engine {
 
   // What is to be done whoever carries the job out: the pin, since the newest backup of before the
   // alert may be here or at another warden.
-  void Prepare(Job& job);
+  void Prepare(Job& job, const Settings& settings, const std::vector<Job>& history);
   // Carries the job out and fills in how it ended; its state stays kRunning if `stop` was requested
   // before it could end. `settings` is asked anew at every try. Calls `waits` with the job
   // before the pause between two tries, and at each step after the backup.
   void CarryOut(Job& job, const std::function<Settings()>& settings,
                 const std::function<void(const Job&)>& waits, const std::stop_token& stop);
+  // Does the work of housekeeper.h. Call it after each job, and again after the returned time.
+  Nanoseconds Maintain(const Settings& settings, const std::vector<Job>& history,
+                       const std::stop_token& stop);
 
  private:
   using Failure = std::optional<snapshot::TakeError>;
@@ -98,6 +106,11 @@ class Engine {
   // Goes on after the backup. The state stays kRunning if `stop` was requested before the end.
   void FreeSpace(Job& job, const Settings& settings, const std::function<void(const Job&)>& waits,
                  const std::stop_token& stop);
+  // Applies the disk budget to the snapshots of the attempt.
+  void LimitSpace(Attempt& attempt) const;
+  Housekeeper MakeHousekeeper(const Settings& settings, const std::stop_token& stop) const;
+  // How far the wall clock was set since the last backup.
+  Nanoseconds ClockStep() const;
   bool ClockWasSet();
   void Note(Job& job, std::string note, LogLevel level = LogLevel::kWarn) const;
 
@@ -106,6 +119,8 @@ class Engine {
   const WorkerContext context_;
   const std::function<bool()> is_awaited_;
   Nanoseconds wall_over_steady_;  // to tell when the wall clock was set
+  bool has_new_backup_ = false;   // and Maintain has not finished since
+  std::string last_failure_;      // of Maintain, so that it is logged once
 };
 
 }  // namespace warden::backup

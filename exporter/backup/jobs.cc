@@ -27,6 +27,7 @@ void Order::ListFields(RecordFields& fields) {
   fields("hold_seconds", hold);
   if (fields.from() != nullptr) hold = std::clamp(hold, Seconds(0), config::kHoldMax);
   fields("skip_if_unchanged", skip_if_unchanged);
+  fields("may_cross_floor", may_cross_floor, Presence::kOptional);
 }
 
 void Job::ListFields(RecordFields& fields) {
@@ -51,6 +52,7 @@ void Job::ListFields(RecordFields& fields) {
   fields("next_try", next_try);
   fields("notes", notes);
   fields("freed_bytes", freed_bytes, Presence::kOptional);
+  fields("database_bytes", database_bytes, Presence::kOptional);
 }
 
 }  // namespace warden::backup

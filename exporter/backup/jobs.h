@@ -26,6 +26,7 @@ struct Order {
   // the latter until it is unpinned.
   Seconds hold{0};
   bool skip_if_unchanged = false;
+  bool may_cross_floor = false;  // only an operator's command sets it; see disk/policy.h
 
   void ListFields(RecordFields& fields);
   friend bool operator==(const Order&, const Order&) = default;
@@ -54,6 +55,8 @@ struct Job {
   // The two parts of `error`, if it has a remedy. A waiting command adds its own flags to that.
   std::string cause = {};
   Remedy remedy = {};
+  // The size of a database that did not fit, since no backup shows how far it has grown.
+  std::optional<std::uint64_t> database_bytes = {};
 
   Status failure() const { return {Code::kUnknown, remedy.empty() ? error : cause, remedy}; }
   bool ended() const { return state != JobState::kQueued && state != JobState::kRunning; }

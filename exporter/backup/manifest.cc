@@ -113,6 +113,7 @@ void Trigger::ListFields(RecordFields& fields) {
   fields("tick", tick, Presence::kOptional);
   fields("by", by, Presence::kOptional);
   fields("needed_by", needed_by, Presence::kOptional);
+  fields("incident", incident, Presence::kOptional);
 }
 
 void Hold::ListFields(RecordFields& fields) {

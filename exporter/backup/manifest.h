@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/backup/hold.h"
+#include "exporter/backup/local_file.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/record.h"
 #include "exporter/base/result.h"
@@ -34,24 +36,13 @@ struct Trigger {
   std::string tick;       // RFC 3339: the time that the schedule meant
   std::string by;  // over HTTP: "user alice" on the status page, "api" with the token; or empty
   std::string needed_by = {};  // the part of the daemon that has asked: "the archive"
+  std::string incident = {};   // of an alert, with `keep_incidents`: see alert_incidents.h
 
   // Whether an alert or another HTTP request asked for the backup.
   bool came_over_http() const { return kind == TriggerKind::kWebhook || !by.empty(); }
   std::string Describe() const;  // "alert NAME", "schedule NAME", "by hand"
   void ListFields(RecordFields& fields);
   friend bool operator==(const Trigger&, const Trigger&) = default;
-};
-
-// Keeps a backup from retention. One without an end lasts until somebody takes it off.
-struct Hold {
-  std::string by;  // "manual", or what asked for it, as "alert etcdNoLeader"
-  WallTime since{};
-  std::optional<WallTime> until;
-  std::string reason;
-
-  bool IsActive(WallTime now) const { return !until || now < *until; }
-  void ListFields(RecordFields& fields);
-  friend bool operator==(const Hold&, const Hold&) = default;
 };
 
 // What a copy at a destination is made of.
@@ -113,6 +104,7 @@ struct Manifest {
   std::string keyed_digest;          // hex, of all this (manifest_proof.h); empty: it has none
   Json unknown;                      // fields that a newer version wrote, kept as they are
   bool is_abridged = false;          // it has only the fields of a Brief, and cannot be stored
+  LocalFile local = {};
 
   bool is_assembled() const { return attestation.reason == kAssembledReason; }
   std::optional<std::int64_t> CompactRevision() const;  // nullopt: unknown

@@ -8,7 +8,6 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/snapshot/disk_reserve.h"
 
 namespace warden::backup {
 namespace {
@@ -75,22 +74,6 @@ Result<std::vector<snapshot::Source>> PreviewSources(etcd::Cluster& cluster,
   const Manifest* newest = listing ? listing->NewestGood() : nullptr;
   if (newest != nullptr) ExpectClusterOf(*newest, directory, context);
   return snapshot::FindSources(context, {.at = SteadyTime::max(), .stop = env.stop});
-}
-
-Status CheckDiskReserve(Files& files, const Files::Path& directory) {
-  const auto summary = SummaryCache::Of(files, directory)->Read(Freshness::kNames);
-  const Result<std::uint64_t> free_bytes = files.FreeBytes(directory);
-  // The job reports and records an unreadable or completely full directory.
-  if (!summary.ok() || !free_bytes.ok() || !(*summary)->newest_good) return {};
-  const std::uint64_t size = (*summary)->newest_good->size_bytes;
-  const std::uint64_t reserve = snapshot::EtcdReserve(directory, size);
-  if (*free_bytes < size || *free_bytes - size >= reserve) return {};
-  return {Code::kResourceExhausted,
-          fmt::format("{} has {} free, but a backup needs {} and must leave {} for etcd",
-                      directory.string(), FormatBytes(*free_bytes), FormatBytes(size),
-                      FormatBytes(reserve)),
-          Remedy("free some space, or shorten retention and run ", {"backup prune"},
-                 ". In an emergency, add --hold 1d: a pinned backup may use this reserve")};
 }
 
 Status RequestNotAccepted(const Files::Path& directory) {

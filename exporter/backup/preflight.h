@@ -21,9 +21,6 @@ void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
 Result<std::vector<snapshot::Source>> PreviewSources(etcd::Cluster& cluster,
                                                      const Files::Path& directory, const Env& env);
 
-// kResourceExhausted if a backup the size of the last one would use space reserved for etcd.
-Status CheckDiskReserve(Files& files, const Files::Path& directory);
-
 // The error for a process that holds `directory` and does not respond.
 Status RequestNotAccepted(const Files::Path& directory);
 

@@ -20,11 +20,23 @@ Candidate ToCandidate(const Brief& backup, WallTime now) {
           .requested = backup.came_over_http};
 }
 
-std::vector<RetentionDecision> PlanPruning(const std::vector<Manifest>& backups,
-                                           const config::RetentionConfig& retention, WallTime now) {
+Result<std::vector<RetentionDecision>> PlanPruning(Files& files, const Files::Path& directory,
+                                                   const Summary& summary,
+                                                   const config::RetentionConfig& retention,
+                                                   WallTime now) {
   std::vector<Candidate> candidates;
-  candidates.reserve(backups.size());
-  for (const Manifest& backup : backups) candidates.push_back(ToCandidate(Brief::Of(backup), now));
+  candidates.reserve(summary.backups.size());
+  for (const Brief& backup : summary.backups) {
+    Candidate& candidate = candidates.emplace_back(ToCandidate(backup, now));
+    if (retention.keep_incidents == 0 || !backup.came_over_http) continue;
+    WARDEN_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, directory, backup.id));
+    const Trigger& trigger = manifest.trigger;
+    if (trigger.kind != TriggerKind::kWebhook) continue;
+    // A backup from before the setting is an incident of its own.
+    candidate.incident = trigger.incident.empty() ? manifest.job_id : trigger.incident;
+    candidate.alert = trigger.alertname;
+    candidate.job = manifest.job_id;
+  }
   return DecideRetention(std::move(candidates), retention, now);
 }
 
@@ -32,11 +44,10 @@ Result<Deletion> Prune(Files& files, const Files::Path& directory,
                        const config::RetentionConfig& retention, WallTime now) {
   WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
                           SummaryCache::Of(files, directory)->Read(Freshness::kFiles));
-  std::vector<Candidate> candidates;
-  candidates.reserve(summary->backups.size());
-  for (const Brief& backup : summary->backups) candidates.push_back(ToCandidate(backup, now));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<RetentionDecision> decisions,
+                          PlanPruning(files, directory, *summary, retention, now));
   std::vector<std::string> doomed;
-  for (const RetentionDecision& decision : DecideRetention(std::move(candidates), retention, now)) {
+  for (const RetentionDecision& decision : decisions) {
     if (!decision.keep) doomed.push_back(decision.id);
   }
   std::ranges::reverse(doomed);

@@ -90,7 +90,9 @@ Status JobQueue::Confirm(const std::string& job_id) {
   if (!job) return Status(Code::kNotFound, "there is no job " + job_id);
   Status stored = CheckNotClosed();
   if (stored.ok()) stored = store_.Save(*job);
-  if (stored.ok()) stored = Admit(job_id);
+  // No caller relies on the file of a scheduled job. It runs anyway, so that it either makes room
+  // on a full disk or is seen to fail.
+  if (stored.ok() || job->trigger.kind == TriggerKind::kSchedule) stored = Admit(job_id);
   if (stored.ok()) return {};
   // The file may be there, and only its directory not synced; the next start must not run it.
   store_.Remove(job_id).IgnoreError("at worst, one more backup is taken");

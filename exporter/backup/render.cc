@@ -4,8 +4,6 @@
 
 #include "exporter/base/text.h"
 #include "exporter/metrics/labels.h"
-#include "exporter/snapshot/disk_reserve.h"
-#include "exporter/snapshot/receive.h"
 
 namespace warden::backup {
 namespace {
@@ -21,7 +19,9 @@ void RenderJobs(Page& page, const Subject& subject) {
   bool running = false;
   for (const Job& job : subject.jobs) {
     // A skipped one tried nothing: another warden had done it, or nothing had changed.
-    if (job.started && job.state != JobState::kSkipped) {
+    // One from a clock that was ahead would stay later than every success.
+    if (job.started && job.state != JobState::kSkipped &&
+        *job.started <= subject.now + kClockSkewMax) {
       attempt = std::max(attempt.value_or(*job.started), *job.started);
     }
     running = running || (job.state == JobState::kRunning && !job.is_freeing_space());
@@ -98,6 +98,27 @@ void RenderListing(Page& page, const Summary& listing, const Subject& subject) {
   if (listing.newest_good) RenderNewest(page, *listing.newest_good, cluster);
 }
 
+void RenderSpace(Page& page, const Subject& subject) {
+  const metrics::Label cluster{metrics::kClusterLabel, subject.cluster};
+  if (subject.thinning) {
+    page.Gauge("backup_store_thinned_timestamp_seconds",
+               "When a lack of space last deleted a backup or shortened the archive. 0 if never.",
+               SecondsOrZero(subject.thinning->last()), {cluster});
+  }
+  if (!subject.space) return;
+  const disk::Space& space = *subject.space;
+  const disk::Budget budget = BudgetOf(subject);
+  page.Gauge("backup_store_free_bytes", "Free space on the backup file system.",
+             static_cast<double>(space.free_bytes), {cluster});
+  page.Gauge("backup_store_floor_bytes",
+             "Free space that unattended work leaves (backup.disk.min_free).",
+             static_cast<double>(disk::Floor(budget, space)), {cluster});
+  page.Gauge("backup_store_low_bytes", "Free space below which the backup disk is reported as low.",
+             static_cast<double>(disk::LowWatermark(budget, space)), {cluster});
+  page.Gauge("backup_store_full", "1 if there is no room for the next backup or the archive.",
+             disk::Assess(budget, space) == disk::Level::kFull ? 1 : 0, {cluster});
+}
+
 }  // namespace
 
 std::optional<WallTime> LastSaved(const Summary& listing, const std::vector<Job>& jobs,
@@ -113,7 +134,7 @@ std::optional<WallTime> LastSaved(const Summary& listing, const std::vector<Job>
   for (const Job& job : jobs) {
     const bool confirms =
         job.state == JobState::kSkipped && job.finished && job.backup_ids == std::vector{good->id};
-    if (confirms) saved = std::max(*saved, *job.finished);
+    if (confirms && *job.finished <= now + kClockSkewMax) saved = std::max(*saved, *job.finished);
   }
   return saved;
 }
@@ -137,28 +158,26 @@ void Render(Page& page, const Subject& subject) {
                "without a schedule.",
                ToUnixSeconds(*subject.due), {cluster});
   }
-  if (subject.free_bytes) {
-    page.Gauge("backup_store_free_bytes", "Free space on the backup file system.",
-               static_cast<double>(*subject.free_bytes), {cluster});
-    page.Gauge("backup_store_full", "1 if there is no room for the next backup or the archive.",
-               IsStoreFull(subject) ? 1 : 0, {cluster});
-  }
+  RenderSpace(page, subject);
 }
 
-bool IsStoreFull(const Subject& subject) {
-  if (!subject.free_bytes) return false;
-  constexpr std::uint64_t kMiB = 1U << 20U;
-  const bool has_backup = subject.listing && subject.listing->newest_good;
-  const std::uint64_t size = has_backup ? subject.listing->newest_good->size_bytes : 0;
-  // The reserves of archive/follower.cc, which stops first, and of snapshot/receive.cc.
-  const std::uint64_t needed = subject.has_archive ? 2 * size + 64 * kMiB : size + 16 * kMiB;
-  if (*subject.free_bytes < needed) return true;
-  // etcd's reserve depends on the size of the disk, so a refused backup is the evidence for it.
-  if (!has_backup || *subject.free_bytes >= size + snapshot::MaxEtcdReserve(size)) return false;
-  return std::ranges::any_of(subject.jobs, [&](const Job& job) {
-    return job.stage == snapshot::FailureStageName(snapshot::FailureStage::kWrite) &&
-           job.created > subject.listing->newest_good->created;
-  });
+disk::Budget BudgetOf(const Subject& subject) {
+  disk::Budget budget{.min_free = subject.min_free};
+  WallTime latest{};
+  const auto consider = [&](WallTime time, std::uint64_t bytes) {
+    if (time <= latest || time > subject.now + kClockSkewMax) return;
+    latest = time;
+    budget.database_bytes = bytes;
+  };
+  if (subject.listing) {
+    for (const Brief& backup : subject.listing->backups) {
+      if (!backup.is_assembled) consider(backup.created, backup.size_bytes);
+    }
+  }
+  for (const Job& job : subject.jobs) {
+    if (job.database_bytes && job.finished) consider(*job.finished, *job.database_bytes);
+  }
+  return budget;
 }
 
 void RenderAtRisk(Page& page, const std::string& cluster, std::int64_t saved_revision,

@@ -7,6 +7,8 @@
 
 #include "exporter/backup/jobs.h"
 #include "exporter/backup/summary.h"
+#include "exporter/backup/thinning.h"
+#include "exporter/disk/policy.h"
 #include "exporter/metrics/page.h"
 
 namespace warden::backup {
@@ -16,11 +18,12 @@ struct Subject {
   SummaryPtr listing;              // null: the directory could not be read
   std::vector<Job> jobs;
   std::optional<Seconds> objective;
-  std::optional<std::uint64_t> free_bytes;
+  std::optional<disk::Space> space;
   std::optional<WallTime> next_run;  // nullopt: there is no schedule
   std::optional<WallTime> due;       // LatestDue
   WallTime now{};
-  bool has_archive = false;
+  std::optional<config::MinFree> min_free = {};
+  std::optional<Thinning> thinning = {};  // nullopt: unknown
 };
 
 // When the newest good backup was complete. A run that was skipped since nothing had changed proves
@@ -28,8 +31,8 @@ struct Subject {
 std::optional<WallTime> LastSaved(const Summary& listing, const std::vector<Job>& jobs,
                                   WallTime now);
 
-// Whether backups or the archive have run out of space. False if the free space is unknown.
-bool IsStoreFull(const Subject& subject);
+// The disk budget, with the size of the database at the latest backup or attempt. Pure.
+disk::Budget BudgetOf(const Subject& subject);
 
 // Pure. What is not known is absent; what never happened is 0, but for the age, which is absent
 // then.

@@ -245,8 +245,7 @@ void KeepNewestVerified(const Class& backups, int count) {
                                  ? "the newest verified"
                                  : "one of the " + std::to_string(count) + " newest verified";
   for (std::size_t i = 0; i < backups.size() && std::cmp_less(i, count); ++i) {
-    backups[i]->always = true;
-    backups[i]->reasons.push_back(reason);
+    if (!std::exchange(backups[i]->always, true)) backups[i]->reasons.push_back(reason);
   }
   // A cluster that is restored again and again, as for staging, must not fill the disk.
   constexpr std::size_t kClustersMax = 3;
@@ -272,7 +271,7 @@ void JudgeAll(std::vector<Case>& cases, bool requested, const RetentionConfig& r
       one.reasons.push_back(std::move(why));
     } else if (one.backup.quarantined) {
       quarantined.push_back(&one);
-    } else {
+    } else if (one.backup.incident.empty()) {
       verified.push_back(&one);
       classes[one.backup.backup_class].push_back(&one);
     }
@@ -280,6 +279,34 @@ void JudgeAll(std::vector<Case>& cases, bool requested, const RetentionConfig& r
   KeepNewestVerified(verified, std::max(retention.keep_verified_min, 1));
   JudgeQuarantined(quarantined, retention.keep_quarantined);
   for (const auto& [name, backups] : classes) JudgeClass(backups, retention);
+}
+
+// Pinned backups count here, since an incident's first backup usually is pinned.
+void JudgeIncidents(std::vector<Case>& cases, const RetentionConfig& retention, WallTime now) {
+  constexpr std::chrono::days kIncidentAgeMax{30};
+  Class verified;
+  std::set<std::string> incidents;
+  std::map<std::pair<std::string, std::string>, Class> alerts;
+  for (Case& one : cases) {
+    const Candidate& backup = one.backup;
+    if (!backup.verified || backup.created > now) continue;
+    verified.push_back(&one);
+    if (backup.incident.empty()) continue;
+    one.doom = "neither the first nor the last backup of a recent incident";
+    if (!IsWithin(backup.created, kIncidentAgeMax, verified.front()->backup.created)) continue;
+    if (std::ssize(incidents) < retention.keep_incidents) incidents.insert(backup.incident);
+    if (!incidents.contains(backup.incident)) continue;
+    alerts[{backup.incident, backup.alert}].push_back(&one);
+  }
+  for (const auto& [alert, backups] : alerts) {
+    for (Case* one : backups) {
+      const std::string& job = one->backup.job;
+      if (job == backups.back()->backup.job) one->reasons.emplace_back("first of an incident");
+      if (job == backups.front()->backup.job) one->reasons.emplace_back("last of an incident");
+    }
+  }
+  // The backup of an alert can also be among the newest, or the last one before a restore.
+  KeepNewestVerified(verified, std::max(retention.keep_verified_min, 1));
 }
 
 }  // namespace
@@ -294,6 +321,7 @@ std::vector<RetentionDecision> DecideRetention(std::vector<Candidate> candidates
   for (Candidate& candidate : candidates) cases.push_back({.backup = std::move(candidate)});
 
   for (const bool requested : {false, true}) JudgeAll(cases, requested, retention, now);
+  if (retention.keep_incidents > 0) JudgeIncidents(cases, retention, now);
 
   std::vector<RetentionDecision> decisions;
   decisions.reserve(cases.size());

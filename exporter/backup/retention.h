@@ -23,6 +23,10 @@ struct Candidate {
   bool quarantined = false;
   bool pinned = false;
   bool requested = false;  // over HTTP: by an alert, a program or a user of the status page
+  // Only for the backup of an alert, and only with `keep_incidents`.
+  std::string incident = {};
+  std::string alert = {};
+  std::string job = {};
 };
 
 struct RetentionDecision {
@@ -48,6 +52,9 @@ struct RetentionDecision {
 //
 // Backups requested over HTTP and all other backups are judged separately, as if they were in two
 // catalogues. So a request cannot push out a scheduled backup, whatever class the request names.
+//
+// With `keep_incidents`, no rule applies to the verified backups of alerts. Of that many incidents,
+// the first and last job of each alert stay, until they are 30 days older than the newest backup.
 //
 // All others are verified. The `keep_verified_min` newest of them (at least one) always stay, over
 // all classes, also those of classes without a rule. So does the newest of each cluster: after a

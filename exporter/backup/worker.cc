@@ -129,7 +129,12 @@ void Worker::Stop() {
 }
 
 Status Worker::Confirm(const std::string& job_id) {
+  const std::optional<Job> job = queue_.Find(job_id);
   Status confirmed = queue_.Confirm(job_id);
+  if (job && !confirmed.ok() && confirmed.code() != Code::kUnavailable) {
+    CountAttempt(context_.instruments, cluster_name_, job->trigger.kind);
+    CountFailure(context_.instruments, cluster_name_, snapshot::FailureStage::kWrite);
+  }
   thread_.Wake();
   return confirmed;
 }
@@ -137,10 +142,13 @@ Status Worker::Confirm(const std::string& job_id) {
 Nanoseconds Worker::RunNextJob(const std::stop_token& stop) {
   LogDamageOnce();
   std::optional<Job> job = queue_.Next(settings().config.scheduled_bandwidth_limit.has_value());
-  if (!job) return kUntilWoken;
-  CarryOut(*job, stop);
-  queue_.ForgetOldJobs();
-  return {};
+  if (job) {
+    CarryOut(*job, stop);
+    queue_.ForgetOldJobs();
+    if (queue_.HasUrgent() || stop.stop_requested()) return {};
+  }
+  const Nanoseconds pause = engine_.Maintain(settings(), queue_.History(), stop);
+  return job ? Nanoseconds(0) : pause;
 }
 
 void Worker::LogDamageOnce() {
@@ -177,7 +185,7 @@ void Worker::CarryOut(Job& job, const std::stop_token& stop) {
   job.state = JobState::kRunning;
   job.started = context_.env.clock.Now();
   queue_.Update(job);
-  engine_.Prepare(job);
+  engine_.Prepare(job, settings(), queue_.History());
   const std::shared_ptr<etcd::WorkLock> lock = settings().lock;
   etcd::Claim claim;
   const bool shared = lock && WorkName(cluster_name_, job);
@@ -187,6 +195,7 @@ void Worker::CarryOut(Job& job, const std::stop_token& stop) {
         stop);
     if (shared) EndClaim(job, *lock, claim, stop);
   }
+  if (settings().is_one_shot) engine_.Maintain(settings(), queue_.History(), stop);
   summary_->Expire();
   // Shut down, not failed: the job on disk still says running, so the next start takes it up.
   if (job.ended()) queue_.Update(job);

@@ -6,9 +6,11 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
+#include "exporter/doctor/disk_budget.h"
 #include "exporter/drill/programs.h"
 #include "exporter/health/overview.h"
-#include "exporter/health/thresholds.h"
+#include "exporter/machine/backup_disk.h"
 
 namespace warden::doctor {
 namespace {
@@ -50,23 +52,22 @@ Finding CheckDirectory(const config::ClusterConfig& cluster, Files& files) {
   return check;
 }
 
-Findings CheckRoom(const config::ClusterConfig& cluster, std::uint64_t database_bytes,
-                   Files& files) {
-  const auto free = files.FreeBytes(FindExisting(files, cluster.backup->directory));
-  if (!free.ok()) {
+Findings CheckRoom(const config::BackupConfig& config, DiskUse use, Files& files) {
+  const auto space = disk::MeasureSpace(files, FindExisting(files, config.directory));
+  if (!space.ok()) {
     return {{.severity = Severity::kNotChecked,
              .subject = "room for backups",
-             .found = free.error().message()}};
+             .found = space.error().message()}};
   }
-  if (database_bytes == 0) return {};  // the checks of the endpoints say why
-  Finding check{
-      .subject = "room for backups",
-      .found = FormatBytes(*free) + " free; database size is " + FormatBytes(database_bytes)};
-  if (*free < database_bytes * health::kBackupsFree) {
-    check.severity = *free < database_bytes ? Severity::kError : Severity::kWarning;
-    check.advice = "free some space, or keep the backups on another disk";
-  }
-  return {std::move(check)};
+  if (use.database_bytes == 0) return {};  // the checks of the endpoints say why
+  use.space = *space;
+  Findings checks = {CheckRoomForBackup(config, use)};
+  // CheckBackupPolicy reports a missing retention policy.
+  if (!config.retention) return checks;
+  checks.push_back(CheckProjectedUse(config, use));
+  std::ranges::move(SuggestDiskSettings(config, machine::SuggestMinFree(files, config.directory)),
+                    std::back_inserter(checks));
+  return checks;
 }
 
 }  // namespace
@@ -103,12 +104,18 @@ Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhoo
   return checks;
 }
 
-Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_bytes) {
+Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_bytes,
+                        std::optional<std::uint64_t> quota_bytes) {
   if (!sources.config.backup) return {};
   Findings checks = {CheckDirectory(sources.config, sources.files)};
-  std::ranges::move(CheckRoom(sources.config, database_bytes, sources.files),
-                    std::back_inserter(checks));
   const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  const DiskUse use{.space = {},
+                    .database_bytes = database_bytes,
+                    .quota_bytes = quota_bytes,
+                    .backups = facts.catalogue.listing,
+                    .now = facts.catalogue.now};
+  std::ranges::move(CheckRoom(*sources.config.backup, use, sources.files),
+                    std::back_inserter(checks));
   std::ranges::move(health::CheckNewest(facts, sources.config.name), std::back_inserter(checks));
   return checks;
 }

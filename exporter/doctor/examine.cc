@@ -177,7 +177,9 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
       cluster.backup ? ActAsOwner::Of(cluster.backup->directory) : Status(Code::kNotFound, "");
   if (cluster.backup && !acting.ok()) Append(checks, Unchecked("permissions", acting.error()));
   Append(checks, CheckBackupPolicy(cluster, has_webhook));
-  Append(checks, CheckCatalogue(sources, database.bytes));
+  std::optional<std::uint64_t> quota;
+  for (const auto& member : verdict.members) quota = std::max(quota, member.quota.bytes);
+  Append(checks, CheckCatalogue(sources, database.bytes, quota));
   Append(checks, CheckUpgrade(cluster, view, env.files));
   const Findings destinations = CheckDestinations(cluster, copies, env);
   // The "copies" lines come from the cache, which the destination may have just contradicted.

@@ -47,7 +47,8 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
                     .keys = keys,
                     .fetch = {request_.drill.age_identity_file, offsite::Unproven::kAccept},
                     .scratch = scratch_->path(),
-                    .deadline = deadline_}));
+                    .deadline = deadline_,
+                    .space = space_->request()}));
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
                           archive::ArchiveReader::Open(there ? nullptr : &here, there.get(), keys));
@@ -77,9 +78,9 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
 
 Result<DrillSteps::Found> DrillSteps::UseMoment(const archive::ArchiveReader& reader,
                                                 const archive::FoundMoment& moment) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context_.env.files.FreeBytes(scratch_->path()));
   const std::uint64_t bytes = database_bytes_ + moment.bytes;
-  if (free < bytes + EtcdDiskBytes(bytes) + database_bytes_) {
+  if (!ReserveSpace(bytes + EtcdDiskBytes(bytes)).ok()) {
+    WARDEN_RETURN_IF_ERROR(ReserveSpace(EtcdDiskBytes(database_bytes_)));
     receipt_.notes.emplace_back(
         "there is too little disk space to restore from the archive, so the drill restored only "
         "the backup");

@@ -155,16 +155,8 @@ Result<DrillSteps::Found> DrillSteps::FindSpace() {
   WARDEN_ASSIGN_OR_RETURN(DrillScratch made,
                           DrillScratch::Make(context_.env.files, scratch, receipt_.id));
   scratch_.emplace(std::move(made));
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context_.env.files.FreeBytes(scratch_->path()));
-  const std::uint64_t needed = BytesNeeded();
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t reserve, BytesToLeave());
-  if (free < needed + reserve) {
-    return Status(Code::kResourceExhausted,
-                  scratch.string() + ": " + FormatBytes(free) + " are free, but the drill needs " +
-                      FormatBytes(needed) +
-                      (reserve > 0 ? " and the next backup needs " + FormatBytes(reserve) : ""));
-  }
-  return Found(FormatBytes(free) + " are free, " + FormatBytes(needed) + " are needed");
+  WARDEN_RETURN_IF_ERROR(ReserveSpace(BytesNeeded()));
+  return Found(FormatBytes(BytesNeeded()) + " are reserved");
 }
 
 std::uint64_t DrillSteps::BytesNeeded() const {
@@ -175,12 +167,17 @@ std::uint64_t DrillSteps::BytesNeeded() const {
   return needed + Bounded(packed) + opened;
 }
 
-// For the next backup, if it comes to the same disk.
-Result<std::uint64_t> DrillSteps::BytesToLeave() const {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t here, context_.env.files.Device(scratch_->path()));
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t there,
-                          context_.env.files.Device(request_.backup.directory));
-  return here == there ? Bounded(chosen_.backup.size_bytes) : 0;
+Status DrillSteps::ReserveSpace(std::uint64_t bytes) {
+  Files& files = context_.env.files;
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t here, files.Device(scratch_->path()));
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t there, files.Device(request_.backup.directory));
+  disk::Request request{disk::Purpose::kOptional, bytes, {request_.backup.disk.min_free}};
+  // `min_free` and the next snapshot concern the backup disk. Any other gets the default floor.
+  if (here != there) request = {disk::Purpose::kUpkeep, bytes};
+  request.budget.database_bytes = Bounded(chosen_.backup.size_bytes);
+  space_.reset();
+  WARDEN_ASSIGN_OR_RETURN(space_, disk::Reservation::Make(files, scratch_->path(), request));
+  return {};
 }
 
 Result<DrillSteps::Found> DrillSteps::Fetch() {

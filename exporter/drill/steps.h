@@ -12,6 +12,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/drill/choice.h"
 #include "exporter/drill/drill.h"
 #include "exporter/drill/scratch.h"
@@ -71,7 +72,8 @@ class DrillSteps {
   Result<ChosenBackup> ChooseBackup();
   Result<ChosenBackup> ChooseByRota();
   std::uint64_t BytesNeeded() const;
-  Result<std::uint64_t> BytesToLeave() const;
+  // Replaces the reservation for the scratch directory.
+  Status ReserveSpace(std::uint64_t bytes);
   // Verifies the file at path_ to level 2 and opens it.
   Result<snapshot::Verification> VerifyAndOpen();
   Status ChooseProgram();
@@ -89,6 +91,7 @@ class DrillSteps {
 
   ChosenBackup chosen_;
   std::optional<DrillScratch> scratch_;
+  std::unique_ptr<disk::Reservation> space_;
   Files::Path path_;  // of the snapshot
   std::unique_ptr<ReadableFile> file_;
   std::uint64_t database_bytes_ = 0;

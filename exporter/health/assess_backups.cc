@@ -14,6 +14,7 @@ namespace {
 // Older jobs and drills are not shown.
 constexpr std::size_t kJobsShown = 20;
 constexpr std::size_t kDrillsShown = 10;
+constexpr std::chrono::days kThinningReported{7};
 
 void AddFinding(Cluster& cluster, Severity severity, std::string found, std::string alert) {
   cluster.findings.push_back({.severity = severity,
@@ -33,6 +34,32 @@ std::optional<WallTime> LastSavedElsewhere(const std::vector<backup::Job>& jobs,
     if (due.ok()) saved = std::max(saved, std::min(job.finished, std::optional(*due)));
   }
   return saved;
+}
+
+void AddSpace(Cluster& cluster, const backup::Subject& catalogue) {
+  if (!catalogue.space) return;
+  const disk::Space& space = *catalogue.space;
+  const disk::Budget budget = backup::BudgetOf(catalogue);
+  const disk::Level level = disk::Assess(budget, space);
+  if (level != disk::Level::kOk) {
+    AddFinding(cluster, Severity::kWarning,
+               (level == disk::Level::kFull ? "the backup disk is full: only "
+                                            : "the backup disk is nearly full: ") +
+                   FormatBytes(space.free_bytes) + " is free, a backup needs " +
+                   FormatBytes(budget.database_bytes + disk::kMarginBytes) + ", and " +
+                   FormatBytes(disk::Floor(budget, space)) + " must stay free",
+               "EtcdBackupStoreLow");
+  }
+  if (!catalogue.thinning) return;
+  const auto report = [&](const std::optional<WallTime>& time, const std::string& what) {
+    if (!time || std::chrono::abs(catalogue.now - *time) > kThinningReported) return;
+    AddFinding(cluster, level == disk::Level::kOk ? Severity::kNote : Severity::kWarning,
+               "less is kept than configured: for lack of space, " + what + " " +
+                   Relative(*time, catalogue.now),
+               "EtcdBackupStoreLow");
+  };
+  report(catalogue.thinning->backup_deleted, "an old backup was deleted");
+  report(catalogue.thinning->archive_shortened, "the archive window was shortened");
 }
 
 void AddListing(Cluster& cluster, const BackupFacts& facts) {
@@ -63,18 +90,7 @@ void AddListing(Cluster& cluster, const BackupFacts& facts) {
                    Span(age_max),
                "EtcdBackupTooOld");
   }
-  const std::optional<backup::Manifest>& good = catalogue.listing->newest_good;
-  if (backup::IsStoreFull(catalogue)) {
-    AddFinding(cluster, Severity::kWarning,
-               "the backup disk is full: only " + FormatBytes(*catalogue.free_bytes) + " is free",
-               "EtcdBackupStoreLow");
-  } else if (good && catalogue.free_bytes &&
-             *catalogue.free_bytes < kBackupsFree * good->size_bytes) {
-    AddFinding(cluster, Severity::kWarning,
-               "the backup directory has only " + FormatBytes(*catalogue.free_bytes) +
-                   " free, and a backup needs " + FormatBytes(good->size_bytes),
-               "EtcdBackupStoreLow");
-  }
+  AddSpace(cluster, catalogue);
   if (const std::size_t count = backups.CountQuarantined(); count > 0) {
     AddFinding(cluster, Severity::kError,
                Count(count, "backup") + (count == 1 ? " is" : " are") + " in quarantine",
@@ -96,7 +112,8 @@ void AddJobs(Cluster& cluster, const backup::Subject& catalogue) {
     if (job->ended() && ++ended > kJobsShown) continue;
     const bool decided =
         job->state == backup::JobState::kSucceeded || job->state == backup::JobState::kFailed;
-    if (decided && last == nullptr) last = &*job;
+    const bool is_from_future = job->created > catalogue.now + backup::kClockSkewMax;
+    if (decided && !is_from_future && last == nullptr) last = &*job;
     jobs.push_back(*job);
   }
   if (last != nullptr && last->stage == backup::kSpaceStage) {
@@ -228,9 +245,9 @@ void AddDrills(Cluster& cluster, const BackupFacts& facts) {
 }  // namespace
 
 void AddBackups(Cluster& cluster, const BackupFacts& facts) {
-  cluster.backups = Backups{.objective = facts.catalogue.objective,
-                            .next_run = facts.catalogue.next_run,
-                            .free_bytes = facts.catalogue.free_bytes};
+  cluster.backups =
+      Backups{.objective = facts.catalogue.objective, .next_run = facts.catalogue.next_run};
+  if (facts.catalogue.space) cluster.backups->free_bytes = facts.catalogue.space->free_bytes;
   AddListing(cluster, facts);
   AddJobs(cluster, facts.catalogue);
   AddDestinations(cluster, facts);

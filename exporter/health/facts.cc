@@ -7,6 +7,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/resources.h"
 #include "exporter/backup/schedule.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/snapshot/vote.h"
 
@@ -51,8 +52,10 @@ std::vector<offsite::DestinationSubject> GatherDestinations(const Sources& sourc
   std::vector<offsite::DestinationSubject> subjects;
   for (const config::DestinationConfig& destination : backup.destinations) {
     const offsite::DestinationStore store(sources.files, backup.directory, destination.name);
-    subjects.push_back(
-        {.name = destination.name, .state = store.State(), .ledger = store.ReadLedger()});
+    subjects.push_back({.name = destination.name,
+                        .state = store.State(),
+                        .ledger = store.ReadLedger(),
+                        .latest_plausible = sources.clock.Now() + backup::kClockSkewMax});
     KeepOrList(store.summary().Read(backup::Freshness::kRecent), subjects.back().copies, "copies",
                unchecked);
   }
@@ -197,7 +200,11 @@ DiskFacts ReadDisk(const Sources& sources) {
   const Result<backup::SummaryPtr> listing =
       backup::SummaryCache::Of(sources.files, directory)->Read(backup::Freshness::kRecent);
   DiskFacts disk{.listing = listing.ok() ? *listing : nullptr, .unreadable = listing.status()};
-  KeepOrList(sources.files.FreeBytes(directory), disk.free_bytes, "backups", disk.unchecked);
+  KeepOrList(disk::MeasureSpace(sources.files, directory), disk.space, "backups", disk.unchecked);
+  if (listing.ok()) {
+    KeepOrList(backup::Thinning::Load(sources.files, directory), disk.thinning, "backups",
+               disk.unchecked);
+  }
   disk.destinations = GatherDestinations(sources, disk.listing, disk.unchecked);
   disk.drills = LoadDrills(sources);
   return disk;
@@ -216,8 +223,9 @@ BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
   facts.unreadable = std::move(disk.unreadable);
   facts.catalogue.listing = std::move(disk.listing);
   if (sources.worker != nullptr) facts.catalogue.next_run = sources.worker->NextRun();
-  facts.catalogue.free_bytes = disk.free_bytes;
-  facts.catalogue.has_archive = backup.archive.has_value();
+  facts.catalogue.space = disk.space;
+  facts.catalogue.min_free = backup.disk.min_free;
+  facts.catalogue.thinning = disk.thinning;
   facts.destinations = std::move(disk.destinations);
   if (backup.archive) {
     facts.archive = sources.archiver != nullptr

@@ -85,7 +85,8 @@ struct BackupFacts {
 struct DiskFacts {
   backup::SummaryPtr listing;
   Status unreadable;  // why there is no listing
-  std::optional<std::uint64_t> free_bytes = {};
+  std::optional<disk::Space> space = {};
+  std::optional<backup::Thinning> thinning = {};
   std::vector<offsite::DestinationSubject> destinations = {};
   drill::DrillHistory::Receipts drills = {};
   Findings unchecked = {};

@@ -12,8 +12,6 @@ inline constexpr int kHashCheckIntervals = 3;
 // Of clusters without an objective and without a schedule.
 inline constexpr Seconds kBackupAgeMax{26 * 3600};
 inline constexpr Seconds kBackupLate{600};
-// Free space, in multiples of a backup's size.
-inline constexpr std::uint64_t kBackupsFree = 3;
 inline constexpr int kDrillIntervals = 2;
 // The continuous archive lacks what is newer than this.
 inline constexpr Seconds kArchiveBehind{5 * 60};

@@ -11,6 +11,7 @@
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/succession.h"
 #include "exporter/offsite/transfer.h"
@@ -29,21 +30,11 @@ struct Package {
   std::unique_ptr<TemporaryFile> spooled = {};
 };
 
-// It may take as much as the snapshot, and the next snapshot needs its room besides.
-Status CheckSpace(const Files::Path& spool, Files& files, std::uint64_t bytes) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, files.FreeBytes(spool));
-  if (free / 2 >= bytes) return {};
-  return Status(Code::kResourceExhausted, spool.string() + ": " + FormatBytes(free) +
-                                              " of free space is not enough to pack " +
-                                              FormatBytes(bytes) +
-                                              " and leave room for the next snapshot");
-}
-
 Result<Package> MakePackage(const CopySource& source, const backup::Manifest& backup,
                             const config::DestinationConfig& destination,
                             const CopyContext& context, const Deadline& deadline) {
   const Files::Path snapshot = source.directory / backup.file;
-  const PackOptions options = PackOptionsOf(destination);
+  PackOptions options = PackOptionsOf(destination);
   if (!options.compress && !options.encrypts()) {
     WARDEN_ASSIGN_OR_RETURN(Packed packed,
                             Measure(context.env.files, snapshot, backup.sha256, deadline));
@@ -51,8 +42,13 @@ Result<Package> MakePackage(const CopySource& source, const backup::Manifest& ba
   }
   const Files::Path spool = source.directory / backup::kSpoolName / destination.name;
   WARDEN_RETURN_IF_ERROR(context.env.files.MakeDirectories(spool));
-  WARDEN_RETURN_IF_ERROR(CheckSpace(spool, context.env.files, backup.size_bytes));
   const Files::Path path = spool / (backup.file + SuffixOf(options));
+  const disk::Request request{.purpose = disk::Purpose::kUpkeep,
+                              .bytes = options.compress ? 0 : backup.size_bytes,
+                              .budget = {source.min_free, backup.size_bytes}};
+  WARDEN_ASSIGN_OR_RETURN(const auto space,
+                          disk::Reservation::Make(context.env.files, path, request));
+  options.before_write = [&space](std::uint64_t bytes) { return space->Consume(bytes); };
   WARDEN_ASSIGN_OR_RETURN(
       Packed packed, Pack(context.env.files, snapshot, backup.sha256, path, options, deadline));
   if (options.compress) {
@@ -100,7 +96,8 @@ CopySource CopySourceOf(const config::ClusterConfig& cluster) {
           .manifest_key_file = backup.manifest_key_file,
           .archive_keep_within = backup.archive ? backup.archive->keep_within : Seconds(0),
           .endpoints = cluster.endpoints,
-          .tls = cluster.tls};
+          .tls = cluster.tls,
+          .min_free = backup.disk.min_free};
 }
 
 SavedSettings CopySource::SettingsFor(const config::DestinationConfig& destination) const {

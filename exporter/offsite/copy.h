@@ -26,6 +26,7 @@ struct CopySource {
   Seconds archive_keep_within{};  // of the continuous archive; 0: there is none
   std::vector<config::Endpoint> endpoints = {};
   config::TlsConfig tls = {};
+  std::optional<config::MinFree> min_free = {};
 
   SavedSettings SettingsFor(const config::DestinationConfig& destination) const;
 };

@@ -14,6 +14,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/offsite/background_check.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/pack.h"
@@ -69,13 +70,8 @@ Status Download(backup::Manifest& copy, const config::DestinationConfig& destina
                 const CopyContext& context, const Deadline& deadline) {
   const Files::Path spool = unpacked.parent_path();
   // The size is what the manifest says; what comes is checked against it.
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, context.env.files.FreeBytes(spool));
-  const std::uint64_t largest = std::max(copy.size_bytes, copy.stored->size_bytes);
-  if (free / 2 < largest) {
-    return Status(Code::kResourceExhausted, spool.string() + ": " + FormatBytes(free) +
-                                                " of free space is not enough to unpack " +
-                                                FormatBytes(largest));
-  }
+  const std::uint64_t needed = disk::SaturatingSum({copy.size_bytes, copy.stored->size_bytes});
+  WARDEN_RETURN_IF_ERROR(disk::CheckSpace(context.env.files, spool, {.bytes = needed}));
   BackgroundCheck check(copy.size_bytes);
   const Sink hash = [&](std::span<const std::byte> bytes) {
     check.Add(AsText(bytes));

@@ -146,7 +146,8 @@ Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha2
     source = [&] { return compressor->Next(); };
   }
   Digester digester;
-  const Sink sink = [&](std::span<const std::byte> bytes) {
+  const Sink sink = [&](std::span<const std::byte> bytes) -> Status {
+    if (options.before_write) WARDEN_RETURN_IF_ERROR(options.before_write(bytes.size()));
     digester.Add(bytes);
     return file->Append(bytes);
   };

@@ -24,6 +24,8 @@ struct PackOptions {
   // is encrypted, so that each of them can open it.
   std::vector<std::string> age_recipients;
   std::filesystem::path age_recipients_file;
+  // Called with the size of each write, which it can refuse; may be empty.
+  std::function<Status(std::uint64_t)> before_write = {};
 
   bool encrypts() const { return !age_recipients.empty() || !age_recipients_file.empty(); }
 };

@@ -9,6 +9,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/bbolt/database.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/offsite/age.h"
 #include "exporter/offsite/gunzip.h"
 #include "exporter/offsite/zstd.h"
@@ -76,8 +77,10 @@ class Content {
     if (is_database_) {
       claimed_ = database->used_bytes();
       limit_ = claimed_ + claimed_ / 4 + kSpareFileBytes;
-      WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free, files_.FreeBytes(directory_));
-      if (free < claimed_) return NoRoom(FormatBytes(free) + " are free");
+      WARDEN_ASSIGN_OR_RETURN(const disk::Space space, disk::MeasureSpace(files_, directory_));
+      if (disk::Shortfall({.bytes = claimed_}, space) > 0) {
+        return NoRoom(FormatBytes(space.free_bytes) + " are free");
+      }
     }
     const std::string head = std::exchange(head_, {});
     return Write(std::as_bytes(std::span(head)));

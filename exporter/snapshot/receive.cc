@@ -1,15 +1,13 @@
 #include "exporter/snapshot/receive.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/snapshot/brake.h"
-#include "exporter/snapshot/disk_reserve.h"
 
 namespace warden::snapshot {
 namespace {
@@ -19,8 +17,6 @@ using Stage = FailureStage;
 // The limit on one stream.
 constexpr Seconds kStreamTimeMin{15 * 60};
 constexpr std::uint64_t kBytesPerSecondMin = 5'000'000;
-// Room for what the database grows by until the stream opens.
-constexpr std::uint64_t kSpareBytes = 16ULL << 20;
 
 TakeOutcome Failure(Stage stage, Status status) {
   return {.taken = std::nullopt, .error = {.stage = stage, .status = std::move(status)}};
@@ -47,22 +43,6 @@ class PartialFile {
   const Files::Path& path_;
   bool kept_ = false;
 };
-
-Status CheckSpace(const Context& context, const Files::Path& path, const Source& source) {
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
-                          context.env.files.FreeBytes(path.parent_path()));
-  const auto database_bytes = static_cast<std::uint64_t>(source.status.db_bytes);
-  // Only scheduled backups pause. The first backup, or one before a repair, may use the reserve.
-  const bool is_routine = context.rest && context.cluster_id;
-  const std::uint64_t reserve = is_routine ? EtcdReserve(path.parent_path(), database_bytes) : 0;
-  const std::uint64_t needed = database_bytes + std::max(reserve, kSpareBytes);
-  if (free_bytes >= needed) return {};
-  return {Code::kResourceExhausted,
-          fmt::format("there is not enough free space in {}: the snapshot needs {}{}, {} are free",
-                      path.parent_path().string(), FormatBytes(needed),
-                      is_routine ? " (including a reserve for etcd)" : "",
-                      FormatBytes(free_bytes))};
-}
 
 // Where a stream failed: as long as nothing has arrived, another try may find the member in better
 // shape (a defragmentation holds up every snapshot).
@@ -179,9 +159,11 @@ Nanoseconds StreamTimeLimit(std::uint64_t database_bytes) {
 
 TakeOutcome Receive(const Context& context, const Source& source, const Files::Path& path,
                     const Deadline& deadline) {
-  if (Status space = CheckSpace(context, path, source); !space.ok()) {
-    return Failure(Stage::kWrite, std::move(space));
-  }
+  if (context.make_room) context.make_room(source.status);
+  const auto size = static_cast<std::uint64_t>(source.status.db_bytes);
+  const auto space = disk::Reservation::Make(context.env.files, path,
+                                             {context.purpose, size, {context.min_free, size}});
+  if (!space.ok()) return Failure(Stage::kWrite, space.error());
   Result<std::unique_ptr<WritableFile>> file = context.env.files.Create(path);
   if (!file.ok()) return Failure(Stage::kWrite, file.error());
   PartialFile partial(context.env.files, path);
@@ -189,8 +171,9 @@ TakeOutcome Receive(const Context& context, const Source& source, const Files::P
   const SteadyTime started = context.env.clock.Steady();
   const Deadline limit = BeginStream(context, source, deadline, taken);
   Brake brake(context, source, limit);
-  const auto append = [&](std::span<const std::byte> bytes) {
+  const auto append = [&](std::span<const std::byte> bytes) -> Status {
     brake.Apply(bytes.size(), **file);
+    WARDEN_RETURN_IF_ERROR((*space)->Consume(bytes.size()));
     return (*file)->Append(bytes);
   };
   if (auto error = Stream(context, limit, append, taken)) {

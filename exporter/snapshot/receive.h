@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "exporter/base/env.h"
+#include "exporter/disk/policy.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/snapshot/attest.h"
 #include "exporter/snapshot/members.h"
@@ -86,6 +87,10 @@ struct Context {
   std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
   etcd::Cluster* voters = nullptr;           // through which they are asked; nullptr: `cluster`
   mvcc::Progress meter;                      // of the stream; may be empty
+  disk::Purpose purpose = disk::Purpose::kOperator;
+  std::optional<config::MinFree> min_free = {};
+  // Called before the space for a member's snapshot is reserved; may be empty.
+  std::function<void(const etcd::MemberStatus&)> make_room = {};
 };
 
 // The time that streaming a database of this size may take: a start, and a floor under the rate.

@@ -86,7 +86,10 @@ int RunBackupPrune(Console& console, const BackupPruneFlags& flags) {
   const auto listing = backup::ListBackups(command.files(), config.directory);
   if (!listing.ok()) return Fail(console, kFailed, listing.error());
   const WallTime now = command.clock().Now();
-  PrintDecisions(console, flags, backup::PlanPruning(listing->backups, *config.retention, now));
+  const auto decisions = backup::PlanPruning(command.files(), config.directory,
+                                             *backup::Summarize(*listing), *config.retention, now);
+  if (!decisions.ok()) return Fail(console, kFailed, decisions.error());
+  PrintDecisions(console, flags, *decisions);
   if (flags.dry_run) return kSuccess;
   const auto pruned = backup::Prune(command.files(), config.directory, *config.retention, now);
   const Status failure = pruned.ok() ? pruned->failure : pruned.error();

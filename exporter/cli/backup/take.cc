@@ -3,7 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "exporter/app/reclaim_sources.h"
 #include "exporter/backup/client.h"
+#include "exporter/backup/housekeeper.h"
 #include "exporter/backup/preflight.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
@@ -35,6 +37,8 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
                                                   : config::RuleAction::kSnapshot,
                       .backup_class = flags.backup_class,
                       .hold = std::chrono::ceil<Seconds>(hold)};
+  // Cron runs this command too, so only the flags of an incident unlock etcd's reserve.
+  order.may_cross_floor = hold > Milliseconds(0) || flags.all_members;
   if (order.hold > config::kHoldMax)
     return Status(Code::kInvalidArgument, "--hold: must be 10y or less");
   if (order.backup_class.empty() || !HasOnly(order.backup_class, "_.:-")) {
@@ -44,19 +48,10 @@ Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
                             .order = std::move(order)};
 }
 
-// Cron runs this command too. The job cannot check this, because it looks like the backup before a
-// repair, which may use the reserve.
-Status CheckRoomForEtcd(const BackupTakeFlags& flags, const BackupTarget& target, Files& files) {
-  WARDEN_ASSIGN_OR_RETURN(const Milliseconds hold, ParseDuration(flags.hold));
-  if (hold > Milliseconds(0) || flags.all_members) return {};  // as in an incident
-  return backup::CheckDiskReserve(files, target.backup().directory);
-}
-
 Result<backup::Job> RunRequestedJob(const BackupTakeFlags& flags, CommandEnv& command,
                                     const BackupTarget& target) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));
   WARDEN_ASSIGN_OR_RETURN(backup::JobRequest request, MakeRequest(flags));
-  WARDEN_RETURN_IF_ERROR(CheckRoomForEtcd(flags, target, command.env().files));
   return RunBackupJob(command, target, std::move(request), timeout, {});
 }
 
@@ -83,12 +78,24 @@ Status CheckDirectoryHolder(const std::string& config_file, const BackupTarget& 
 }
 
 Result<std::vector<snapshot::Source>> PreviewJob(const BackupTakeFlags& flags,
-                                                 const BackupTarget& target, const Env& env) {
+                                                 const BackupTarget& target, CommandEnv& command) {
+  const Env env = command.env();
+  WARDEN_ASSIGN_OR_RETURN(const backup::JobRequest request, MakeRequest(flags));
   WARDEN_RETURN_IF_ERROR(CheckDirectoryHolder(flags.target.loaded_file(), target, env));
-  WARDEN_RETURN_IF_ERROR(CheckRoomForEtcd(flags, target, env.files));
   const auto cluster = etcd::MakeCluster(target.connection, env.clock);
-  return backup::PreviewSources(*cluster, target.backup().directory, env)
-      .WithContext("back up cluster " + target.cluster->name);
+  WARDEN_ASSIGN_OR_RETURN(std::vector<snapshot::Source> members,
+                          backup::PreviewSources(*cluster, target.backup().directory, env)
+                              .WithContext("back up cluster " + target.cluster->name));
+  const backup::ReclaimSources sources =
+      app::MakeReclaimSources(*target.cluster, command.ForCopies());
+  const backup::Housekeeper housekeeper({.env = env,
+                                         .cluster = target.cluster->name,
+                                         .directory = target.backup().directory,
+                                         .config = target.backup(),
+                                         .sources = sources,
+                                         .now = env.clock.Now()});
+  WARDEN_RETURN_IF_ERROR(housekeeper.PreviewSnapshot(members.front().status, request.order));
+  return members;
 }
 
 void PrintTaken(Console& console, const BackupTarget& target, const backup::Job& job) {
@@ -113,7 +120,7 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   if (flags.dry_run.given()) {
     if (const auto request = MakeRequest(flags); !request.ok())
       return Fail(console, kUsage, request.error());
-    const auto sources = PreviewJob(flags, *target, command.env());
+    const auto sources = PreviewJob(flags, *target, command);
     return flags.dry_run.PreviewSnapshot(console, flags.format.format(), sources,
                                          target->backup().directory.string(), flags.all_members);
   }
@@ -128,6 +135,9 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   }
   for (const std::string& note : job->notes) Note(console, Visible(note));
   if (job->state == backup::JobState::kSucceeded) return kSuccess;
+  if (job->database_bytes && !job->order.may_cross_floor) {
+    Note(console, "in an emergency, add --hold 1d: a pinned backup may use the reserved space");
+  }
   return Fail(console, kFailed, job->failure());
 }
 

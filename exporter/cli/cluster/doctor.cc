@@ -19,6 +19,7 @@
 #include "exporter/config/loader.h"
 #include "exporter/doctor/bundle.h"
 #include "exporter/doctor/daemon.h"
+#include "exporter/doctor/disk_budget.h"
 #include "exporter/doctor/examine.h"
 #include "exporter/doctor/snippets.h"
 #include "exporter/setup/target.h"
@@ -265,6 +266,7 @@ Result<Findings> CheckNewInstallation(Console& console, Format format,
   if (format == Format::kJson) return all;
   Findings shown = all;
   std::erase_if(shown, [](const Finding& check) {
+    if (check.subject == doctor::kProjectionSubject) return false;
     // A destination that was only partly tested is shown too.
     return check.severity <
            (check.blocks_installation ? Severity::kNotChecked : Severity::kWarning);

@@ -1,5 +1,6 @@
 #include "exporter/cli/flags/backup_target.h"
 
+#include "exporter/app/reclaim_sources.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/rebuild.h"
@@ -81,7 +82,8 @@ Result<backup::Job> RunBackupJob(CommandEnv& command, const BackupTarget& target
   const backup::ClientOptions options{
       .cluster_name = target.cluster->name,
       .settings = {.cluster = etcd::MakeCluster(target.connection, env.clock),
-                   .config = target.backup()},
+                   .config = target.backup(),
+                   .reclaim = app::MakeReclaimSources(*target.cluster, command.ForCopies())},
       .timeout = timeout,
       .stop = stop};
   return backup::RunJob(

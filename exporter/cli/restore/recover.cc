@@ -50,12 +50,12 @@ Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags&
                                             Milliseconds timeout, const std::stop_token& stop) {
   CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(config, console));
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::Job job,
-      RunBackupJob(command, target,
-                   {.trigger = {.needed_by = "a recovery"},
-                    .order = {.backup_class = std::string(config::kManualClass)}},
-                   timeout, stop));
+  WARDEN_ASSIGN_OR_RETURN(const backup::Job job,
+                          RunBackupJob(command, target,
+                                       {.trigger = {.needed_by = "a recovery"},
+                                        .order = {.backup_class = std::string(config::kManualClass),
+                                                  .may_cross_floor = true}},
+                                       timeout, stop));
   if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
   return job.failure();
 }

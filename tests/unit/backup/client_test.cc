@@ -111,14 +111,5 @@ TEST_F(ClientTest, ThePreviewRefusesAnotherClusterOnceThereIsABackup) {
   EXPECT_FALSE(PreviewSources(cluster_, kDirectory, context_.env).ok());
 }
 
-TEST_F(ClientTest, OnlyTheFirstBackupMayUseTheDiskReserve) {
-  disk_.SetFreeBytes(300'000'000);
-  EXPECT_TRUE(CheckDiskReserve(files_, kDirectory).ok());
-  ASSERT_TRUE(RunClient().ok());
-  EXPECT_EQ(CheckDiskReserve(files_, kDirectory).code(), Code::kResourceExhausted);
-  disk_.SetFreeBytes(400'000'000);
-  EXPECT_TRUE(CheckDiskReserve(files_, kDirectory).ok());
-}
-
 }  // namespace
 }  // namespace warden::backup

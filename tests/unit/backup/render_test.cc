@@ -25,7 +25,7 @@ Subject MakeSubject() {
   return {.cluster = "prod",
           .listing = Summarize({}),
           .objective = std::chrono::hours(24),
-          .free_bytes = 123'456'789'012,
+          .space = disk::Space{123'456'789'012, 200'000'000'000},
           .now = kNow + std::chrono::hours(1)};
 }
 
@@ -145,7 +145,7 @@ TEST(BackupPages, UnreadableDirectory) {
   Subject subject = MakeSubject();
   subject.listing.reset();
   subject.objective.reset();
-  subject.free_bytes.reset();
+  subject.space.reset();
   subject.jobs = {FinishedJob(JobState::kFailed, Seconds(5)),
                   FinishedJob(JobState::kRunning, Seconds(65)),
                   {.id = IdOfBackup(2)}};
@@ -214,27 +214,25 @@ TEST(BackupPage, ClustersShareFamilies) {
   EXPECT_TRUE(Has(page.Text(), R"(backup_stored{etcd_cluster="test"} 1)"));
 }
 
-TEST(IsStoreFull, IncludesTheReserveForEtcdOnceABackupIsRefused) {
+TEST(StoreFull, UsesTheSizeOfADatabaseThatDidNotFit) {
   Subject subject = MakeSubject();
   subject.listing = Summarize(OneBackup());
-  subject.free_bytes = subject.listing->newest_good->size_bytes + 200'000'000;
-  EXPECT_FALSE(IsStoreFull(subject));
+  subject.space->free_bytes = 2 * subject.listing->newest_good->size_bytes + 400'000'000;
+  EXPECT_TRUE(Has(PageOf(subject), R"(backup_store_full{etcd_cluster="prod"} 0)"));
   Job& refused = subject.jobs.emplace_back();
-  refused.stage = "write";
-  refused.created = subject.listing->newest_good->created + Seconds(1);
-  EXPECT_TRUE(IsStoreFull(subject));
-  subject.free_bytes = MakeSubject().free_bytes;
-  EXPECT_FALSE(IsStoreFull(subject));
+  refused.finished = subject.now;
+  refused.database_bytes = subject.listing->newest_good->size_bytes + 100'000'000;
+  EXPECT_TRUE(Has(PageOf(subject), R"(backup_store_full{etcd_cluster="prod"} 1)"));
+  subject.space.reset();
+  EXPECT_EQ(PageOf(subject).find("backup_store_full"), std::string::npos);
 }
 
-TEST(IsStoreFull, IncludesTheReserveOfTheArchive) {
+TEST(LastAttempt, IgnoresAJobFromAClockThatWasAhead) {
   Subject subject = MakeSubject();
-  subject.free_bytes = 40'000'000;
-  EXPECT_FALSE(IsStoreFull(subject));
-  subject.has_archive = true;
-  EXPECT_TRUE(Has(PageOf(subject), R"(backup_store_full{etcd_cluster="prod"} 1)"));
-  subject.free_bytes.reset();
-  EXPECT_EQ(PageOf(subject).find("backup_store_full"), std::string::npos);
+  subject.jobs.emplace_back().started = kNow;
+  const std::string expected = PageOf(subject);
+  subject.jobs.emplace_back().started = kNow + std::chrono::days(90);
+  EXPECT_EQ(PageOf(subject), expected);
 }
 
 TEST(EstimateHistoryShare, IsUnknownForOlderManifestsAndAfterManyDeletions) {

@@ -57,7 +57,7 @@ struct BackupsOf {
                               .listing = backup::Summarize(listing),
                               .jobs = jobs,
                               .objective = objective,
-                              .free_bytes = free_bytes,
+                              .space = disk::Space{.free_bytes = free_bytes},
                               .next_run = next_run,
                               .now = kNow},
                 .destinations = destinations,

@@ -12,7 +12,8 @@ TEST(DiskReader, AHungDiskIsUnknownAndALaterRequestGetsNewFacts) {
   std::uint64_t readings = 0;
   DiskReader reader([&] {
     hung.wait();
-    return DiskFacts{.listing = backup::Summarize({}), .unreadable = {}, .free_bytes = ++readings};
+    return DiskFacts{
+        .listing = backup::Summarize({}), .unreadable = {}, .space = disk::Space{++readings}};
   });
   const SystemClock clock;
   const std::uint64_t first = reader.Request();
@@ -22,8 +23,8 @@ TEST(DiskReader, AHungDiskIsUnknownAndALaterRequestGetsNewFacts) {
   EXPECT_FALSE(late.drills->ok());
   hung.count_down();
   const SteadyTime patience = clock.Steady() + Seconds(600);
-  EXPECT_EQ(reader.Await(first, patience).free_bytes, 1U);
-  EXPECT_EQ(reader.Await(reader.Request(), patience).free_bytes, 2U);
+  EXPECT_EQ(reader.Await(first, patience).space->free_bytes, 1U);
+  EXPECT_EQ(reader.Await(reader.Request(), patience).space->free_bytes, 2U);
 }
 
 }  // namespace

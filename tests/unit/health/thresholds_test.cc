@@ -11,6 +11,7 @@
 #include "exporter/base/text.h"
 #include "exporter/config/limits_config.h"
 #include "exporter/diagnosis/thresholds.h"
+#include "exporter/disk/policy.h"
 
 namespace warden::health {
 namespace {
@@ -50,7 +51,9 @@ TEST(Thresholds, AreThoseOfTheAlerts) {
   EXPECT_EQ(kHashCheckIntervals, Number("", "hashCheckIntervals"));
   EXPECT_EQ(kBackupAgeMax, Duration("backup", "maxAge"));
   EXPECT_EQ(kBackupLate, Duration("backup", "late"));
-  EXPECT_EQ(kBackupsFree, Number("backup", "free"));
+  // The alert moves the daemon's watermark by the difference from this default.
+  EXPECT_EQ(disk::LowWatermark({.database_bytes = 1}, {}) - disk::LowWatermark({}, {}),
+            Number("backup", "free"));
   EXPECT_EQ(kDrillIntervals, Number("drill", "intervals"));
   EXPECT_EQ(kArchiveBehind, Duration("archive", "behind"));
   EXPECT_EQ(kDestinationBehind, Duration("archive", "destinationBehind"));

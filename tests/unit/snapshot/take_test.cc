@@ -256,20 +256,17 @@ TEST_F(TakeTest, LooksForSpaceBeforeItStreams) {
   EXPECT_TRUE(TakeIt().taken);
 }
 
-TEST_F(TakeTest, OnlyScheduledBackupsLeaveRoomForEtcd) {
-  disk_.SetFreeBytes(2ULL * 20'480'000 + 320'000'000 - 1);
-  const TakeOutcome first = TakeIt();
-  ASSERT_TRUE(first.taken);
-
+TEST_F(TakeTest, OnlyAnOperatorMayUseTheRoomOfEtcd) {
+  const std::uint64_t enough = 2ULL * 20'480'000 + 320'000'000 + disk::kMarginBytes;
+  disk_.SetFreeBytes(enough - 1);
   Context context{{files_, clock_, log_}, cluster_};
-  context.cluster_id = first.taken->source.status.cluster_id;
   const Deadline deadline{.at = clock_.Steady() + Seconds(60)};
   EXPECT_TRUE(Take(context, "/b/manual.partial", deadline).taken);
-  context.rest = [](Nanoseconds /*pause*/) { return false; };
+  context.purpose = disk::Purpose::kSnapshot;
   EXPECT_EQ(Take(context, "/b/y.partial", deadline).error.status.code(), Code::kResourceExhausted);
-  EXPECT_EQ(FilesLeft(), 2U);
+  EXPECT_EQ(FilesLeft(), 1U);
 
-  disk_.SetFreeBytes(2ULL * 20'480'000 + 320'000'000);
+  context.make_room = [&](const etcd::MemberStatus& /*member*/) { disk_.SetFreeBytes(enough); };
   EXPECT_TRUE(Take(context, "/b/y.partial", deadline).taken);
 }
 

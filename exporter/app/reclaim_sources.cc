@@ -1,0 +1,33 @@
+#include "exporter/app/reclaim_sources.h"
+
+#include "exporter/drill/scratch.h"
+
+namespace warden::app {
+namespace {
+
+void ClearScratchFiles(const config::ClusterConfig& cluster, const Env& env) {
+  const config::BackupConfig& backup = *cluster.backup;
+  const Files::Path scratch =
+      drill::ScratchDirectory(backup, backup.drill.value_or(config::DrillConfig()));
+  drill::RemoveLeftOvers(env.files, scratch, env.log, env.stop);
+  for (const config::DestinationConfig& destination : backup.destinations) {
+    const auto lock =
+        offsite::DestinationStore(env.files, backup.directory, destination.name).Lock();
+    if (!lock.ok()) continue;  // the spool is in use
+    offsite::ClearSpool(offsite::CopySourceOf(cluster), destination, env.files)
+        .IgnoreError("the next upload reports it");
+  }
+}
+
+}  // namespace
+
+backup::ReclaimSources MakeReclaimSources(const config::ClusterConfig& cluster,
+                                          const offsite::CopyContext& context) {
+  backup::ReclaimSources sources;
+  sources.clear_scratch = [cluster, env = context.env](const std::stop_token& stop) {
+    ClearScratchFiles(cluster, env.WithStop(stop));
+  };
+  return sources;
+}
+
+}  // namespace warden::app

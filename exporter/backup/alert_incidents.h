@@ -1,0 +1,31 @@
+// Groups the backups that alerts trigger into incidents, for `retention.keep_incidents`. Pure.
+//
+// Suppose that EtcdQuorumLost flaps 40 times in one night. Only its first job pins anything: the
+// last backup from before the alert, and its own. Retention keeps those two and the last one.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "exporter/backup/jobs.h"
+
+namespace warden::backup {
+
+struct IncidentRole {
+  std::string incident;  // the ID of the incident's first job
+  // This alert has fired recently, so the state from before it is already pinned.
+  bool is_repeat = false;
+  bool has_backup = false;  // and one of those jobs took a backup
+};
+
+// `job` was triggered by an alert. `history` has the oldest job first, and may include `job`.
+IncidentRole FindIncidentRole(const Job& job, const std::vector<Job>& history);
+
+// When the oldest of the newest `count` incidents began; nullopt if there were not more than that.
+std::optional<WallTime> FindIncidentCutoff(const std::vector<Job>& history, int count,
+                                           WallTime now);
+
+// Whether an alert has set this pin for a limited time. A pin without an end is the user's choice.
+bool IsAlertPin(const Hold& hold);
+
+}  // namespace warden::backup

@@ -1,0 +1,29 @@
+// thinned.json: when a lack of space last made etcd-warden keep less than the rules ask for.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+
+#include "exporter/backup/catalogue.h"
+#include "exporter/base/record_store.h"
+
+namespace warden::backup {
+
+struct Thinning {
+  std::optional<WallTime> backup_deleted = {};
+  std::optional<WallTime> archive_shortened = {};
+
+  // Without a file, nothing was ever thinned.
+  static Result<Thinning> Load(Files& files, const Files::Path& directory) {
+    WARDEN_ASSIGN_OR_RETURN(const auto record,
+                            IfPresent(LoadRecord<Thinning>(files, directory / kThinnedName)));
+    return record.value_or(Thinning());
+  }
+  std::optional<WallTime> last() const { return std::max(backup_deleted, archive_shortened); }
+  void ListFields(RecordFields& fields) {
+    fields("backup_deleted", backup_deleted);
+    fields("archive_shortened", archive_shortened);
+  }
+};
+
+}  // namespace warden::backup
