@@ -75,8 +75,14 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
           "      schedules: [{every: 1h}]\n"
           "      archive: {keep_within: 24h} # point-in-time recovery window\n"
           "      retention:\n"
-          "        rules: [{keep_last: 24, daily: 7, weekly: 4}]\n"
-          "      drill: {every: 24h}         # test a restore with a real etcd\n";
+          "        rules: [{keep_last: 3, daily: 7, weekly: 4}]\n"
+          "        keep_incidents: 5         # the first and last alert backup of each\n"
+          "      disk:                       # see `etcd-warden help disk-space`\n";
+  text += "        min_free: " + backups.min_free + "\n";
+  text +=
+      "        compress: true            # all backups except the newest\n"
+      "        when_full: thin           # give up old backups rather than stop\n"
+      "      drill: {every: 24h}         # test a restore with a real etcd\n";
   if (!backups.remote.empty()) text += FormatDestination(backups);
   return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
 }

@@ -27,6 +27,7 @@ struct BackupChoices {
   bool is_put_only = false;
   std::string retention = {};  // of the destination, as YAML on one line; empty: the default
   config::StorageSettings storage = {};
+  std::string min_free = "etcd";  // as YAML
 };
 
 // The same with hourly backups, the archive, retention, drills and the webhook.

@@ -4,6 +4,7 @@
 #include "exporter/config/loader.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/doctor/setup.h"
+#include "exporter/machine/backup_disk.h"
 #include "exporter/manual/pages.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
@@ -95,6 +96,7 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options) 
   plan.catalogue = backups / options.cluster.name;
   WARDEN_ASSIGN_OR_RETURN(BackupChoices choices, PlanCopies(files, options, plan));
   choices.directory = plan.catalogue;
+  choices.min_free = machine::SuggestMinFree(files, plan.catalogue);
   const std::string config = FormatFullConfig(options.cluster, choices);
   WARDEN_RETURN_IF_ERROR(config::Loader("the new configuration").CheckText(config));
   WARDEN_RETURN_IF_ERROR(PlanSecrets(options, plan));
