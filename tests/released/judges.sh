@@ -7,7 +7,7 @@
 #   {"mark": NAME, "time": TIME}      a time at which no write was in progress
 #   {"mark": NAME, "backup": ID}      the state that a backup must have
 #   {"pin": ID} or {"unpin": ID}
-: "${here:?}" "${commit:?}"
+: "${here:?}" "${commit:?}" "${seen:?}"
 
 # Usage: time_of MARK
 time_of() { jq --raw-output --arg mark "$1" 'select(.mark == $mark).time' logs/prod.jsonl; }
@@ -168,4 +168,28 @@ compare_time() {
   jq --slurp --exit-status --slurpfile log "logs/$1.jsonl" --arg from "$2" --arg to "$3" '
     def time($mark): $log[] | select(.mark == $mark).time;
     any(. > time($from) and . < time($to))' >/dev/null && echo "between the marks $2 and $3"
+}
+
+# Usage: judge CHECK ARGUMENTS... The reason for a failure becomes part of the report.
+judge() { "$here/judge" "$@" 2>"$seen/judge.log" || { tail -n 5 "$seen/judge.log" && return 1; }; }
+
+# Usage: compare_bundles OLD NEW. The new support bundle must have the old one's files, and its
+# bundle.json the same schema and fields.
+compare_bundles() {
+  local old new
+  old=$(describe_bundle "$1") && new=$(describe_bundle "$2") &&
+    ! comm -23 <(sort <<<"$old") <(sort <<<"$new") | grep . && echo "the bundle has the same layout"
+}
+describe_bundle() {
+  # Which logs exist depends on the host.
+  tar --list --file "$1" | grep --invert-match log &&
+    tar --extract --to-stdout --file "$1" etcd-warden-bundle/bundle.json |
+    jq --raw-output '.schema, (to_entries[] | "\(.key) \(.value | type)")'
+}
+
+# Usage: compare_scrubs OLD NEW. The daemon must have saved its scrub without rereading a segment.
+compare_scrubs() {
+  ! cmp --silent "$1" "$2" && jq --slurp --exit-status '.[1].files as $new | .[0].files | to_entries
+    | map(select(.key | endswith(".seg.zst")) | .value.read_at == $new[.key].read_at)
+    | length > 0 and all' "$1" "$2" >/dev/null && echo "no segment was read again"
 }

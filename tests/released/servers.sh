@@ -158,3 +158,18 @@ cluster_status() {
   curl --silent --fail --output /dev/null "http://$(daemon_address)/metrics" &&
     curl --silent --fail "http://$(daemon_address)/api/v1/status" | jq --exit-status '.clusters[0]'
 }
+
+# Usage: start_other CONFIG. Starts this daemon under the name `other`.
+start_other() { start other "$WARDEN" serve --config.file "$1" --web.listen-address "$(daemon_address)"; }
+other_metrics() { curl --silent --fail "http://$(daemon_address)/metrics"; }
+
+# Usage: renew_window MEMBER. A maintenance window lasts a day at most, so this moves it to now.
+renew_window() {
+  local value key=/etcd-warden/maintenance
+  value=$(ctl "$1" get "$key" --print-value-only | jq --exit-status --compact-output \
+    --arg now "$(date --utc +%FT%T.%3NZ)" --arg later "$(date --utc --date '1 hour' +%FT%T.%3NZ)" \
+    '.started = $now | .until = $later') && ctl "$1" put --ignore-lease "$key" "$value"
+}
+
+# Usage: damage FILE. Keeps the size.
+damage() { printf damaged | dd of="$1" bs=1 seek=$(($(stat --format %s "$1") - 7)) conv=notrunc status=none; }

@@ -18,7 +18,8 @@ clusters:
       objective: 24h
       archive:
         keep_within: 100y
-        merge_after: 10s
+        merge_after: 1h
+        upload_interval: 1s
         mass_deletion: 5
       retention:
         rules:

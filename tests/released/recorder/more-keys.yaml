@@ -4,6 +4,10 @@ clusters:
     endpoints: [http://10.0.0.11:2379]
     backup:
       directory: catalogue
+      destinations:
+        - name: azure
+          remote: azblob://backups/prod
+          storage: {account: released, ca_file: ca.crt, endpoint: 'https://127.0.0.1:1'}
     space:
       every: 7d
 webhook:
