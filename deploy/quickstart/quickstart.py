@@ -3,6 +3,7 @@
 import argparse
 import json
 import random
+import shlex
 import signal
 import sys
 import time
@@ -20,11 +21,13 @@ from lab.etcd import EtcdCluster, Ports
 from lab.exposition import Sample
 from lab.monitoring import Alertmanager, Prometheus
 from lab.release import SnapshotStatus
+from lab.scratch import is_trusted, trusted_directory
 from lab.state import StateDirectory
 from lab.waiting import LabError, wait_until
 from lab.warden import Warden
 from lab.web import request
 
+STATE = Path(__file__).resolve().parents[2] / "build" / "quickstart"
 ALERT = "EtcdMemberUnreachable"
 KEYS, VALUE_BYTES = 500, 1000
 # The alert waits this long in the quickstart. The shipped rule waits two minutes, so that the restart
@@ -212,7 +215,11 @@ def stay(stack: Stack) -> NoReturn:
 
 def guide(stack: Stack) -> str:
     warden, member = stack.warden, stack.etcd.follower()
-    program, flag = warden.command.binary, f"--config.file={warden.config}"
+    program, config, log = (
+        shlex.quote(str(path)) for path in (warden.command.binary, warden.config, warden.log)
+    )
+    flag = f"--config.file={config}"
+    status = warden.command.output("status", f"--config.file={warden.config}")
     return f"""
 etcd-warden    {warden.url}/metrics
 Prometheus     {stack.prometheus.url}
@@ -220,7 +227,7 @@ Alertmanager   {stack.alertmanager.url}
 etcd           {", ".join(stack.etcd.endpoints)}
 files and logs {stack.state}
 
-{warden.command.output("status", flag).rstrip()}
+{status.rstrip()}
 
 To try:
   curl -s {warden.url}/metrics | grep ^etcdwarden_member_
@@ -230,7 +237,7 @@ To try:
   curl -s {warden.url}/api/v1/jobs
   {program} drill {flag}      # test a restore of the latest backup
   kill -CONT {member.pid}      # resume the member
-  tail -f {warden.log}
+  tail -f {log}
 
 Press Ctrl-C to stop everything."""
 
@@ -255,7 +262,13 @@ def end_on_signals() -> None:
 def run(options: argparse.Namespace) -> None:
     layout = Layout.shifted(options.port_shift)
     layout.check()
-    with StateDirectory(options.state_dir) as state, ExitStack() as running:
+    directory = options.state_dir or trusted_directory(STATE)
+    if not is_trusted(directory):
+        raise LabError(
+            f"another user could modify {directory}, so etcd-warden would refuse to test restores "
+            "there; choose another --state-dir, or leave it out"
+        )
+    with StateDirectory(directory) as state, ExitStack() as running:
         stack = Stack(options.binary, state.path, layout)
         stack.start(running)
         if options.once:
@@ -267,7 +280,7 @@ def run(options: argparse.Namespace) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="quickstart", add_help=False, allow_abbrev=False)
     parser.add_argument("--binary", type=Path, required=True)
-    parser.add_argument("--state-dir", type=Path, required=True)
+    parser.add_argument("--state-dir", type=Path)
     parser.add_argument("--port-shift", type=int, default=0)
     parser.add_argument("--once", action="store_true")
     options = parser.parse_args()
