@@ -58,6 +58,12 @@ class SkipsTest(unittest.TestCase):
         self.assertEqual(self.check(tests, "--some-versions")[0], 0)
         self.assertEqual(self.check(tests)[0], 1)
 
+    def test_only_an_ordinary_user_may_skip_tests_that_need_root(self) -> None:
+        tests = self.suite("integration.recover", "only root can make namespaces")
+        self.assertEqual(self.check(tests, "--not-root")[0], 0)
+        self.assertEqual(self.check(tests)[0], 1)
+        self.assertEqual(self.check(self.suite("install", "no etcd is here"), "--not-root")[0], 1)
+
     def test_the_summary_counts_a_missing_program_as_a_failure(self) -> None:
         tests = self.suite("install", "no ccache is here") + (
             "add_test(fails false)\nadd_test(missing ./missing)\nadd_test(skips false)\n"

@@ -28,7 +28,7 @@ class Quickstart(LabTest):
         shift = self.free_shift()
         command: list[str | Path] = [
             ROOT / "deploy" / "quickstart" / "run", "--once", "--binary", BINARY,
-            "--state-dir", self.state / "quickstart", "--port-shift", str(shift),
+            "--state-dir", self.state / "quick start", "--port-shift", str(shift),
         ]  # fmt: skip
         done = subprocess.run(command, capture_output=True, text=True, timeout=420, check=False)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
@@ -43,7 +43,7 @@ class Quickstart(LabTest):
         ):
             self.assertIn(step, done.stdout)
         self.assertEqual([], ports.busy(port + shift for port in DEFAULT_PORTS))
-        self.assert_as_shipped(self.state / "quickstart", shift)
+        self.assert_as_shipped(self.state / "quick start", shift)
 
     def assert_as_shipped(self, state: Path, shift: int) -> None:
         """It ran with the files of alerts/, except for the port and the wait of one alert."""

@@ -1,6 +1,7 @@
 """Members as services on one host. `recover` edits that host, so tests get their own namespaces."""
 
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -41,7 +42,7 @@ class ServiceTest(LabTest):
         ports = Ports.pairs(range(22379, 22379 + 2 * size))
         cluster = self.aged(self.make_cluster("etcd", ports))
         for member in cluster.members:
-            command = " ".join([shutil.which(member.argv[0]), *member.argv[1:]])
+            command = shlex.join([shutil.which(member.argv[0]), *member.argv[1:]])
             (UNITS / f"{member.name}.service").write_text(f"[Service]\nExecStart={command}\n")
             systemctl("start", member)
         wait_until(lambda: cluster.etcdctl("endpoint", "health") or True, 60, "etcd is healthy")

@@ -22,6 +22,7 @@ from lab.loopback import Command, EtcdCluster, Ports, Warden  # noqa: E402
 from lab.process import environment  # noqa: E402
 from lab.release import INSTALLED, Release, SnapshotStatus  # noqa: E402
 from lab.relocation import make_old  # noqa: E402
+from lab.scratch import directory_for_tests  # noqa: E402
 from lab.state import StateDirectory  # noqa: E402
 
 # Large databases, and everything that can go wrong, where otherwise smaller ones and a part will do:
@@ -104,7 +105,7 @@ class LabTest(unittest.TestCase):
         super().setUpClass()
         module = Path(sys.modules[cls.__module__].__file__ or "").stem
         cls.is_old = cls.is_old and module.removesuffix("_test") not in YOUNG_SUBJECTS
-        directory = BINARY.parent / "integration" / module / cls.__name__
+        directory = directory_for_tests(BINARY) / module / cls.__name__
         cls.state = cls.enterClassContext(StateDirectory(directory))
         cls._outcomes = []
         cls.addClassCleanup(cls._free_disk)
@@ -117,7 +118,8 @@ class LabTest(unittest.TestCase):
             return super().run(result)
         finally:
             LabTest._running_test = None
-            self._outcomes.append(faults == len(result.errors) + len(result.failures))
+            if hasattr(self, "_outcomes"):  # a skipped class is never set up
+                self._outcomes.append(faults == len(result.errors) + len(result.failures))
 
     @classmethod
     def _free_disk(cls) -> None:
