@@ -32,6 +32,8 @@ set(warden_tier_ci
   "deploy\\.(dependencies|install|publish)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|trust)"
   "integration\\.(member_replace|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
+  # Guards against data loss that take little CPU time.
+  "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
   "power_cuts\\.seeds"
   stalls)
 
