@@ -27,7 +27,7 @@ void Order::ListFields(RecordFields& fields) {
   fields("hold_seconds", hold);
   if (fields.from() != nullptr) hold = std::clamp(hold, Seconds(0), config::kHoldMax);
   fields("skip_if_unchanged", skip_if_unchanged);
-  fields("may_cross_floor", may_cross_floor, Presence::kOptional);
+  fields("may_cross_floor", may_cross_floor, Presence::kAdded);
 }
 
 void Job::ListFields(RecordFields& fields) {

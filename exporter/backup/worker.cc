@@ -186,6 +186,7 @@ void Worker::CarryOut(Job& job, const std::stop_token& stop) {
   job.started = context_.env.clock.Now();
   queue_.Update(job);
   engine_.Prepare(job, settings(), queue_.History());
+  if (!job.trigger.incident.empty()) queue_.Update(job);  // later alerts look for it
   const std::shared_ptr<etcd::WorkLock> lock = settings().lock;
   etcd::Claim claim;
   const bool shared = lock && WorkName(cluster_name_, job);

@@ -56,7 +56,7 @@ TEST(Job, SaysNullForWhatIsNotKnownYet) {
             R"({"id":")" + IdOfBackup(1) +
                 R"(","cluster":"prod","state":"queued","trigger":{"kind":"manual"},)"
                 R"("order":{"action":"snapshot","class":"manual","hold_seconds":0,)"
-                R"("skip_if_unchanged":false},)"
+                R"("skip_if_unchanged":false,"may_cross_floor":false},)"
                 R"("created":"2026-11-23T10:15:00.000Z","started":null,"finished":null,)"
                 R"("backup_id":null,"backup_ids":[],"stage":null,"error":null,)"
                 R"("next_try":null,"notes":[]})");
