@@ -23,8 +23,8 @@ constexpr std::array kCausesWithFigures = {
     Cause::kRestarts,  Cause::kWatchersGrow,   Cause::kWatchersBehind,   Cause::kLeasesGrow,
     Cause::kMemoryLow, Cause::kDescriptorsLow, Cause::kClockOff,         Cause::kVersionUnsafe,
     Cause::kLagging,   Cause::kSizeSkew,       Cause::kElections};
-constexpr auto kSubjectsWithFigures =
-    std::to_array<std::string_view>({"backup policy", "clock", "room for backups"});
+constexpr auto kSubjectsWithFigures = std::to_array<std::string_view>(
+    {"backup policy", "clock", "projected disk use", "room for backups"});
 
 constexpr auto kKnownMetricPrefixes =
     std::to_array<std::string_view>({"etcd_", "etcdwarden_", "go_", "grpc_", "os_", "process_"});
@@ -40,9 +40,9 @@ constexpr auto kKnownLabels = std::to_array<std::string_view>(
      "success",      "trigger",         "version"});
 
 constexpr auto kTextSettings = std::to_array<std::string_view>(
-    {"action", "attest", "ca_file", "cert_file", "class", "compression", "cron", "directory",
-     "endpoints", "etcd", "key_file", "name", "proof", "scheme", "scratch", "server_name",
-     "time_zone", "urls"});
+    {"action",    "attest",      "ca_file",   "cert_file", "class",    "compression", "cron",
+     "directory", "endpoints",   "etcd",      "key_file",  "name",     "proof",       "scheme",
+     "scratch",   "server_name", "time_zone", "urls",      "min_free", "when_full"});
 
 constexpr auto kQuantitySettings = std::to_array<std::string_view>({"bandwidth_limit",
                                                                     "compression_level",
@@ -56,6 +56,7 @@ constexpr auto kQuantitySettings = std::to_array<std::string_view>({"bandwidth_l
                                                                     "interval",
                                                                     "jitter",
                                                                     "keep_history",
+                                                                    "keep_incidents",
                                                                     "keep_last",
                                                                     "keep_quarantined",
                                                                     "keep_verified_min",
@@ -65,7 +66,6 @@ constexpr auto kQuantitySettings = std::to_array<std::string_view>({"bandwidth_l
                                                                     "max_bytes",
                                                                     "max_concurrent",
                                                                     "merge_after",
-                                                                    "min_free",
                                                                     "monthly",
                                                                     "objective",
                                                                     "port",
