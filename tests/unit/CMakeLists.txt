@@ -69,7 +69,7 @@ warden_test(config_test
           config/config_test.cc config/cron_property_test.cc config/cron_test.cc
           config/default_rules_test.cc config/deployed_test.cc config/drill_config_test.cc
           config/endpoint_test.cc config/inputs_test.cc config/matcher_list_test.cc config/matcher_test.cc
-          config/limits_test.cc config/member_metrics_test.cc
+          config/disk_config_test.cc config/limits_test.cc config/member_metrics_test.cc
           config/shown_test.cc config/space_config_test.cc config/spelling_test.cc config/time_zone_test.cc config/typed_time_test.cc
           config/warnings_test.cc config/web_test.cc config/yaml_test.cc
   DEPENDS warden_config PkgConfig::CRYPT)
@@ -149,6 +149,7 @@ warden_test(backup_test
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
           backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
           backup/timeline_test.cc
+          backup/reclaim_plan_test.cc backup/worker_disk_test.cc disk/policy_test.cc disk/reservation_test.cc
           backup/worker_claims_test.cc backup/worker_orders_test.cc backup/worker_requests_test.cc
           backup/worker_restart_test.cc backup/worker_schedule_test.cc backup/worker_space_test.cc
           backup/worker_test.cc

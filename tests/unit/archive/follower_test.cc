@@ -107,12 +107,13 @@ class FollowerTest : public ArchiveTest {
   ScriptedWatcher watcher_{clock_, board_};
   testing::RecordingLogger log_;
   std::string broken_;
+  ArchiveStore daemon_store_{files_, backup::kDirectory, config::DiskConfig()};
   Follower follower_{{.env = {.files = files_, .clock = clock_, .log = log_},
                       .cluster = "prod",
                       .find_members = [this](const Deadline&) { return ListMembers(); },
                       .watcher = watcher_,
                       .board = board_},
-                     store_,
+                     daemon_store_,
                      {}};
 };
 

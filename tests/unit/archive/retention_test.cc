@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/archive/bases.h"
+#include "exporter/archive/window.h"
 #include "tests/unit/backup/backups.h"
 
 namespace warden::archive {
@@ -107,6 +108,53 @@ TEST(Keeping, AnAssembledBackupProvesNothing) {
   const auto on_chain = BackupsOn(chain, 2'000, backups, {});
   ASSERT_EQ(on_chain.size(), 1U);
   EXPECT_EQ(on_chain.front()->id, taken.id);
+}
+
+TEST(Keeping, ACrashLoopRequestsFewBases) {
+  std::vector<Manifest> pinned;
+  for (WallTime now = backup::kNow; now < backup::kNow + kDay; now += Seconds(10)) {
+    if (!MayRequestBase(pinned, true, kDay, now)) continue;
+    pinned.push_back({.created = now, .holds = {{.by = kArchiveHold}}});
+  }
+  EXPECT_EQ(pinned.size(), 12U);
+}
+
+TEST(Keeping, AChainWithoutABaseKeepsTheChainThatItContinues) {
+  const std::string first = backup::IdOfBackup(0);
+  const std::string second = backup::IdOfBackup(3'600);
+  const ArchiveListing archive{.chains = {{.id = first,
+                                           .cluster_id = 1,
+                                           .after = 1'000,
+                                           .ended = "a restart",
+                                           .periods = {PeriodOf(0, 1)}},
+                                          {.id = second,
+                                           .cluster_id = 1,
+                                           .after = 1'010,
+                                           .periods = {PeriodOf(1, 30)},
+                                           .follows = first}},
+                               .segments = {SegmentOf(first, 1'001), SegmentOf(second, 1'011)}};
+  const KeepPlan plan = PlanKeeping({BackupAt(0)}, archive, {}, kDay, backup::kNow + 30 * kHour);
+  EXPECT_TRUE(plan.old_segments.empty());
+  EXPECT_EQ(plan.hold, std::vector{BackupAt(0).id});
+}
+
+TEST(Keeping, EachCutLeavesABaseWithAllLaterSegments) {
+  const std::string chain = backup::IdOfBackup(0);
+  ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}}};
+  for (int hour = 0; hour < 9; ++hour)
+    archive.segments.push_back(SegmentOf(chain, 1'001 + 10 * hour));
+  std::vector<Manifest> backups = {BackupAt(6), BackupAt(3), BackupAt(0)};
+  backups[1].holds = backups[2].holds = {{.by = kArchiveHold}};
+
+  const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
+  ASSERT_EQ(cuts.size(), 3U);
+  EXPECT_EQ(cuts[0].plan.old_segments.back().last, backups[1].revision);
+  EXPECT_EQ(cuts[0].plan.release, std::vector{backups[2].id});
+  EXPECT_EQ(cuts[1].plan.old_segments.back().last, backups[0].revision);
+  EXPECT_EQ(cuts[1].plan.hold, std::vector{backups[0].id});
+  EXPECT_FALSE(cuts[1].summary.drops_unsaved_changes);
+  EXPECT_TRUE(cuts[2].summary.drops_unsaved_changes);
+  EXPECT_EQ(cuts[2].plan.old_segments.size(), 2U) << "the recorder continues from the newest";
 }
 
 }  // namespace

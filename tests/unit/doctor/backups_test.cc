@@ -108,11 +108,30 @@ TEST_F(BackupCheck, NoticesADirectoryThatCannotBeWritten) {
   EXPECT_EQ(Verdicts(), "error backup directory; warning backups; ");
 }
 
-TEST_F(BackupCheck, WantsRoomForMoreThanOneBackup) {
-  disk_.SetFreeBytes(1000);
-  EXPECT_EQ(Verdicts(300), "ok backup directory; ok room for backups; warning backups; ");
-  EXPECT_EQ(Verdicts(400), "ok backup directory; warning room for backups; warning backups; ");
-  EXPECT_EQ(Verdicts(1001), "ok backup directory; error room for backups; warning backups; ");
+TEST_F(BackupCheck, WantsRoomForMoreThanOneBackupAboveTheFloor) {
+  constexpr std::uint64_t kGigabyte = 1'000'000'000;
+  const std::string warning = "ok backup directory; warning room for backups; warning backups; ";
+  disk_.SetFreeBytes(10 * kGigabyte);
+  EXPECT_EQ(Verdicts(2 * kGigabyte), "ok backup directory; ok room for backups; warning backups; ");
+  EXPECT_EQ(Verdicts(3 * kGigabyte), warning);
+  EXPECT_EQ(Verdicts(11 * kGigabyte),
+            "ok backup directory; error room for backups; warning backups; ");
+  cluster_.backup->disk.min_free = {.percent = 17};
+  EXPECT_EQ(Verdicts(1), warning);
+}
+
+TEST_F(BackupCheck, WarnsOfRetentionThatWillNotFitAndShowsTheSettingsForThisHost) {
+  disk_.SetFreeBytes(3'400'000'000);
+  cluster_.backup->retention = {.rules = {{.keep_last = 24, .daily = 7, .weekly = 4}}};
+  const auto check = [&](std::size_t index) { return Check(Seconds(0), 140'000'000).at(index); };
+  EXPECT_EQ(check(2).severity, Severity::kWarning);
+  EXPECT_TRUE(testing::HasParts(check(2).found, {"4.8 GB", "73 GB"}));
+  EXPECT_TRUE(testing::HasParts(check(3).advice.Format(), {"min_free: etcd,"}));
+  ASSERT_TRUE(disk_.MakeDirectories("/var/lib/kubelet").ok());
+  EXPECT_TRUE(testing::HasParts(check(3).advice.Format(), {"min_free: [etcd, 17%],"}));
+
+  cluster_.backup->disk.compress = true;
+  EXPECT_EQ(check(2).severity, Severity::kNote) << "it fits today, but not at the quota";
 }
 
 TEST(BackupPolicy, NamesWhatIsMissing) {

@@ -33,5 +33,14 @@ TEST(CopyPages, OneThatIsUpOneThatIsDownAndOneNeverTried) {
   testing::ExpectGoldenPage("copies", page.Text());
 }
 
+TEST(CopyPages, ACopyFromAClockThatWasAheadDoesNotCount) {
+  const DestinationSubject destination{
+      .copies = backup::Summarize({.backups = {Copy(9'000'000, 700), Copy(10, 300)}}),
+      .archived = backup::kNow + Seconds(9'000'000),
+      .latest_plausible = backup::kNow + Seconds(100)};
+  EXPECT_EQ(destination.NewestCopy(), backup::kNow + Seconds(10));
+  EXPECT_LE(destination.RestorableUntil().value(), backup::kNow + Seconds(10));
+}
+
 }  // namespace
 }  // namespace warden::offsite
