@@ -193,9 +193,11 @@ function(c, w)
           < %(size)s * %(backups)s
         )
       ||| % {
+        local peak = 'max_over_time(etcdwarden_backup_store_free_bytes[%s])' % w.window('14m'),
         free: w.min('cluster', 'etcdwarden_backup_store_free_bytes'),
         full: cluster('backup_store_full'),
-        recent: w.min('cluster', 'max_over_time(etcdwarden_backup_store_free_bytes[%s])' % w.window('14m')),
+        // The daemon's watermark includes three backups, which the threshold replaces. An older daemon has none.
+        recent: w.min('cluster', '%s - etcdwarden_backup_store_low_bytes + 3 * etcdwarden_backup_last_success_size_bytes or %s' % [peak, peak]),
         size: cluster('backup_last_success_size_bytes'),
         backups: w.threshold('backups', c.backup.free),
       },

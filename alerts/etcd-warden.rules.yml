@@ -342,7 +342,7 @@ groups:
         expr: |-
           min by (cluster, site, region, datacenter, env, etcd_cluster) (etcdwarden_backup_store_free_bytes) and (
             max by (cluster, site, region, datacenter, env, etcd_cluster) (etcdwarden_backup_store_full) == 1
-            or min by (cluster, site, region, datacenter, env, etcd_cluster) (max_over_time(etcdwarden_backup_store_free_bytes[14m]))
+            or min by (cluster, site, region, datacenter, env, etcd_cluster) (max_over_time(etcdwarden_backup_store_free_bytes[14m]) - etcdwarden_backup_store_low_bytes + 3 * etcdwarden_backup_last_success_size_bytes or max_over_time(etcdwarden_backup_store_free_bytes[14m]))
             < max by (cluster, site, region, datacenter, env, etcd_cluster) (etcdwarden_backup_last_success_size_bytes) * 3 # threshold: backups
           )
         for: 1m

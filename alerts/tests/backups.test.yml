@@ -277,6 +277,28 @@ tests:
                 retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
+  - name: each replica's free space is compared with its own watermark
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_backup_store_free_bytes{etcd_cluster="prod",instance="a"}', values: '8192x19 8191x20'}
+      - {series: 'etcdwarden_backup_store_low_bytes{etcd_cluster="prod",instance="a"}', values: '8192x40'}
+      - {series: 'etcdwarden_backup_last_success_size_bytes{etcd_cluster="prod",instance="a"}', values: '1024x40'}
+      - {series: 'etcdwarden_backup_store_free_bytes{etcd_cluster="prod",instance="b"}', values: '90000x40'}
+      - {series: 'etcdwarden_backup_store_low_bytes{etcd_cluster="prod",instance="b"}', values: '50000x40'}
+      - {series: 'etcdwarden_backup_last_success_size_bytes{etcd_cluster="prod",instance="b"}', values: '1024x40'}
+    alert_rule_test:
+      - {eval_time: 34m, alertname: EtcdBackupStoreLow, exp_alerts: []}
+      - eval_time: 35m
+        alertname: EtcdBackupStoreLow
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations:
+              summary: the backup disk of etcd cluster prod has 7.999kiB of free space
+              description: >-
+                Backups and the archive stop when the disk is full. Add space or shorten
+                retention.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
+
   - name: all backups are gone, in the only catalogue that had any
     interval: 1m
     input_series:
