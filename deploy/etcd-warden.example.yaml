@@ -69,6 +69,7 @@ clusters:
       retention:                              # omit to keep all backups
         keep_verified_min: 2                  # newest verified backups that are always kept
         keep_quarantined: 5                   # newest backups in quarantine that are kept as evidence
+        keep_incidents: 0                     # above 0: keep only the first and last alert backups of this many incidents
         time_zone: Europe/Berlin              # for calendar periods
         rules:                                # one rule for each class; a class without a rule is kept
           - class: scheduled
@@ -129,6 +130,10 @@ clusters:
         upload_interval: 10s                  # off-site RPO
         merge_after: 5m                       # small segments are merged as they age
         mass_deletion: 100                    # alert when this many keys are deleted
+      disk:
+        min_free: [etcd, 17%]                 # free space to leave; the largest applies
+        compress: true                        # all backups except the newest
+        when_full: thin                       # or refuse (the default), offload
       named_prefixes: [/vault/]               # prefixes to expose in metrics
       lock:                                   # only for multiple etcd-warden instances
         prefix: /etcd-warden
