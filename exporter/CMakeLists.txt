@@ -339,7 +339,7 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base config diagnosis disk drill etcd health http machine offsite snapshot upkeep workload
+  USES archive backup base config diagnosis disk drill etcd health http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
           disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc

@@ -46,13 +46,23 @@ metadata:
 spec:
   # Alerts that ask for a backup. The operator adds `continue`, so that other routes match as well.
   route:
-    receiver: etcd-warden
-    matchers:
-      - {name: backup, value: "true", matchType: "="}
-      - {name: etcd_cluster, value: .+, matchType: =~}
-    groupBy: [alertname, etcd_cluster]
-    groupWait: 0s
+    groupBy:
+    - alertname
+    - etcd_cluster
+    - source_alertname
     groupInterval: 1m
+    groupWait: 0s
+    matchers:
+    - matchType: "="
+      name: backup
+      value: "true"
+    - matchType: =~
+      name: etcd_cluster
+      value: .+
+    - matchType: =~
+      name: alertname
+      value: WardenBackupTrigger|EtcdWardenTest
+    receiver: etcd-warden
     repeatInterval: 4h
   receivers:
     - name: etcd-warden
@@ -79,13 +89,13 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 spec:
   route:
-    receiver: etcd-warden
-    matchers:
-      - name: alertname
-        value: "Watchdog"
-        matchType: "="
-    groupWait: 0s
     groupInterval: 1m
+    groupWait: 0s
+    matchers:
+    - matchType: "="
+      name: alertname
+      value: Watchdog
+    receiver: etcd-warden
     repeatInterval: 5m
   receivers:
     - name: etcd-warden
@@ -98,3 +108,38 @@ spec:
               credentials:
                 key: token
                 name: etcd-warden-token
+---
+# An alert that matches an AlertmanagerConfig skips the default receiver. So the webhook gets a copy of each
+# alert that requests a backup, and the original is routed as usual.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: etcd-warden-trigger
+  namespace: etcd-warden
+  labels:
+    app.kubernetes.io/name: etcd-warden
+    app.kubernetes.io/instance: etcd-warden
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  groups:
+    - name: etcd-warden-trigger
+      interval: 5s  # delays the backup by up to this time
+      rules:
+        - alert: WardenBackupTrigger
+          expr: |
+            label_replace(label_replace(label_replace(label_replace(label_replace(
+              ALERTS{alertstate="firing", backup="true", etcd_cluster=~".+", alertname!="WardenBackupTrigger"},
+              "source_namespace", "$1", "namespace", "(.+)"),
+              "source_service", "$1", "service", "(.+)"),
+              "source_severity", "$1", "severity", "(.+)"),
+              "source_team", "$1", "team", "(.+)"),
+              "source_alertname", "$1", "alertname", "(.+)")
+          labels:
+            alertstate: ""
+            namespace: etcd-warden
+            service: ""
+            severity: none
+            team: ""
+          annotations:
+            summary: "{{ $labels.source_alertname }} requests a backup of {{ $labels.etcd_cluster }}"
+            description: This alert is only for etcd-warden's webhook. If it notified you, route it to an empty receiver. Do not silence it.

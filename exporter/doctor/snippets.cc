@@ -1,6 +1,10 @@
 #include "exporter/doctor/snippets.h"
 
 #include <algorithm>
+#include <string_view>
+
+#include "exporter/base/text.h"
+#include "exporter/manual/pages.h"
 
 namespace warden::doctor {
 namespace {
@@ -19,6 +23,12 @@ std::string Security(const Served& served, const std::string& indent) {
     text += indent + "basic_auth: {username: prometheus, password_file: warden.password}\n";
   }
   return text;
+}
+
+void Substitute(std::string& text, std::string_view from, std::string_view to) {
+  for (std::size_t at = text.find(from); at != text.npos; at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
 }
 
 }  // namespace
@@ -59,44 +69,24 @@ std::string PrometheusSnippet(const Served& served,
 
 std::string AlertmanagerSnippet(const Served& served,
                                 const std::vector<config::ClusterConfig>& clusters) {
-  // Alerts of other clusters belong to other daemons. The heartbeat has no cluster.
-  std::string names;
-  for (const config::ClusterConfig& cluster : clusters) names += cluster.name + "|";
-  const std::string own =
-      clusters.size() > kClustersOnOnePage ? "" : ", 'etcd_cluster=~\"" + names + "\"'";
-  // Every route has `continue`, so it hides nothing from the user's routes wherever it is pasted.
-  return "# `etcd-warden help alertmanager.yml` has a full example.\n"
-         "route:\n"
-         "  receiver: people\n"
-         "  routes:\n"
-         "    # Put this route before your own routes.\n"
-         "    - matchers: ['alertname=~\"Etcd.+|Watchdog\"'" +
-         own +
-         "]\n"
-         "      receiver: etcd-warden\n"
-         "      group_by: [alertname, etcd_cluster]\n"
-         "      group_wait: 0s\n"
-         "      group_interval: 1m\n"
-         "      repeat_interval: 5m\n"
-         "      continue: true\n"
-         "    # Your own routes go here. Watchdog always fires, so keep it from your pager.\n"
-         "    # An alert that matched above skips the default receiver. This sends it there.\n"
-         "    - matchers: ['alertname=~\"Etcd.+\"']\n"
-         "      # A worse alert, or one from another site, must not wait for group_interval.\n"
-         "      group_by: [alertname, severity, etcd_cluster, cluster, site, region, datacenter, "
-         "env]\n"
-         "      group_wait: 10s\n"
-         "      continue: true\n"
-         "receivers:\n"
-         "  - name: people   # yours; `etcd-warden help alerts` has the text for Slack\n"
-         "  - name: etcd-warden\n"
-         "    webhook_configs:\n"
-         "      - url: " +
-         Scheme(served) + "://" + served.address +
-         "/api/v1/alerts/webhook\n"
-         "        http_config:\n"
-         "          authorization: {credentials_file: etcd-warden.token}\n" +
-         (served.tls ? "          tls_config: {ca_file: warden-ca.crt}\n" : "");
+  std::string text(manual::FindPage("alertmanager.yml")->file());
+  Substitute(text, "http://127.0.0.1:12379", Scheme(served) + "://" + served.address);
+  if (served.tls) {
+    Substitute(text, "http_config:\n",
+               "http_config:\n          tls_config: {ca_file: warden-ca.crt}\n");
+  }
+  if (clusters.empty() || clusters.size() > kClustersOnOnePage) return text;
+
+  // Alerts of other clusters belong to other daemons.
+  std::vector<std::string> names;
+  names.reserve(clusters.size());
+  for (const config::ClusterConfig& cluster : clusters) names.push_back(cluster.name);
+  const auto matcher = [](const std::string& regex) { return "'etcd_cluster=~\"" + regex + "\"'"; };
+  // The webhook accepts an alert without the label only if there is one cluster. This applies to
+  // the routes for etcd's alert names, whose matchers end with the cluster.
+  if (names.size() == 1) Substitute(text, matcher(".+") + "]", matcher(names.front() + "|") + "]");
+  Substitute(text, matcher(".+"), matcher(Join(names, "|")));
+  return text;
 }
 
 }  // namespace warden::doctor

@@ -1,6 +1,7 @@
 #include "exporter/webhook/notification.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "exporter/base/json.h"
 #include "exporter/base/text.h"
@@ -16,6 +17,22 @@ constexpr std::string_view kGrafana = "1";
 
 Status Invalid(const std::string& what) {
   return Status(Code::kInvalidArgument, what);
+}
+
+// The chart routes a copy of each alert to the webhook, with its routing labels renamed so that it
+// pages nobody. Rules, jobs and logs see the original alert.
+void UnwrapTrigger(Alert& alert) {
+  if (alert.Label("alertname") != "WardenBackupTrigger") return;
+  constexpr std::string_view kPrefix = "source_";
+  config::Labels original;
+  for (const auto& [name, value] : alert.labels) {
+    if (name.starts_with(kPrefix)) {
+      original[name.substr(kPrefix.size())] = value;
+    } else if (name != "severity" && name != "namespace") {
+      original.emplace(name, value);
+    }
+  }
+  alert.labels = std::move(original);
 }
 
 Result<Alert> ParseAlert(const ParsedJson& json, const std::string& where) {
@@ -34,6 +51,7 @@ Result<Alert> ParseAlert(const ParsedJson& json, const std::string& where) {
     }
     alert.labels[name] = value.get<std::string>();
   }
+  UnwrapTrigger(alert);
   alert.fingerprint = FindString(json, "fingerprint").value_or("");
   alert.starts_at = FindString(json, "startsAt").value_or("");
   if (alert.fingerprint.empty()) return Invalid(where + ".fingerprint: is missing");

@@ -54,6 +54,11 @@ def jobs(objects: list[Object]) -> list[str]:
     return found
 
 
+def rule_object(objects: list[Object], is_trigger: bool = False) -> Object:
+    named = [o for o in objects if o["metadata"]["name"].endswith("-trigger") == is_trigger]
+    return one(named, "PrometheusRule")
+
+
 class Jobs(unittest.TestCase):
     def test_no_job_is_taken_for_a_member_of_etcd(self) -> None:
         found = [job for file in VALUES for job in jobs(rendered(file))]
@@ -64,7 +69,7 @@ class Jobs(unittest.TestCase):
     def test_the_rules_select_the_jobs_of_the_chart(self) -> None:
         for name, job in (("default", "warden"), ("monitored", "warden-prod")):
             objects = rendered(values(name), "prometheusRule.enabled=true")
-            groups = one(objects, "PrometheusRule")["spec"]["groups"]
+            groups = rule_object(objects)["spec"]["groups"]
             [rule] = [r for g in groups for r in g["rules"] if r.get("alert") == "EtcdWardenDown"]
             selector = re.search(r'up\{job=~"(.*?)"', rule["expr"])[1]
             for each in {job, f"{job}-clusters", *jobs(objects)}:
@@ -125,7 +130,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(self.groups, rule["spec"]["groups"])
 
     def test_prometheus_takes_them(self) -> None:
-        rule = one(rendered(values("monitored")), "PrometheusRule")
+        rule = rule_object(rendered(values("monitored")))
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
             json.dump(rule["spec"], file)
             file.flush()
@@ -133,7 +138,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_alerts_can_get_labels_and_be_left_out(self) -> None:
-        made = one(rendered(values("monitored")), "PrometheusRule")["spec"]["groups"]
+        made = rule_object(rendered(values("monitored")))["spec"]["groups"]
         rules = [rule for group in made for rule in group["rules"]]
         expected = [rule for group in self.groups for rule in group["rules"]]
         expected = [rule for rule in expected if rule.get("alert") != "Watchdog"]
@@ -176,18 +181,23 @@ def as_the_operator_does(configs: list[Object]) -> dict[str, Any]:
                 "target_matchers": [own, *map(written, rule["targetMatch"])],
                 "equal": [*rule["equal"], "namespace"],
             })  # fmt: skip
-    routes.append({"receiver": "people"})
-    receivers += [{"name": "people"}, {"name": "nobody"}]
+    routes.append({"receiver": "dba", "matchers": ['team="dba"']})
+    receivers += [{"name": "people"}, {"name": "dba"}]
     return {
-        "route": {"receiver": "nobody", "routes": routes},
+        "route": {"receiver": "people", "routes": routes},
         "receivers": receivers,
         "inhibit_rules": inhibit,
     }
 
 
 class Routes(unittest.TestCase):
+    WEBHOOK = f"{NAMESPACE}/warden-etcd-warden-backups/etcd-warden"
+
     def setUp(self) -> None:
-        self.objects = rendered(values("external"))
+        self.render()
+
+    def render(self, *settings: str) -> None:
+        self.objects = rendered(values("external"), *settings)
         config = as_the_operator_does(of_kind(self.objects, "AlertmanagerConfig"))
         directory = self.enterContext(tempfile.TemporaryDirectory())
         self.file = Path(directory) / "alertmanager.yml"
@@ -200,30 +210,67 @@ class Routes(unittest.TestCase):
         return sorted(done.stdout.strip().split(","))
 
     def alerts(self) -> list[Object]:
-        groups = one(self.objects, "PrometheusRule")["spec"]["groups"]
+        groups = rule_object(self.objects)["spec"]["groups"]
         return [rule for group in groups for rule in group["rules"] if "alert" in rule]
 
     def test_alertmanager_takes_them(self) -> None:
         done = run("amtool", "check-config", self.file)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
-    def test_an_alert_that_asks_for_a_backup_gets_to_the_webhook_and_to_people(self) -> None:
-        prefix = f"{NAMESPACE}/warden-etcd-warden"
-        wanted = [each for each in self.alerts() if each["labels"].get("backup") == "true"]
-        self.assertLessEqual(5, len(wanted))
-        for each in wanted:
-            labels = each["labels"] | {"alertname": each["alert"], "etcd_cluster": "prod"}
-            self.assertEqual(["people", f"{prefix}-backups/etcd-warden"],
-                             sorted(self.receivers(labels)))  # fmt: skip
+    def assert_triggers(self, alert: dict[str, str], triggers: list[dict[str, str]]) -> None:
+        """Checks what the trigger rule fires during the alert, and that it resolves afterwards."""
+
+        def series(labels: dict[str, str]) -> str:
+            pairs = ({"alertstate": "firing"} | labels).items()
+            return "ALERTS{" + ",".join(f'{name}="{value}"' for name, value in pairs) + "}"
+
+        rules, test = self.file.with_name("rules.yml"), self.file.with_name("test.yml")
+        rules.write_text(json.dumps(rule_object(self.objects, is_trigger=True)["spec"]))
+        query = 'ALERTS{alertname="WardenBackupTrigger"}'
+        samples = [{"labels": series(each), "value": 1} for each in triggers]
+        case = {
+            "interval": "1m",
+            "input_series": [{"series": series(alert), "values": "1 1 1 stale"}],
+            "promql_expr_test": [
+                {"expr": query, "eval_time": "2m", "exp_samples": samples},
+                {"expr": query, "eval_time": "4m", "exp_samples": []},
+            ],
+        }
+        test.write_text(json.dumps({"rule_files": [str(rules)], "tests": [case]}))
+        done = run("promtool", "test", "rules", test)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+
+    def test_a_backup_alert_keeps_its_receiver_and_its_trigger_reaches_the_webhook(self) -> None:
+        self.render("prometheusRule.alertLabels.tier=gold")
+        request = {"backup": "true", "etcd_cluster": "prod"}
+        fixed = {"alertname": "WardenBackupTrigger", "severity": "none", "namespace": NAMESPACE}
+        for receiver, labels in (
+            ("people", {"alertname": "EtcdQuorumLost", "namespace": NAMESPACE, "tier": "gold"}),
+            ("people", {"alertname": "PatroniFailover", "namespace": "databases"}),
+            ("dba", {"alertname": "PatroniFailover", "severity": "critical", "team": "dba"}),
+        ):
+            trigger = request | fixed | {f"source_{name}": text for name, text in labels.items()}
+            self.assert_triggers(labels | request, [trigger])
+            self.assertEqual([receiver], self.receivers(labels | request))
+            self.assertEqual([self.WEBHOOK], self.receivers(trigger))
+        self.assert_triggers(request | {"alertname": "Soon", "alertstate": "pending"}, [])
+        self.assert_triggers({"alertname": "TapeMissing", "backup": "true"}, [])
+
+    def test_the_test_alert_and_the_direct_route_need_no_trigger(self) -> None:
+        request = {"backup": "true", "etcd_cluster": "prod", "namespace": NAMESPACE}
+        self.assertEqual([self.WEBHOOK], self.receivers(request | {"alertname": "EtcdWardenTest"}))
+        self.render("alertmanagerConfig.directRoute=true")
+        self.assertEqual([self.WEBHOOK], self.receivers(request | {"alertname": "FromLoki"}))
+        self.assertEqual(1, len(of_kind(self.objects, "PrometheusRule")))
 
     def test_the_heartbeat_gets_to_the_webhook(self) -> None:
         (watchdog,) = [each for each in self.alerts() if each["alert"] == "Watchdog"]
         receivers = self.receivers(watchdog["labels"] | {"alertname": "Watchdog"})
         self.assertIn(f"{NAMESPACE}/warden-etcd-warden-heartbeat/etcd-warden", receivers)
 
-    def test_all_else_goes_to_people_alone(self) -> None:
+    def test_every_alert_reaches_the_default_receiver(self) -> None:
         for each in self.alerts():
-            if each["labels"].get("backup") != "true" and each["alert"] != "Watchdog":
+            if each["alert"] != "Watchdog":
                 labels = each["labels"] | {"alertname": each["alert"], "etcd_cluster": "prod"}
                 self.assertEqual(["people"], self.receivers(labels), each["alert"])
 

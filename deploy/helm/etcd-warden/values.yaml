@@ -277,10 +277,12 @@ prometheusRule:
   alerts: {}
   leaveOut: []  # names of alerts to remove, for example [Watchdog] if your Prometheus already has this alert
 
-# Sends the heartbeat and alerts with backup="true" to the webhook. Requires webhook.tokenSecret. Add an explicit
-# route for on-call notifications, because the default receiver does not get alerts that match another route.
+# Sends the heartbeat to the webhook, and a copy (WardenBackupTrigger) of each alert with backup="true". The copies
+# come from a small PrometheusRule, which is created even without prometheusRule. Requires webhook.tokenSecret.
 alertmanagerConfig:
   enabled: false
+  # Route the alerts themselves instead. They then skip the default receiver, so you need an explicit route for paging.
+  directRoute: false
   inhibitRules: false  # only needed for rules generated with allAlerts
 
 # One ConfigMap per dashboard, for the Grafana sidecar.

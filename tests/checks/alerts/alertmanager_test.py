@@ -13,7 +13,7 @@ import yaml
 ALERTS = Path(__file__).resolve().parents[3] / "alerts"
 EXAMPLE = ALERTS / "alertmanager.yml"
 RULE_FILES = ("etcd-warden.rules.yml", "etcd-native.rules.yml")
-WARDEN, PEOPLE, OUTSIDE = "etcd-warden", "people", "dead-mans-switch"
+WARDEN, PEOPLE = "etcd-warden", "people"
 
 
 def alert_labels() -> dict[str, dict[str, str]]:
@@ -75,11 +75,7 @@ class Example(unittest.TestCase):
     def test_every_alert_goes_where_it_belongs(self) -> None:
         self.assertGreater(len(self.labels), 50)
         for alert, labels in self.labels.items():
-            expected = [PEOPLE]
-            if alert == "Watchdog":
-                expected = [WARDEN, OUTSIDE]
-            elif labels.get("backup") == "true":
-                expected = [WARDEN, PEOPLE]
+            expected = [WARDEN] if alert == "Watchdog" else [WARDEN, PEOPLE]
             self.assertEqual(expected, receivers_of(labels), alert)
 
     def test_what_is_not_ours_goes_to_people_only(self) -> None:

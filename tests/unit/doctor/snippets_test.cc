@@ -47,19 +47,5 @@ TEST(Snippets, SayHowToGetPastTlsAndUsers) {
   EXPECT_FALSE(Has(alertmanager, "basic_auth")) << alertmanager;
 }
 
-TEST(AlertmanagerRoutes, MatchOnlyEtcdAlertsAndContinue) {
-  const std::string text = AlertmanagerSnippet({.address = "node-1:12379"}, {{.name = "prod"}});
-  const std::string routes = text.substr(0, text.find("\nreceivers:"));
-  const std::string item = "\n    - ";
-  ASSERT_TRUE(Has(routes, item));
-  for (std::size_t at = routes.find(item); at != std::string::npos;) {
-    const std::size_t next = routes.find(item, at + 1);
-    const std::string route = routes.substr(at, next - at);
-    EXPECT_TRUE(Has(route, "matchers: ['alertname=~\"Etcd.+")) << route;
-    EXPECT_TRUE(Has(route, "\n      continue: true")) << route;
-    at = next;
-  }
-}
-
 }  // namespace
 }  // namespace warden::doctor

@@ -34,6 +34,26 @@ Json GoodBody() {
               {"alerts", Json::array({GoodAlert()})}};
 }
 
+TEST(ParseNotification, RestoresTheAlertBehindATrigger) {
+  Json body = GoodBody();
+  Json& labels = body["alerts"][0]["labels"];
+  labels = {{"alertname", "WardenBackupTrigger"},
+            {"source_alertname", "EtcdQuorumLost"},
+            {"severity", "none"},
+            {"source_severity", "critical"},
+            {"source_team", "dba"},
+            {"namespace", "etcd-warden"},
+            {"etcd_cluster", "prod"}};
+  const config::Labels original = {{"alertname", "EtcdQuorumLost"},
+                                   {"severity", "critical"},
+                                   {"team", "dba"},
+                                   {"etcd_cluster", "prod"}};
+  EXPECT_EQ(ParseNotification(DumpJson(body))->alerts.at(0).labels, original);
+
+  labels["alertname"] = "Other";
+  EXPECT_EQ(ParseNotification(DumpJson(body))->alerts.at(0).Label("alertname"), "Other");
+}
+
 TEST(ParseNotification, TakesWhatAlertmanagerPosts) {
   const auto notification = ParseNotification(DumpJson(GoodBody()));
   ASSERT_TRUE(notification.ok()) << notification.error().message();

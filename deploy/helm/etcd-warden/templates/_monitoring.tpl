@@ -26,6 +26,11 @@
 {{- if $client }}{{ toYaml $client }}{{ end }}
 {{- end }}
 
+{{- /* toYaml leaves "=" unquoted, which YAML 1.1 parsers such as Ansible's reject. */}}
+{{- define "etcd-warden.route" -}}
+{{ toYaml . | replace "matchType: =\n" "matchType: \"=\"\n" }}
+{{- end }}
+
 {{- /* The webhook as a receiver of an AlertmanagerConfig. */}}
 {{- define "etcd-warden.receiver" -}}
 - name: etcd-warden

@@ -1,4 +1,10 @@
 {{- if and (include "etcd-warden.inCluster" .) .Values.alertmanagerConfig.enabled }}
+{{- $route := (.Files.Get "files/routes.yaml" | fromYaml).backups }}
+{{- if not .Values.alertmanagerConfig.directRoute }}
+{{- $names := dict "name" "alertname" "matchType" "=~" "value" "WardenBackupTrigger|EtcdWardenTest" }}
+{{- $_ := set $route "matchers" (append $route.matchers $names) }}
+{{- $_ := set $route "groupBy" (append $route.groupBy "source_alertname") }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
 metadata:
@@ -8,15 +14,7 @@ metadata:
     {{- include "etcd-warden.monitoringLabels" . | nindent 4 }}
 spec:
   # Alerts that ask for a backup. The operator adds `continue`, so that other routes match as well.
-  route:
-    receiver: etcd-warden
-    matchers:
-      - {name: backup, value: "true", matchType: "="}
-      - {name: etcd_cluster, value: .+, matchType: =~}
-    groupBy: [alertname, etcd_cluster]
-    groupWait: 0s
-    groupInterval: 1m
-    repeatInterval: 4h
+  route: {{- include "etcd-warden.route" $route | nindent 4 }}
   receivers:
     {{- include "etcd-warden.receiver" . | nindent 4 }}
   {{- if .Values.alertmanagerConfig.inhibitRules }}
