@@ -18,6 +18,9 @@ std::vector<std::string> CommonArguments(const std::filesystem::path& config_fil
       "--ask-password=false",
       // Callers retry whole operations, with a backoff.
       "--retries=1", "--low-level-retries=3", "--contimeout=30s", "--timeout=1m",
+      // Since 1.64, a file above 256 MiB is otherwise copied in a way that ends with a HEAD
+      // request, which write-only credentials cannot make. S3 parts are still sent concurrently.
+      "--multi-thread-streams=0",
       // Since 1.68, the reason for a failure is logged as a notice.
       "--log-level=NOTICE", "--use-json-log=false", "--stats=0"};
   if (!config_file.empty()) arguments.push_back("--config=" + config_file.string());

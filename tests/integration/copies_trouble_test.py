@@ -315,6 +315,16 @@ class PutOnly(TroubleTest):
         self.assertEqual(copy["stored"]["sha256"], sha256_of(file))
         self.assertNotIn("DELETE", self.store.refused)
 
+    def test_a_large_backup_needs_no_read_access(self) -> None:
+        # Makes rclone 1.64 and later treat every file as it does those above 256 MiB.
+        script = 'RCLONE_MULTI_THREAD_CUTOFF=1B exec "$rclone" "$@"'
+        command = Command(binary_with_rclone(self.directory, script))
+        config = self.configure(self.far(put_only=True))
+        manifest = self.take(config)
+        done = self.backup("copy", config, command=command)
+        self.assertEqual(GOOD, done.returncode, done.stderr)
+        self.assertIn(f"/{self.folder}/{manifest['id']}.json", self.store.objects)
+
     def test_whoever_does_not_say_put_only_wants_proof(self) -> None:
         config = self.configure(self.far())
         self.take(config)
