@@ -61,7 +61,9 @@ Home HomeOf(const PathOwner& owner) {
 Status CannotAct(unsigned user) {
   return {Code::kPermissionDenied,
           "cannot act as user " + std::to_string(user) +
-              ", who owns the files: " + std::generic_category().message(errno)};
+              ", who owns the files: " + std::generic_category().message(errno),
+          "run the command as that user. In a container, make the container's user the owner "
+          "of the files"};
 }
 
 }  // namespace
@@ -93,11 +95,13 @@ Result<ActAsOwner> ActAsOwner::Of(const Path& path) {
   const gid_t group = home.group;
   const bool has_groups =
       home.name.empty() ? ::setgroups(1, &group) == 0 : ::initgroups(home.name.c_str(), group) == 0;
+  // Root without capabilities, as in a pod, fails here, and could not restore its groups either.
+  if (!has_groups) return CannotAct(owner.user);
   // From here on the end of the object takes back what was done.
   before->home = ReplaceVariable("HOME", home.directory);
   before->settings = ReplaceVariable("XDG_CONFIG_HOME", std::nullopt);
   ActAsOwner acting(std::move(before));
-  if (!has_groups || ::setegid(group) < 0 || ::seteuid(owner.user) < 0) {
+  if (::setegid(group) < 0 || ::seteuid(owner.user) < 0) {
     return CannotAct(owner.user);
   }
   return acting;
