@@ -343,7 +343,8 @@ warden_module(doctor
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
           disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
-          destinations.cc down_members.cc maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc)
+          destinations.cc directory_access.cc down_members.cc
+          maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc)
 
 warden_module(setup
   LAYER faces

@@ -6,9 +6,10 @@
 #include <iterator>
 
 #include "exporter/base/environment.h"
-#include "exporter/base/shell_word.h"
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wait_notice.h"
+#include "exporter/doctor/directory_access.h"
 #include "exporter/doctor/repository.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/preflight.h"
@@ -51,15 +52,9 @@ std::string AdviseOnRejectedCredentials(const config::DestinationConfig& destina
 }
 
 std::string AdviseOnDeniedAccess(const config::DestinationConfig& destination) {
-  std::string advice;
-  if (destination.remote.starts_with('/')) {
-    advice = fmt::format("make the service user the owner: `chown -R etcd-warden: {}`",
-                         ShellWord(destination.remote));
-  } else {
-    advice = fmt::format("check the credentials, and allow them to {} files in {}",
-                         destination.put_only ? "write" : "write, read, list and delete",
-                         destination.remote);
-  }
+  std::string advice = fmt::format("check the credentials, and allow them to {} files in {}",
+                                   destination.put_only ? "write" : "write, read, list and delete",
+                                   destination.remote);
   if (!destination.put_only) advice += "; or set `put_only` if files must not be deleted";
   return advice;
 }
@@ -130,6 +125,12 @@ Finding CheckOneDestination(const config::BackupConfig& backup,
             .advice =
                 "if this is a mount point, mount the disk; otherwise the first copy creates the "
                 "directory"};
+  }
+  if (failure.Is(offsite::kRemoteAccessDenied) && failure.remedy().empty() &&
+      destination.remote.starts_with('/')) {
+    return {.severity = Severity::kError,
+            .found = failure.cause(),
+            .advice = AdviseOnDirectoryAccess(env.files, destination.remote, EffectiveUser())};
   }
   return {.severity = Severity::kError,
           .found = failure.cause(),

@@ -4,8 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "exporter/base/shell_word.h"
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
+#include "exporter/doctor/directory_access.h"
 #include "exporter/offsite/abilities.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/inspect.h"
@@ -35,8 +36,7 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
   if (!there.can_read() && destination.remote.starts_with('/') &&
       offsite::AbilitiesOf(destination).must_read) {
     return {finding(Severity::kError, "the files in " + destination.remote + " cannot be read",
-                    "make the service user the owner: `chown -R etcd-warden: " +
-                        ShellWord(destination.remote) + "`")};
+                    AdviseOnDirectoryAccess(files, destination.remote, EffectiveUser()))};
   }
   if (!there.can_read()) return {};
   Findings checks;
