@@ -1,4 +1,4 @@
-// How to resume backups after a restore from a destination, when no etcd-warden is installed.
+// How to resume backups after a restore from a destination.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,18 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/base/files.h"
 #include "exporter/recover/proposal.h"
 
 namespace warden::recover {
 
+// Whether a daemon other than the systemd service, such as the chart's pod, keeps its backups in
+// /var/lib/etcd-warden. Starting the service would change the directory's owner and lock it out.
+Result<bool> HasOtherDaemon(Files& files);
+
 // `workload` is as in Workload::Name(), or empty for hosts. `replaced_cluster` is the old cluster's
 // ID if the destination does not yet accept the new cluster in its place.
-NextStep SuggestBackupSetup(std::string_view workload,
+NextStep SuggestBackupSetup(Files& files, std::string_view workload,
                             const std::vector<std::string>& destination_arguments,
                             std::optional<std::uint64_t> replaced_cluster);
 

@@ -399,7 +399,7 @@ Status Recovery::RestoreAll() {
   if (!described.ok() || !restore::TakesOldPlace(plan)) replaced = plan.snapshot.cluster_id;
   const std::string workload = options_.workload ? options_.workload->Name() : "";
   proposal_.next_steps.push_back(
-      SuggestBackupSetup(workload, options_.destination_arguments, replaced));
+      SuggestBackupSetup(env_.files, workload, options_.destination_arguments, replaced));
   return {};
 }
 

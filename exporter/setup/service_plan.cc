@@ -18,6 +18,7 @@
 #include "exporter/drill/programs.h"
 #include "exporter/machine/installed.h"
 #include "exporter/machine/processes.h"
+#include "exporter/recover/backup_setup.h"
 #include "exporter/setup/shipped.h"
 
 namespace warden::setup {
@@ -158,6 +159,14 @@ Result<std::vector<NewFile>> PlanServiceUpdate(Files& files) {
 }
 
 Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
+  WARDEN_ASSIGN_OR_RETURN(const bool is_taken, recover::HasOtherDaemon(files));
+  if (is_taken) {
+    return {Code::kFailedPrecondition,
+            fmt::format("another etcd-warden, such as the Helm chart's pod, uses {}, and the "
+                        "service would lock it out",
+                        kStateDirectory),
+            "keep using that instance, or uninstall it and run `init` again"};
+  }
   bool has_unit = false;
   for (const char* unit : {kUnitFile, "/usr/lib/systemd/system/etcd-warden.service",
                            "/lib/systemd/system/etcd-warden.service"}) {
