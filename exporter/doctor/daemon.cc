@@ -168,7 +168,9 @@ Findings CheckConfigIsLoaded(const config::ValidConfig& config, const DaemonSetu
   return {{.severity = Severity::kWarning,
            .subject = "reload",
            .found = "the configuration file has changed, but the daemon uses the old settings",
-           .advice = "run `systemctl reload etcd-warden` or send SIGHUP, then check its log"}};
+           .advice =
+               "run `systemctl reload etcd-warden` or send SIGHUP, then check its log. "
+               "If the unit has changed too, as it does with `init`, restart the service instead"}};
 }
 
 Findings ExamineDaemon(const config::Config& config, const DaemonSetup& daemon, const Env& env) {

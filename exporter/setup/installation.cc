@@ -15,6 +15,7 @@ namespace warden::setup {
 namespace {
 
 constexpr Seconds kSystemdTime{60};
+constexpr Seconds kServiceRestartTime{200};  // above the unit's stop and start timeouts together
 
 Status SetMode(const Files::Path& path, unsigned mode) {
   std::error_code error;
@@ -86,6 +87,10 @@ Status ReloadSystemd(const std::stop_token& stop) {
   return machine::ReadOutput({"systemctl", "daemon-reload"}, kSystemdTime, stop).status();
 }
 
+bool IsServiceActive() {
+  return machine::ReadOutput({"systemctl", "is-active", doctor::kServiceName}, kSystemdTime).ok();
+}
+
 Files::Path SampleOf(const Installation& installation) {
   return installation.config_file.string() + ".sample";
 }
@@ -117,14 +122,23 @@ Status Install(Files& files, const Installation& installation, const std::stop_t
   return ReloadSystemd(stop);
 }
 
+Result<bool> RestartRunningService(const Installation& installation, const std::stop_token& stop) {
+  if (!installation.has_service || !IsServiceActive()) return false;
+  const auto restarted = machine::ReadOutput({"systemctl", "restart", doctor::kServiceName},
+                                             kServiceRestartTime, stop);
+  if (restarted.ok()) return true;
+  return restarted.error()
+      .WithContext("the files were written, but the service did not restart")
+      .WithRemedy("check `journalctl -u etcd-warden`, then run `systemctl restart etcd-warden`");
+}
+
 Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
                      const std::stop_token& stop) {
   std::vector<Files::Path> made;
   for (const NewFile& file : drop_ins)
     WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, std::nullopt, made));
   WARDEN_RETURN_IF_ERROR(ReloadSystemd(stop));
-  if (!machine::ReadOutput({"systemctl", "is-active", doctor::kServiceName}, kSystemdTime).ok())
-    return {};
+  if (!IsServiceActive()) return {};
   // No restart here: the watcher restarts the service only if that is needed and safe.
   WARDEN_ASSIGN_OR_RETURN(const auto service, doctor::ReadInstalledService(files));
   return machine::ReadOutput({service.binary, doctor::kWatcherCommand, "--detach"}, kSystemdTime)

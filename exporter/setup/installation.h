@@ -71,6 +71,11 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
 Status Install(Files& files, const Installation& installation, const std::stop_token& stop,
                std::vector<Files::Path>& made);
 
+// Restarts the service if it is running, and returns whether it was. Packages start it with their
+// sample configuration, which `systemctl enable --now` would leave in effect. A reload is not
+// enough, because it does not apply the unit's new paths and credentials.
+Result<bool> RestartRunningService(const Installation& installation, const std::stop_token& stop);
+
 // Writes the drop-ins from PlanServiceUpdate, and starts the watcher if the service is running.
 Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
                      const std::stop_token& stop);

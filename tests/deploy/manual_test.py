@@ -284,15 +284,13 @@ class Manual(unittest.TestCase):
     def test_init_takes_the_place_of_the_sample_of_the_package(self) -> None:
         machine = self.machine
         sample = machine.out("cat", "/etc/etcd-warden/etcd-warden.yaml")
-        printed = self.sudo("etcd-warden init --destination=none")
-        self.assertIn("systemctl restart etcd-warden", printed)
+        self.sudo("etcd-warden init --destination=none")
         self.assertEqual(sample, machine.out("cat", "/etc/etcd-warden/etcd-warden.yaml.sample"))
-        machine.must("systemctl", "restart", "etcd-warden")
+        machine.must("systemctl", "enable", "--now", "etcd-warden")
         wait_until(self.backups, PATIENCE, "the service has taken a backup")
-        # Starting over also needs a restart, because the daemon is running.
+        # Starting over works while the daemon is running.
         machine.must("rm", "/etc/etcd-warden/etcd-warden.yaml")
-        printed = self.sudo("etcd-warden init --destination=none")
-        self.assertIn("systemctl restart etcd-warden", printed)
+        self.sudo("etcd-warden init --destination=none")
         # The user of the service cannot read the key, but root acts as this user.
         machine.must("systemctl", "stop", "etcd-warden")
         before = len(self.backups())

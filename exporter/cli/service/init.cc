@@ -19,7 +19,6 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/flags/endpoint_flags.h"
 #include "exporter/config/destinations.h"
-#include "exporter/doctor/running_daemon.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
@@ -172,29 +171,22 @@ Invocation WithNewConfig(Invocation invocation, const InitFlags& flags,
   return invocation;
 }
 
-// `systemctl enable --now` would leave a running daemon on its old configuration.
-bool NeedsServiceRestart(const setup::Installation& plan) {
-  if (plan.replaces_sample) return true;
-  const Deadline deadline{.at = SystemClock().Steady() + Seconds(5)};
-  const auto report =
-      doctor::AskDaemon(plan.config_file, {}, doctor::DaemonTopic::kItself, deadline);
-  return report.ok() || report.error().code() == Code::kDeadlineExceeded;
-}
-
 std::vector<InitStep> ListNextSteps(const InitFlags& flags, const setup::Installation& plan,
-                                    const Findings& checks) {
+                                    const Findings& checks, bool was_restarted) {
   const std::string directory = plan.config_file.parent_path();
   const auto format = [&](const Invocation& each) {
     return FormatInvocation(WithNewConfig(each, flags, plan));
   };
-  std::string start = "systemctl enable --now etcd-warden";
+  InitStep start{"Start the daemon to take the first backup: ",
+                 "systemctl enable --now etcd-warden"};
   if (!plan.has_service) {
-    start = format({"serve"}) + " --web.listen-address " + flags.listen_address;
-  } else if (NeedsServiceRestart(plan)) {
-    start = "systemctl restart etcd-warden";
+    start.command = format({"serve"}) + " --web.listen-address " + flags.listen_address;
+  } else if (was_restarted) {
+    start = {"The running service was restarted. Make sure it starts at boot: ",
+             "systemctl enable etcd-warden"};
   }
   std::vector<InitStep> steps = {
-      {"Start the daemon to take the first backup: ", start},
+      start,
       {"Check the backup: ", format({"status"})},
       {DescribeKeys(flags, plan)},
       {fmt::format("Add {}/prometheus.yml and its rule files to Prometheus.", directory)},
@@ -321,9 +313,10 @@ int RunInit(Console& console, const InitFlags& flags) {
   const auto checks =
       InstallAndCheck(console, flags, *options, *plan, interruption.token(), listed);
   if (!checks.ok()) return Fail(console, kFailed, checks.error());
+  const Result<bool> restarted = setup::RestartRunningService(*plan, interruption.token());
   std::vector<std::string> steps;
   std::string text = "\nNext steps:";
-  for (const InitStep& step : ListNextSteps(flags, *plan, *checks)) {
+  for (const InitStep& step : ListNextSteps(flags, *plan, *checks, restarted.ok() && *restarted)) {
     steps.push_back(step.text + step.command);
     const std::string label = fmt::format("{}. {}", steps.size(), step.text);
     text +=
@@ -334,6 +327,7 @@ int RunInit(Console& console, const InitFlags& flags) {
              {"files", listed},
              {"checks", ChecksToJson(*checks)},
              {"next_steps", steps}});
+  if (!restarted.ok()) return Fail(console, kFailed, restarted.error());
   if (WorstOf(*checks) != Severity::kError) return kSuccess;
   return Fail(console, kFailed,
               {Code::kFailedPrecondition, "the files were written, but a check failed",
@@ -393,7 +387,8 @@ Run DeclareInit(CLI::App& app) {
       "tests,\n"
       "along with keys, Prometheus and Alertmanager files, and a systemd unit. Then runs "
       "`doctor`.\n"
-      "Existing files are never overwritten, and the service is not started.");
+      "Existing files are never overwritten. The service is restarted only if it is already "
+      "running.");
   return [flags](Console& console) { return RunInit(console, *flags); };
 }
 

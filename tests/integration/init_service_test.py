@@ -1,0 +1,122 @@
+#!/usr/bin/env -S python3 -B
+"""`init` on a host where a package, a pod or another host's backups are already present."""
+
+import os
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness.services import STAND_INS, UNITS, ServiceTest, enter_namespaces
+from harness.support import BINARY, ROOT, cluster_section, write_config
+
+from lab import sandbox
+from lab.process import Process, environment
+from lab.waiting import wait_until
+
+SERVICE_USER, OTHER_USER = 12_345, 12_346
+CONFIG = Path("/etc/etcd-warden/etcd-warden.yaml")
+BACKUPS = Path("/var/lib/etcd-warden/prod")
+INSTALLED = Path("/run/bin/etcd-warden")
+IN_POD = ("setpriv", "--bounding-set=-all", "--inh-caps=-all", str(INSTALLED))
+LISTEN = "--web.listen-address=127.0.0.1:12379"
+
+
+def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
+    variables = environment() | {"PATH": f"{STAND_INS}:{os.environ['PATH']}", "TMPDIR": "/run/tmp"}
+    return subprocess.run(
+        command, env=variables, cwd="/", capture_output=True, text=True, timeout=180, check=False
+    )
+
+
+def wait_for_backup() -> None:
+    wait_until(lambda: list(BACKUPS.glob("2*.json")), 90, "the daemon takes a backup")
+
+
+class Init(ServiceTest):
+    def setUp(self) -> None:
+        super().setUp()
+        sandbox.run("install", "-d", "-m", "1777", "/run/tmp")
+        sandbox.run("cp", "-a", "/etc", "/run/etc")
+        self.mount("--bind", "/run/etc", "/etc")
+        # `init` copies etcd there for drills.
+        self.mount("-t", "tmpfs", "tmpfs", "/usr/local")
+        INSTALLED.parent.mkdir()
+        INSTALLED.touch()
+        self.mount("--bind", BINARY, INSTALLED)
+        account = f"etcd-warden:x:{SERVICE_USER}:"
+        Path("/etc/passwd").write_text(f"root:x:0:0::/:\n{account}{SERVICE_USER}::/:\n")
+        Path("/etc/group").write_text(f"root:x:0:\n{account}\n")
+        Path("/etc/default/etcd-warden").write_text(f"ARGS={LISTEN}\n")
+        unit = (ROOT / "deploy/systemd/etcd-warden.service").read_text()
+        unit = unit.replace("/usr/bin/etcd-warden", str(INSTALLED))
+        (UNITS / "etcd-warden.service").write_text(unit)
+        # The installation does not depend on the data.
+        self.cluster = self.start_cluster(self._testMethodName, size=1, is_old=False)
+        self.addCleanup(run, "systemctl", "stop", "etcd-warden")
+
+    def mount(self, *arguments: str | Path) -> None:
+        sandbox.run("mount", "--no-mtab", *arguments)
+        self.addCleanup(sandbox.run, "umount", "--no-mtab", "--lazy", arguments[-1])
+
+    def expect(self, code: int, *command: str | Path) -> str:
+        done = run(*command)
+        self.assertEqual(code, done.returncode, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def init(self, code: int, destination: str | Path = "none") -> str:
+        flags = ("--cluster=prod", f"--destination={destination}", *self.cluster.client_flags())
+        return self.expect(code, INSTALLED, "init", *flags)
+
+    def write_pod_config(self) -> str:
+        backup = {"directory": str(BACKUPS), "schedules": [{"every": "1h"}]}
+        section = cluster_section(self.cluster, "prod", backup=backup)
+        return f"--config.file={write_config(Path('/run/pod.yaml'), [section])}"
+
+    def test_the_service_of_a_package_takes_backups_afterwards(self) -> None:
+        sandbox.run("install", "-Dm644", ROOT / "deploy/systemd/etcd-warden.yaml", CONFIG)
+        self.expect(0, "systemctl", "start", "etcd-warden")
+        ready = ("curl", "--fail", "http://127.0.0.1:12379/-/ready")
+        wait_until(lambda: run(*ready).returncode == 0, 60, "the daemon has loaded the sample")
+        self.init(0)
+        self.expect(0, "systemctl", "enable", "--now", "etcd-warden")
+        wait_for_backup()
+
+    def test_a_pod_keeps_its_directory_until_it_is_removed(self) -> None:
+        config = self.write_pod_config()
+        with Process("pod", [*IN_POD, "serve", config, LISTEN], self.state / "pod.log"):
+            wait_for_backup()
+            self.init(2)
+            self.assertFalse(CONFIG.exists())
+            self.expect(0, *IN_POD, "backup", "take", config)
+        self.init(0)
+        self.expect(3, "systemctl", "is-active", "etcd-warden")
+
+    def test_a_pod_that_is_locked_out_reports_the_owner(self) -> None:
+        sandbox.run("install", "-d", "-m700", f"-o{SERVICE_USER}", BACKUPS.parent)
+        done = run(*IN_POD, "backup", "take", self.write_pod_config())
+        self.assertIn(done.returncode, (1, 2))
+        self.assertIn(str(SERVICE_USER), done.stderr)
+
+    def test_the_advice_leaves_another_hosts_backups_alone(self) -> None:
+        for owner, mode, is_empty, new_owner in (
+            (OTHER_USER, 700, False, OTHER_USER),
+            (OTHER_USER, 755, False, OTHER_USER),
+            (OTHER_USER, 755, True, SERVICE_USER),
+            (0, 700, False, SERVICE_USER),
+        ):
+            with self.subTest(owner=owner, mode=mode, is_empty=is_empty):
+                share = Path(f"/var/lib/share-{owner}-{mode}-{is_empty}/prod")
+                paths = [share] if is_empty else [share, share / "meta"]
+                sandbox.run("install", "-d", f"-m{mode}", f"-o{owner}", *paths)
+                advice = self.init(1, share.parent)
+                for command in re.findall(r"`(chown [^`]*)`", advice):
+                    self.expect(0, *command.split())
+                self.assertEqual(new_owner, share.stat().st_uid, advice)
+                if new_owner == OTHER_USER:
+                    self.assertIn(f"UID {OTHER_USER}", advice)
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    unittest.main()
