@@ -46,7 +46,7 @@ warden_module(base
           process.cc prompt.cc record.cc record_store.cc redact.cc remedy.cc resolver.cc result.cc scratch_file.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc switch_user.cc system_roots.cc
           task_pool.cc tcp_probe.cc temporary_directory.cc terminal.cc text.cc text_file.cc tree.cc unified_diff.cc
-          version.cc visible.cc wording.cc writable.cc x509.cc x509_chain.cc
+          version.cc visible.cc wording.cc writable.cc write_back.cc x509.cc x509_chain.cc
   LIBRARIES absl::strings absl::time fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto
             PkgConfig::ISAL Threads::Threads)
 

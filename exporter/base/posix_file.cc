@@ -5,18 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <string>
 #include <system_error>
 
 #include "exporter/base/files.h"
 
 namespace warden {
-namespace {
-
-// A sync of etcd's log waits for the piece that the same disk is writing.
-constexpr std::uint64_t kWriteBackBytes = 1ULL << 20;
-
-}  // namespace
 
 Code CodeOfError(int error) {
   switch (error) {
@@ -82,15 +77,22 @@ Result<FileState> PosixReadableFile::State() const {
                    .user = info.st_uid};
 }
 
+Status PosixWritableFile::CheckWriteBack() const {
+  errno = write_back_.error();
+  return errno == 0 ? Status() : SystemError("write", path_);
+}
+
 Status PosixWritableFile::Append(std::span<const std::byte> bytes) {
   while (!bytes.empty()) {
+    if (size_ >= write_back_.chunk_end()) write_back_.FinishChunk(size_);
+    WARDEN_RETURN_IF_ERROR(CheckWriteBack());
+    const auto count = std::min<std::uint64_t>(bytes.size(), write_back_.chunk_end() - size_);
     const ssize_t written =
-        RetryOnInterrupt([&] { return ::write(descriptor_.get(), bytes.data(), bytes.size()); });
+        RetryOnInterrupt([&] { return ::write(descriptor_.get(), bytes.data(), count); });
     if (written < 0) return SystemError("write", path_);
     bytes = bytes.subspan(static_cast<std::size_t>(written));
     size_ += static_cast<std::uint64_t>(written);
   }
-  if (size_ - started_ >= kWriteBackBytes) StartWriteBack();
   return {};
 }
 
@@ -129,20 +131,12 @@ Status PosixWritableFile::Sync() {
   if (RetryOnInterrupt([&] { return ::fsync(descriptor_.get()); }) < 0) {
     return SystemError("sync", path_);
   }
-  return {};
+  return CheckWriteBack();
 }
 
 Status PosixWritableFile::Close() {
   if (::close(descriptor_.Release()) < 0) return SystemError("close", path_);
   return {};
-}
-
-// Lets the disk begin with what has come so far, so that Sync has little left to wait for. A file
-// system that cannot do so loses only that.
-void PosixWritableFile::StartWriteBack() {
-  (void)::sync_file_range(descriptor_.get(), static_cast<off_t>(started_),
-                          static_cast<off_t>(size_ - started_), SYNC_FILE_RANGE_WRITE);
-  started_ = size_;
 }
 
 }  // namespace warden

@@ -12,6 +12,7 @@
 
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/base/write_back.h"
 
 namespace warden {
 
@@ -72,13 +73,15 @@ class PosixWritableFile final : public WritableFile {
   Status Extend(std::uint64_t size_bytes) override;
   Status Sync() override;
   Status Close() override;
-  void StartWriteBack() override;
+  void StartWriteBack() override { write_back_.Start(size_); }
 
  private:
+  Status CheckWriteBack() const;
+
   const std::filesystem::path path_;
   Descriptor descriptor_;
   std::uint64_t size_ = 0;
-  std::uint64_t started_ = 0;  // so much has been given to the disk
+  WriteBack write_back_{descriptor_.get()};
 };
 
 class PosixFileLock final : public FileLock {
