@@ -42,7 +42,7 @@ warden_module(base
           env.cc environment.cc file_system_probe.cc
           files.cc finding.cc host.cc http_date.cc interruption.cc ip_address.cc json.cc
           key_source.cc key_text.cc variables.cc
-          keyed_digest.cc listing.cc local_socket.cc log.cc memory_file.cc open_directory.cc posix_file.cc
+          keyed_digest.cc listing.cc local_socket.cc log.cc memory_file.cc open_directory.cc posix_file.cc priority.cc
           process.cc prompt.cc record.cc record_store.cc redact.cc remedy.cc resolver.cc result.cc scratch_file.cc
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc switch_user.cc system_roots.cc
           task_pool.cc tcp_probe.cc temporary_directory.cc terminal.cc text.cc text_file.cc tree.cc unified_diff.cc
@@ -63,7 +63,7 @@ warden_module(config
 warden_module(disk
   LAYER ground
   USES base config
-  SOURCES policy.cc reservation.cc)
+  SOURCES heavy_job.cc policy.cc reservation.cc turn_queue.cc)
 
 warden_module(bbolt
   LAYER formats

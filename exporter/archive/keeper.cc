@@ -12,6 +12,7 @@
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
+#include "exporter/disk/heavy_job.h"
 
 namespace warden::archive {
 namespace {
@@ -339,8 +340,9 @@ Status Keeper::Prove(const ArchiveReader& archive, const Chain& chain, const Bas
 Status Keeper::Compare(const ArchiveReader& archive, const Chain& chain,
                        const backup::Manifest& before, const backup::Manifest& after,
                        const std::stop_token& stop) {
-  const auto fault =
-      CompareBackups(archive, context_.env.files, context_.catalogue, before, after, stop);
+  const auto fault = disk::RunBulk(after.size_bytes, [&] {
+    return CompareBackups(archive, context_.env.files, context_.catalogue, before, after, stop);
+  });
   if (!fault.ok() || !fault->empty()) {
     // A damaged backup says nothing about the archive; the next round leaves it out.
     const DigestKeys keys = context_.keys();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "exporter/backup/changes.h"
+#include "exporter/disk/heavy_job.h"
 
 namespace warden::archive {
 namespace {
@@ -72,7 +73,11 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                       .stop = context.env.stop},
                                      {.revision = incident.first_revision - 1}));
   Result<backup::Manifest> kept = moment.base.manifest;
-  if (moment.is_replayed()) kept = AssembleBackup(catalogue, archive, moment, context);
+  if (moment.is_replayed()) {
+    const disk::HeavyJob job{catalogue, moment.base.manifest.size_bytes, disk::Urgency::kUrgent};
+    kept = disk::RunHeavy(context.env.files, job, {SteadyTime::max(), context.env.stop},
+                          [&] { return AssembleBackup(catalogue, archive, moment, context); });
+  }
   if (kept.status().code() == Code::kResourceExhausted) {
     // Making room must not take the closest state that there is.
     const backup::Hold closest{.by = "archive, before a mass deletion",

@@ -39,7 +39,7 @@ class TimeLimit {
 Status GoThrough(DrillSteps& steps, const DrillContext& context, DrillReceipt& receipt) {
   for (const DrillSteps::Step& each : DrillSteps::All()) {
     const SteadyTime began = context.env.clock.Steady();
-    const Result<DrillSteps::Found> found = (steps.*each.run)();
+    const Result<DrillSteps::Found> found = steps.Run(each);
     if (found.ok() && !*found) continue;
     receipt.steps.push_back({.severity = found.ok() ? Severity::kOk : Severity::kError,
                              .subject = std::string(each.name),

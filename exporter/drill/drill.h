@@ -22,7 +22,7 @@
 //
 // It never asks or changes the live cluster. The restored etcd listens on sockets in a directory
 // that only its owner may enter, has no user names (authentication is turned off in the copy), one
-// processor, and the lowest priorities.
+// processor, and a low priority.
 #pragma once
 
 #include <functional>

@@ -7,6 +7,7 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/mutex.h"
 #include "exporter/base/open_directory.h"
+#include "exporter/base/priority.h"
 #include "exporter/base/process.h"
 #include "exporter/base/redact.h"
 #include "exporter/base/text.h"
@@ -30,23 +31,13 @@ constexpr std::uint64_t kLogStepBytes = 16ULL << 20;
 // etcd makes the next file of its log before it needs it, and the first may become full.
 constexpr std::uint64_t kLogFiles = 3;
 
-std::vector<std::string> LowPriority() {
-  std::vector<std::string> argv;
-  if (const auto nice = FindProgram("nice")) argv.insert(argv.end(), {nice->string(), "-n", "19"});
-  if (const auto ionice = FindProgram("ionice")) {
-    argv.insert(argv.end(), {ionice->string(), "-c", "3"});
-  }
-  return argv;
-}
-
-Command CommandOf(const EtcdStart& start, std::vector<std::string> launcher) {
+Command CommandOf(const EtcdStart& start) {
   const std::string client = "unix://" + std::string(kClientSocket);
   Command command;
   command.environment = {"GOMAXPROCS=1"};
   command.inherits_environment = false;
   command.directory = start.working_directory;
   std::vector<std::string>& argv = command.argv;
-  argv = std::move(launcher);
   const std::uint64_t quota = EtcdQuotaBytes(start.database_bytes);
   argv.insert(argv.end(), {start.program.Executable().string(), "--name=" + start.name,
                            "--data-dir=" + start.data_directory.string(),
@@ -80,9 +71,12 @@ class Tail {
 // The program and the thread that waits for it.
 class Process {
  public:
-  Process(Command command, const Deadline& deadline)
-      : thread_([this, command = std::move(command), at = deadline.at](
-                    const std::stop_token& stop) { Run(command, {.at = at, .stop = stop}); }),
+  Process(Command command, const Deadline& deadline, bool is_bulk = false)
+      : thread_([this, command = std::move(command), at = deadline.at,
+                 is_bulk](const std::stop_token& stop) {
+          const auto run = [&] { Run(command, {.at = at, .stop = stop}); };
+          is_bulk ? RunAtLowPriority(run) : run();
+        }),
         on_stop_(deadline.stop, [this] { thread_.request_stop(); }) {}
 
   void Stop() {
@@ -108,7 +102,6 @@ class Process {
     ended_ = run.ok() ? Describe(*run) : run.error();
   }
 
-  // It was started through other programs, of which nobody needs to hear.
   static Status Describe(Ended ended) {
     ended.program = "etcd";
     Status status = ended.ToStatus();
@@ -146,7 +139,7 @@ class StartedEtcd final : public RestoredEtcd {
               const Deadline& deadline)
       : directory_(std::move(directory)),
         endpoint_(std::move(endpoint)),
-        process_(CommandOf(start, LowPriority()), deadline) {}
+        process_(CommandOf(start), deadline, /*is_bulk=*/true) {}
 
   Status WaitUntilReady(const Deadline& deadline) override {
     while (true) {
@@ -234,7 +227,7 @@ Result<std::unique_ptr<RestoredEtcd>> StartEtcd(const EtcdStart& start, const De
 
 Status RunEtcdUntil(const EtcdStart& start, const std::function<bool()>& is_done,
                     const Deadline& deadline) {
-  Command command = CommandOf(start, {});
+  Command command = CommandOf(start);
   command.is_offline = true;
   // An old etcd ignores an unknown variable, but would reject the flag.
   command.environment = {"ETCD_UNSAFE_NO_FSYNC=true"};

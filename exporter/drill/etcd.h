@@ -3,7 +3,7 @@
 // It listens on two sockets in its working directory, `client:1` and `peer:1`: a name and a number,
 // relative to where it was started, is the only spelling of a socket that etcd takes from 3.4 to
 // 3.7. So nobody reaches it who may not enter that directory, and no port can be taken already. It
-// finds nothing of our environment, and runs on one processor, with the lowest priorities for that
+// finds nothing of our environment, and runs on one processor, with a low priority for that
 // and for the disk.
 #pragma once
 

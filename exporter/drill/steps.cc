@@ -58,14 +58,14 @@ std::span<const DrillSteps::Step> DrillSteps::All() {
   static constexpr std::array<Step, 14> kSteps = {{
       {"choose", &DrillSteps::Choose},
       {"space", &DrillSteps::FindSpace},
-      {"fetch", &DrillSteps::Fetch, true},
-      {"verify", &DrillSteps::Verify, true},
-      {"archive", &DrillSteps::GoForward},
-      {"write", &DrillSteps::Write},
-      {"verify-directory", &DrillSteps::VerifyWritten},
-      {"start", &DrillSteps::Start},
+      {"fetch", &DrillSteps::Fetch, Load::kSource, true},
+      {"verify", &DrillSteps::Verify, Load::kDisk, true},
+      {"archive", &DrillSteps::GoForward, Load::kSource},
+      {"write", &DrillSteps::Write, Load::kDisk},
+      {"verify-directory", &DrillSteps::VerifyWritten, Load::kDisk},
+      {"start", &DrillSteps::Start, Load::kEtcd},
       // What differs from here on is etcd's doing, or the scratch disk's: the file was proven.
-      {"hash", &DrillSteps::CompareHash},
+      {"hash", &DrillSteps::CompareHash, Load::kEtcd},
       {"keys", &DrillSteps::CompareCounts},
       {"samples", &DrillSteps::CompareSamples},
       {"probe", &DrillSteps::Probe},
@@ -73,6 +73,18 @@ std::span<const DrillSteps::Step> DrillSteps::All() {
       {"remove", &DrillSteps::Remove},
   }};
   return kSteps;
+}
+
+// The turn is kept from one step to the next, so that no wait counts as restore time.
+Result<DrillSteps::Found> DrillSteps::Run(const Step& step) {
+  const std::uint64_t bytes = chosen_.backup.size_bytes;
+  if (step.load == Load::kLight || (step.load == Load::kSource && !chosen_.destination.empty())) {
+    turn_.reset();
+  } else if (!turn_) {
+    turn_.emplace(context_.env.files, disk::HeavyJob{scratch_->path(), bytes}, deadline_);
+  }
+  const auto run = [&] { return (this->*step.run)(); };
+  return step.load == Load::kSource || step.load == Load::kDisk ? disk::RunBulk(bytes, run) : run();
 }
 
 Result<DrillSteps::Found> DrillSteps::Choose() {

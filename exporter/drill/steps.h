@@ -12,6 +12,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/result.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/disk/heavy_job.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/drill/choice.h"
 #include "exporter/drill/drill.h"
@@ -27,9 +28,16 @@ class DrillSteps {
  public:
   // What it found, in a few words; nullopt: there was nothing to do.
   using Found = std::optional<std::string>;
+  enum class Load {
+    kLight,
+    kSource,  // as kDisk for a local backup; a copy waits for the network, and so holds no turn
+    kDisk,    // holds the disk's turn, and runs at a low priority
+    kEtcd,    // holds the turn while the restored etcd does the work
+  };
   struct Step {
     std::string_view name;
     Result<Found> (DrillSteps::*run)();
+    Load load = Load::kLight;
     // Data that is lost here is the backup's own.
     bool proves_backup = false;
   };
@@ -43,6 +51,8 @@ class DrillSteps {
         store_(store),
         deadline_(deadline),
         receipt_(receipt) {}
+
+  Result<Found> Run(const Step& step);
 
   // What etcd and the probe have said, for whoever looks into a failure.
   std::string Evidence() const;
@@ -89,6 +99,7 @@ class DrillSteps {
   const Deadline& deadline_;
   DrillReceipt& receipt_;
 
+  std::optional<disk::Turn> turn_;
   ChosenBackup chosen_;
   std::optional<DrillScratch> scratch_;
   std::unique_ptr<disk::Reservation> space_;

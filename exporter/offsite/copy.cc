@@ -11,6 +11,7 @@
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/disk/heavy_job.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/succession.h"
@@ -173,8 +174,10 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                                     DestinationStore& store, const CopyContext& context,
                                     const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
-  WARDEN_ASSIGN_OR_RETURN(const Package package,
-                          MakePackage(source, backup, destination, context, deadline));
+  const auto pack = [&] { return MakePackage(source, backup, destination, context, deadline); };
+  WARDEN_ASSIGN_OR_RETURN(
+      const Package package,
+      disk::RunHeavy(context.env.files, {source.directory, backup.size_bytes}, deadline, pack));
   const Packed& packed = package.packed;
   backup::Manifest copy = backup;
   if (destination.encrypts()) copy.contents = snapshot::WithoutNames(std::move(copy.contents));
@@ -190,8 +193,10 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                                  .IgnoreError("a replacement host then keeps the copy")
                                  .value_or("");
   const SteadyTime start = context.env.clock.Steady();
-  WARDEN_ASSIGN_OR_RETURN(copy.stored->proof,
-                          SendFile(destination, package.path, copy.stored->file, packed, deadline));
+  const auto send = [&] {
+    return SendFile(destination, package.path, copy.stored->file, packed, deadline);
+  };
+  WARDEN_ASSIGN_OR_RETURN(copy.stored->proof, disk::RunBulk(packed.size_bytes, send));
   WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, context.env.files));
   backup::Sign(copy, is_ours ? keys : DigestKeys());
   WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, context, deadline));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/disk/heavy_job.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/snapshot/brake.h"
@@ -159,7 +160,9 @@ Nanoseconds StreamTimeLimit(std::uint64_t database_bytes) {
 
 TakeOutcome Receive(const Context& context, const Source& source, const Files::Path& path,
                     const Deadline& deadline) {
-  if (context.make_room) context.make_room(source.status);
+  // The stream keeps its CPU priority: this thread also polls gRPC's connections for scrapes, and
+  // etcd cannot reuse pages until the stream ends.
+  const LowIoPriority io_priority;
   const auto size = static_cast<std::uint64_t>(source.status.db_bytes);
   const auto space = disk::Reservation::Make(context.env.files, path,
                                              {context.purpose, size, {context.min_free, size}});
@@ -189,7 +192,8 @@ TakeOutcome Receive(const Context& context, const Source& source, const Files::P
   if (written.ok()) written = shown.status();
   if (!written.ok()) return Failure(Stage::kWrite, std::move(written));
   // Before the sync: the disk is busy with the file meanwhile.
-  if (auto error = Prove(**shown, limit, taken)) {
+  const auto verify = [&] { return Prove(**shown, limit, taken); };
+  if (auto error = context.rest ? disk::RunBulk(size, verify) : verify()) {
     return {.taken = std::nullopt, .error = *std::move(error)};
   }
   taken.verify_duration = context.env.clock.Steady() - streamed;

@@ -6,6 +6,8 @@
 
 #include "exporter/base/text.h"
 #include "exporter/diagnosis/thresholds.h"
+#include "exporter/disk/heavy_job.h"
+#include "exporter/disk/reservation.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/metrics_reader.h"
 #include "exporter/etcd/v2_keys.h"
@@ -124,14 +126,35 @@ Result<std::vector<Source>> FindSources(const Context& context, const Deadline& 
   return sources;
 }
 
-TakeOutcome TakeFrom(const Context& context, const Source& source, const Files::Path& path,
-                     const Deadline& deadline) {
+namespace {
+
+disk::HeavyJob HeavyJobOf(const Context& context, const Source& source, const Files::Path& path) {
+  // Waiting would use up the time budget of a stream that the user has throttled.
+  if (context.speed.bytes_per_second < SpeedLimit().bytes_per_second) return {};
+  return {.directory = path.parent_path(),
+          .bytes = static_cast<std::uint64_t>(source.status.db_bytes),
+          .urgency = disk::Urgency::kUrgent};
+}
+
+TakeOutcome TakeInTurn(const Context& context, const Source& source, const Files::Path& path,
+                       const Deadline& deadline, std::optional<disk::Turn>& turn) {
+  if (context.make_room) {
+    // Making room can wait for the network, and for jobs that need a turn themselves.
+    const disk::Request request =
+        disk::NextSnapshot({context.min_free, static_cast<std::uint64_t>(source.status.db_bytes)});
+    if (turn && !disk::CheckSpace(context.env.files, path.parent_path(), request).ok()) {
+      turn.reset();
+    }
+    context.make_room(source.status);
+  }
+  if (!turn) turn.emplace(context.env.files, HeavyJobOf(context, source, path), deadline);
   std::vector<std::string> flaws = FlawsOf(context, source);
   if (!flaws.empty()) {
     context.env.log.Log(LogLevel::kWarn, "the member that sends the snapshot is not healthy",
                         {{"etcd_endpoint", source.endpoint.url}, {"reason", Join(flaws, "; ")}});
   }
   TakeOutcome outcome = Receive(context, source, path, deadline);
+  turn.reset();
   if (!outcome.taken) {
     outcome.error.status =
         std::move(outcome.error.status).WithContext("snapshot from " + source.endpoint.url);
@@ -156,8 +179,25 @@ TakeOutcome TakeFrom(const Context& context, const Source& source, const Files::
   return outcome;
 }
 
+}  // namespace
+
+TakeOutcome TakeFrom(const Context& context, const Source& source, const Files::Path& path,
+                     const Deadline& deadline) {
+  std::optional<disk::Turn> turn;
+  return TakeInTurn(context, source, path, deadline, turn);
+}
+
 TakeOutcome Take(const Context& context, const Files::Path& path, const Deadline& deadline) {
-  const Result<std::vector<Source>> sources = FindSources(context, deadline);
+  Result<std::vector<Source>> sources = FindSources(context, deadline);
+  std::optional<disk::Turn> turn;
+  if (sources.ok() && context.rest) {
+    disk::HeavyJob job = HeavyJobOf(context, sources->front(), path);
+    job.urgency = disk::Urgency::kScheduled;
+    job.is_awaited = [&] { return !context.rest({}); };
+    turn.emplace(context.env.files, job, deadline);
+    // The manifest records the member's state, which may be minutes old by now.
+    if (turn->has_waited()) sources = FindSources(context, deadline);
+  }
   TakeOutcome outcome;
   if (!sources.ok()) {
     const bool foreign = sources.error().code() == Code::kFailedPrecondition;
@@ -168,7 +208,7 @@ TakeOutcome Take(const Context& context, const Files::Path& path, const Deadline
   const std::size_t tries = std::min(sources->size(), kSourcesMax);
   for (std::size_t i = 0; i < tries; ++i) {
     const Source& source = (*sources)[i];
-    outcome = TakeFrom(context, source, path, deadline);
+    outcome = TakeInTurn(context, source, path, deadline, turn);
     if (i + 1 == tries) break;
     if (outcome.taken) {
       if (outcome.taken->attestation.verdict != Verdict::kMismatch) break;
