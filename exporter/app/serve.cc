@@ -9,6 +9,8 @@
 #include "exporter/app/signals.h"
 #include "exporter/app/supervision.h"
 #include "exporter/base/background.h"
+#include "exporter/base/environment.h"
+#include "exporter/base/priority.h"
 #include "exporter/base/service_manager.h"
 #include "exporter/base/text.h"
 #include "exporter/http/listen.h"
@@ -94,6 +96,7 @@ int AwaitSignal(Signals& signals, Supervision& supervision) {
 Status Serve(const std::filesystem::path& config_file, const ServeOptions& options,
              const Env& env) {
   Signals signals;
+  const bool is_systemd_service = !GetVariable("NOTIFY_SOCKET").empty();
   const ServiceManager manager = ServiceManager::FromEnvironment();
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<Host> host,
                           Host::Open(config_file, env, options.config_text));
@@ -105,6 +108,10 @@ Status Serve(const std::filesystem::path& config_file, const ServeOptions& optio
       http::StartServer(options.http, MakeRoutes(*host, options.routes),
                         MakeObserver(host->common().instruments, options.routes, env.log),
                         env.log));
+  // Under systemd, the unit's OOMScoreAdjust= applies, so that a drop-in can change it.
+  if (!is_systemd_service) {
+    VolunteerForOomKill().IgnoreError("some sandboxes have no writable /proc");
+  }
   host->Start();
   LogServing(*host, *server, options, env.log);
   WarnOfStrangers(*server, options.http, env.log);
