@@ -100,19 +100,16 @@ client_urls() {
 
 # Usage: boot MACHINE. Starts the machine whose files are in machines/MACHINE: see `machine`.
 boot() {
-  local user=()
-  ((EUID == 0)) || user=(--map-root-user)
   rm -f "machines/$1/ready"
-  start "machine-$1" unshare "${user[@]}" --mount --pid "$here/machine" "$place/machines/$1" \
+  start "machine-$1" unshare --mount --pid "$here/machine" "$place/machines/$1" \
     "$WARDEN" "$(command -v "$ETCD")" "$seen/$1"
   wait_for "test -e machines/$1/ready"
 }
 
 # Usage: on MACHINE PROGRAM ARGUMENTS... The program under test has the name etcd-warden there.
 on() {
-  local user=() spaces=/proc/${pid_of[machine-$1]:?}/ns
-  ((EUID == 0)) || user=(--user="$spaces/user" --preserve-credentials)
-  nsenter "${user[@]}" --mount="$spaces/mnt" --pid="$spaces/pid_for_children" \
+  local spaces=/proc/${pid_of[machine-$1]:?}/ns
+  nsenter --mount="$spaces/mnt" --pid="$spaces/pid_for_children" \
     env --chdir "$place" --unset ETCDCTL_ENDPOINTS "PATH=/usr/local/sbin:$PATH" "${@:2}" 9<&-
 }
 
