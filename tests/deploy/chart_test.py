@@ -119,18 +119,23 @@ class Notes(unittest.TestCase):
             'kind: Notes\ntext: |\n  {{- include "notes" . | nindent 2 }}\n'
         )
 
-    def notes(self, name: str) -> str:
-        done = template(values(name), chart=self.chart)
+    def notes(self, name: str, *settings: str) -> str:
+        done = template(values(name), settings, chart=self.chart)
         self.assertEqual(0, done.returncode, done.stderr)
         text: str = one(load_all(done.stdout), "Notes")["text"]
         return text
 
     def test_they_name_what_was_made(self) -> None:
         deployment = one(rendered(values("default")), "Deployment")["metadata"]["name"]
-        text = self.notes("default")
+        text = self.notes("default", "storage.diskBudget=true")
         self.assertIn(f"-n {NAMESPACE} rollout status deployment/{deployment}\n", text)
         self.assertIn("--config.file /etc/etcd-warden/etcd-warden.yaml --cluster prod", text)
         self.assertLessEqual(len(text.splitlines()), 10)
+
+    def test_they_warn_if_backups_have_no_disk_budget(self) -> None:
+        self.assertIn("storage.diskBudget", self.notes("default"))
+        self.assertNotIn("storage.diskBudget", self.notes("default", "storage.diskBudget=true"))
+        self.assertNotIn("storage.diskBudget", self.notes("exporter-only"))
 
     def test_they_tell_of_an_open_port_and_of_no_alerts(self) -> None:
         text = self.notes("default")

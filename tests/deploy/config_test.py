@@ -2,6 +2,7 @@
 """The configurations that the chart renders, and those in docs/platforms/kubernetes.md, before the real binary."""
 
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -11,15 +12,18 @@ from typing import Any
 
 from support import (
     BINARY,
+    CHART,
     KUBERNETES,
     ROOT,
     VALUES,
     Object,
     load,
+    load_all,
     of_kind,
     pod_specs,
     rendered,
     run,
+    template,
     tool,
     values,
 )
@@ -108,6 +112,53 @@ def config_text(objects: list[Object]) -> str | None:
             text: str = each["data"]["etcd-warden.yaml"]
             return text
     return None
+
+
+class DiskBudget(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.machine = MountedFiles(self.directory)
+
+    def backup(self, name: str, *settings: str) -> Object:
+        text = config_text(rendered(values(name), "storage.diskBudget=true", *settings))
+        done = self.machine.check(text)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        return load(text)["clusters"][0]["backup"]
+
+    def test_the_floor_depends_on_who_shares_the_disk(self) -> None:
+        for floor, *arguments in (
+            (["etcd", "17%"], "default"),
+            (["etcd", "17%"], "application-password", "storage.pvc.storageClassName=local-path"),
+            ("1%", "application-password"),
+            ("etcd", "application-password", "mode=sidecar"),
+        ):
+            backup = self.backup(*arguments)
+            disk = {"min_free": floor, "compress": True, "when_full": "thin"}
+            self.assertEqual(disk, backup["disk"], arguments)
+            self.assertEqual(5, backup["retention"]["keep_incidents"])
+            self.assertEqual(3, backup["retention"]["rules"][0]["keep_last"])
+
+    def test_own_settings_win(self) -> None:
+        own = ("disk.compress=false", "disk.min_free=2GB", "retention.rules[0].class=alert",
+               "retention.rules[0].keep_last=24")  # fmt: skip
+        backup = self.backup("application-password", *(f"etcd.config.backup.{s}" for s in own))
+        disk = {"min_free": "2GB", "compress": False, "when_full": "thin"}
+        self.assertEqual(disk, backup["disk"])
+        self.assertEqual({"rules": [{"class": "alert", "keep_last": 24}]}, backup["retention"])
+
+    def test_an_upgrade_keeps_the_same_backups(self) -> None:
+        record = ROOT / "tests/released/42de987/stored/chart"
+        reused = shutil.copytree(CHART, self.directory / CHART.name)  # as with --reuse-values
+        shutil.copy(record / "defaults.yaml", reused / "values.yaml")
+        names = ("default", "kubeadm", "application-password")
+        files = [KUBERNETES / "values.yaml", *(record / f"values/{name}.yaml" for name in names)]
+        for chart in (CHART, reused):
+            for file in files:
+                text = config_text(load_all(template(file, chart=chart).stdout))
+                backup = load(text)["clusters"][0]["backup"]
+                self.assertNotIn("disk", backup, file)
+                rules = [{"keep_last": 24, "daily": 7, "weekly": 4}]
+                self.assertEqual({"rules": rules}, backup["retention"], file)
 
 
 class Configurations(unittest.TestCase):

@@ -171,7 +171,8 @@ class WalkThrough(unittest.TestCase):
         found = [words for words in commands() if words[0] == "helm"]
         self.assertEqual(5, len(found))
         for words in found:
-            command = [tool("helm"), "template", *words[2:], f"--kube-version={VERSIONS[-1]}"]
+            flags = [word for word in words[2:] if word != "--reuse-values"]
+            command = [tool("helm"), "template", *flags, f"--kube-version={VERSIONS[-1]}"]
             command = [f"{ROOT}/{each}" if each.startswith("deploy/") else each for each in command]
             with self.subTest(" ".join(words)):
                 done = run(*command)

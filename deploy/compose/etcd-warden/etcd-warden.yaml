@@ -16,7 +16,10 @@ clusters:
       archive: {keep_within: 24h}
       drill: {every: 24h}
       retention:
-        rules: [{keep_last: 24, daily: 7, weekly: 4}]
+        rules: [{keep_last: 3, daily: 7, weekly: 4}]
+        keep_incidents: 5
+      # Volumes usually share one disk, so leave room for etcd.
+      disk: {min_free: etcd, compress: true, when_full: thin}
       destinations:
         - name: offsite
           remote: s3://BUCKET/PATH

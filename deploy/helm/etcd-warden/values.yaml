@@ -137,6 +137,9 @@ tls:
 storage:
   type: hostPath
   hostPath: /var/lib/etcd-warden
+  # Recommended: keep space free for etcd and the kubelet, compress older backups, and keep fewer of them. It is off
+  # by default so that an upgrade deletes nothing. See "Disk space" in docs/platforms/kubernetes.md.
+  diskBudget: false
   # Sidecars in a StatefulSet use the subdirectory etcd-warden of this volume in etcd's pod, unless type is none.
   sidecarVolume: data
   pvc:

@@ -9,6 +9,7 @@
 {{- $key := "/run/secrets/backups/recovery.key" }}
 {{- range $clusters }}
 {{- with .backup }}
+{{- if $.Values.storage.diskBudget }}{{ include "etcd-warden.addDiskBudget" (list $ .) }}{{ end }}
 {{- if and ($backups.keySecret).name (not .manifest_key_file) }}
 {{- $_ := set . "manifest_key_file" $key }}
 {{- end }}
