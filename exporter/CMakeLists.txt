@@ -175,7 +175,8 @@ warden_module(snapshot
   LAYER stores
   USES base config diagnosis disk etcd mvcc
   SOURCES attest.cc brake.cc form.cc members.cc pace.cc receive.cc report.cc source.cc stream_check.cc
-          take.cc verify.cc)
+          seekable.cc stored_file.cc take.cc verify.cc
+  LIBRARIES PkgConfig::ZSTD)
 
 warden_module(backup
   LAYER stores
@@ -185,7 +186,7 @@ warden_module(backup
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
           prune.cc quarantine.cc queue.cc render.cc resources.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
-          timeline.cc worker.cc)
+          compress.cc local_forms.cc timeline.cc worker.cc)
 
 warden_module(offsite
   LAYER stores
@@ -193,7 +194,7 @@ warden_module(offsite
   SOURCES age.cc copier.cc
           background_check.cc backup_collection.cc metadata_collection.cc reconcile.cc round.cc succession.cc transfer.cc
           copy.cc copy_retention.cc description.cc destination.cc digests.cc fetch.cc
-          gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc pack.cc
+          gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc offload.cc pack.cc recall.cc
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
@@ -268,7 +269,7 @@ warden_module(upkeep
 warden_module(recover
   LAYER procedures
   USES archive backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
-       restore salvage upkeep workload
+       restore salvage snapshot upkeep workload
   SOURCES agent.cc assess.cc assignment.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc
           decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc inspector.cc link_ends.cc look.cc
@@ -298,7 +299,7 @@ warden_module(webhook
 
 warden_module(page
   LAYER faces
-  USES base diagnosis etcd health
+  USES backup base diagnosis etcd health
   SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc incidents.cc json.cc
           marks.cc members.cc overview.cc page.cc timeline.cc)
 # Its files become one source.

@@ -8,6 +8,7 @@
 
 #include "exporter/app/bearer.h"
 #include "exporter/app/scrape.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/json.h"
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
@@ -83,7 +84,7 @@ std::size_t FindBegin(const backup::Summary& listing, const std::string& after_i
 
 Json DescribeBackup(const backup::Manifest& backup, const backup::Summary& listing, Json copies,
                     bool with_names) {
-  Json json = backup::ToJson(backup);
+  Json json = backup::ToListedJson(backup);
   if (!with_names && json.contains("contents")) {
     json["contents"] = snapshot::WithoutNames(std::move(json["contents"]));
   }
@@ -116,12 +117,13 @@ void AppendBackups(const ClusterRuntime& cluster, Files& files, BackupPage& page
     page.has_more = page.backups.size() == page.room;
     if (page.has_more) return;
     const std::string& id = listing->backups[i].id;
-    const auto backup = backup::ReadManifest(files, cluster.worker->directory(), id);
+    auto backup = backup::ReadManifest(files, cluster.worker->directory(), id);
     if (backup.status().code() == Code::kNotFound) continue;  // it was deleted just now
     if (!backup.ok()) {
       AppendStranger(cluster, {backup::ManifestName(id), backup.error().message(), true}, page);
       continue;
     }
+    backup->local = listing->backups[i].local;
     page.backups.push_back(
         DescribeBackup(*backup, *listing, CopiesOf(cluster, id), page.with_names));
     page.last = cluster.config.name + "/" + id;

@@ -1,6 +1,7 @@
 #include "exporter/app/reclaim_sources.h"
 
 #include "exporter/drill/scratch.h"
+#include "exporter/offsite/offload.h"
 
 namespace warden::app {
 namespace {
@@ -27,6 +28,8 @@ backup::ReclaimSources MakeReclaimSources(const config::ClusterConfig& cluster,
   sources.clear_scratch = [cluster, env = context.env](const std::stop_token& stop) {
     ClearScratchFiles(cluster, env.WithStop(stop));
   };
+  sources.offloader =
+      offsite::MakeOffloader(offsite::CopySourceOf(cluster), cluster.backup->destinations, context);
   return sources;
 }
 

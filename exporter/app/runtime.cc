@@ -10,6 +10,7 @@
 #include "exporter/base/host.h"
 #include "exporter/drill/drill.h"
 #include "exporter/drill/programs.h"
+#include "exporter/offsite/offload.h"
 
 namespace warden::app {
 namespace {
@@ -253,6 +254,10 @@ void Runtime::Start(const Runtime* previous) {
     if (is_new) cluster->data_watch->Start(stop_token());
     if (is_new && cluster->incident_store) cluster->incident_store->Start(stop_token());
     if (!cluster->worker) continue;
+    if (is_new) {
+      offsite::ReportRemovedDestinations(offsite::CopySourceOf(cluster->config),
+                                         cluster->config.backup->destinations, env());
+    }
     if (previous != nullptr && previous->Uses(*cluster->worker)) {
       if (is_new) cluster->worker->Use(MakeSettings(*cluster));
     } else {

@@ -31,6 +31,7 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   backup::Manifest manifest = moment.base.manifest;
   manifest.id = backup::MakeId(moment.time, std::random_device()());
   manifest.job_id.clear();
+  manifest.local = {};
   manifest.file = backup::SnapshotName(manifest.id);
   manifest.revision_before = moment.revision;
   manifest.revision = moment.revision;

@@ -4,15 +4,21 @@
 #include <span>
 #include <utility>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::archive {
 
-bool CanBeBase(const backup::Manifest& backup) {
+bool IsOriginalBackup(const backup::Manifest& backup) {
   return backup.verified() && backup.revision && !backup.is_assembled();
+}
+
+bool CanBeBase(const backup::Manifest& backup) {
+  return IsOriginalBackup(backup) && backup.local.form != backup::LocalForm::kOffloaded;
 }
 
 std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
@@ -46,7 +52,7 @@ std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Per
 
 Result<OpenSnapshot> OpenSnapshotFile(Files& files, const Files::Path& path) {
   OpenSnapshot snapshot;
-  WARDEN_ASSIGN_OR_RETURN(snapshot.file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(snapshot.file, snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, snapshot.file->State());
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Extent extent, snapshot::ExtentOf(state.size_bytes));
   snapshot.database_bytes = extent.database_bytes;
@@ -72,6 +78,7 @@ Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known) {
   const auto damaged = [&](const Status& fault) {
+    if (fault.Is(snapshot::kOffloadedBackup)) return fault;
     if (fault.code() != Code::kNotFound && fault.code() != Code::kDataLoss) return fault;
     return fault.WithCode(Code::kDataLoss).WithContext("backup " + listed.id + " is damaged");
   };
@@ -87,10 +94,8 @@ Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::
   if (!snapshot.ok()) return damaged(snapshot.error());
   WARDEN_ASSIGN_OR_RETURN(const FileState state, snapshot->file->State());
   if (known == nullptr || known->state != state || known->sha256 != backup.sha256) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string sha256, HashFile(*snapshot->file, stop));
-    if (FormatHex(sha256) != backup.sha256) {
-      return damaged({Code::kDataLoss, "the SHA-256 of the snapshot differs from the manifest"});
-    }
+    const Status checked = backup::CheckSha256(*snapshot->file, backup, stop);
+    if (!checked.ok()) return damaged(checked);
   }
   return Base{.manifest = backup,
               .proof = *proof,

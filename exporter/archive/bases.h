@@ -17,6 +17,8 @@ namespace warden::archive {
 
 // Whether etcd sent the backup, and it is verified. An assembled backup has the same changes as the
 // archive, so it can neither prove nor replace it.
+bool IsOriginalBackup(const backup::Manifest& backup);
+// The same, but false for an offloaded backup, which only a command may download.
 bool CanBeBase(const backup::Manifest& backup);
 // The bases that belong to the chain, by their revisions. Pure.
 std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,

@@ -5,6 +5,7 @@
 
 #include "exporter/archive/bases.h"
 #include "exporter/base/text.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::archive {
 namespace {
@@ -21,7 +22,8 @@ DirectoryEntry Inspector::StatFile(const std::string& name) const {
     return files_.Stat(path).IgnoreError("it is read after a restart").value_or(DirectoryEntry());
   };
   if (!backup::IsId(name)) return look_at(catalogue_ / backup::kArchiveName / name);
-  DirectoryEntry snapshot = look_at(catalogue_ / backup::SnapshotName(name));
+  DirectoryEntry snapshot =
+      look_at(snapshot::FindStoredFile(files_, catalogue_ / backup::SnapshotName(name)));
   if (snapshot.version != 0)
     snapshot.version += look_at(catalogue_ / backup::ManifestName(name)).version;
   return snapshot;
@@ -51,7 +53,7 @@ bool Inspector::IsDue(const std::string& name) const {
 }
 
 void Inspector::Remember(const std::string& name, const Status& result) {
-  if (result.code() == Code::kCancelled) return;
+  if (result.code() == Code::kCancelled || result.Is(snapshot::kOffloadedBackup)) return;
   due_.erase(name);
   is_unsaved_ = true;
   if (result.ok()) {
@@ -122,6 +124,7 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
     ++(ConditionOf(*file) == Condition::kUnchecked ? inspection.unchecked : inspection.checked);
   }
   for (const backup::Manifest& backup : backups) {
+    if (backup.local.form == backup::LocalForm::kOffloaded) continue;
     existing.insert(backup.id);
     const bool was_damaged = damaged_.contains(backup.id);
     if (was_damaged && !(IsDue(backup.id) && CheckBackup(backup, keys, deadline.stop))) continue;

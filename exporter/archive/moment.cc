@@ -23,17 +23,20 @@ void FindLaterLives(const History& history, const FoundMoment& found, LeaseTrack
   });
 }
 
-// The bases of the era with this revision or an earlier one, the highest revision first.
+// The bases of the era with this revision or an earlier one, the highest revision first. Offloaded
+// backups come last, because they need a download and perhaps a key.
 std::vector<const backup::Manifest*> BasesBefore(const MomentSources& sources, const Era& era,
                                                  std::int64_t revision) {
   std::vector<const backup::Manifest*> bases;
   for (const backup::Manifest& backup : sources.backups) {
-    if (CanBeBase(backup) && *backup.revision <= revision && sources.archive.EraOf(backup) == era) {
+    if (IsOriginalBackup(backup) && *backup.revision <= revision &&
+        sources.archive.EraOf(backup) == era) {
       bases.push_back(&backup);
     }
   }
-  std::ranges::stable_sort(bases, std::greater(),
-                           [](const backup::Manifest* backup) { return *backup->revision; });
+  std::ranges::stable_sort(bases, std::greater(), [](const backup::Manifest* backup) {
+    return std::pair(CanBeBase(*backup), *backup->revision);
+  });
   return bases;
 }
 
@@ -44,7 +47,7 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
   Findings passed;
   Status failure(Code::kNotFound, "no backup or archive covers this recovery point");
   for (const backup::Manifest* backup : BasesBefore(sources, era, least)) {
-    if (history.Reach(*backup->revision) < least) break;
+    if (history.Reach(*backup->revision) < least) continue;
     Result<Base> base = sources.open(*backup);
     if (base.status().code() == Code::kDataLoss) {
       if (passed.empty()) failure = base.error();
@@ -66,8 +69,14 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
 // A later backup can have the revision in the history of its keys.
 Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& era,
                                      std::int64_t revision) {
-  for (auto backup = sources.backups.rbegin(); backup != sources.backups.rend(); ++backup) {
-    if (!CanBeBase(*backup) || *backup->revision <= revision) continue;
+  std::vector<const backup::Manifest*> backups;
+  backups.reserve(sources.backups.size());
+  for (const backup::Manifest& each : sources.backups) backups.push_back(&each);
+  std::ranges::reverse(backups);
+  std::ranges::stable_sort(backups, std::greater(),
+                           [](const auto* each) { return CanBeBase(*each); });
+  for (const backup::Manifest* backup : backups) {
+    if (!IsOriginalBackup(*backup) || *backup->revision <= revision) continue;
     const auto compacted = backup->CompactRevision();
     if (!compacted || *compacted > revision || sources.archive.EraOf(*backup) != era) continue;
     Result<Base> base = sources.open(*backup);
@@ -101,7 +110,7 @@ Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t re
   std::vector<Era> eras;
   for (const backup::Manifest& backup : sources.backups) {
     const Era era = sources.archive.EraOf(backup);
-    if (CanBeBase(backup) && std::ranges::count(eras, era) == 0) eras.push_back(era);
+    if (IsOriginalBackup(backup) && std::ranges::count(eras, era) == 0) eras.push_back(era);
   }
   Result<FoundMoment> found =
       Status(Code::kNotFound, "no backup or archive covers this recovery point");
@@ -203,7 +212,7 @@ bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manife
 const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now) {
   const backup::Manifest* from_future = nullptr;
   for (const backup::Manifest& backup : backups) {
-    if (!CanBeBase(backup)) continue;
+    if (!IsOriginalBackup(backup)) continue;
     if (!backup.IsFromFuture(now)) return &backup;
     if (from_future == nullptr) from_future = &backup;
   }

@@ -132,6 +132,7 @@ Brief Brief::Of(const Manifest& manifest) {
               .quarantined = manifest.quarantined,
               .backup_class = manifest.backup_class,
               .holds = manifest.holds};
+  brief.local = manifest.local;
   if (manifest.stored) {
     brief.stored_bytes = manifest.stored->size_bytes;
     brief.is_encrypted = manifest.stored->encryption == "age";
@@ -161,6 +162,7 @@ Manifest Brief::Expand() const {
   manifest.started = started;
   manifest.created = created;
   manifest.size_bytes = size_bytes;
+  manifest.local = local;
   if (stored_bytes) {
     manifest.stored.emplace().size_bytes = *stored_bytes;
     manifest.stored->encryption = is_encrypted ? "age" : "none";

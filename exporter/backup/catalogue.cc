@@ -7,6 +7,7 @@
 
 #include "exporter/backup/changes.h"
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
@@ -15,7 +16,6 @@ namespace warden::backup {
 namespace {
 
 constexpr std::string_view kManifestSuffix = ".json";
-constexpr std::string_view kSnapshotSuffix = ".db";
 // What else stands in the directory.
 constexpr std::array<std::string_view, 19> kOthers = {
     kJobsName,        kRequestsName,  kCopiesName,    kSpoolName,     kDrillsName,
@@ -34,6 +34,22 @@ std::string IdOf(std::string_view name, std::string_view suffix) {
   return IsId(id) ? std::string(id) : "";
 }
 
+// The ID in the name of a snapshot in any form, followed by `suffix`; empty for other names.
+std::string IdOfAnyForm(std::string_view name, std::string_view suffix = "") {
+  for (const LocalForm form : {LocalForm::kPlain, LocalForm::kCompressed, LocalForm::kOffloaded}) {
+    std::string id = IdOf(name, LocalFileName("", form).append(suffix));
+    if (!id.empty()) return id;
+  }
+  return "";
+}
+
+// A backup that a user has compressed is that user's file.
+bool IsForeignZstd(Files& files, const Files::Path& directory, const std::string& id,
+                   const std::string& name) {
+  return name == LocalFileName(id, LocalForm::kCompressed) &&
+         HasCompressedFile(files, directory, id).IgnoreError("it then counts as ours") == false;
+}
+
 bool IsBeingDeleted(std::string_view name) {
   return name.ends_with(kDeletedSuffix) &&
          !IdOf(name.substr(0, name.size() - kDeletedSuffix.size()), kManifestSuffix).empty();
@@ -41,13 +57,14 @@ bool IsBeingDeleted(std::string_view name) {
 
 // Whether a snapshot that is there has no manifest, nor will have one in a moment. Asked afresh,
 // since a listing may miss a file that is being renamed; the last look is for one that just was.
-bool IsOrphan(Files& files, const Files::Path& directory, const std::string& id) {
+bool IsOrphan(Files& files, const Files::Path& directory, const std::string& id,
+              const std::string& file) {
   const std::string manifest = ManifestName(id);
   const std::string deleted = DeletedManifestName(id);
   for (const std::string& name : {manifest, WithPartialSuffix(manifest), manifest, deleted}) {
     if (Exists(files, directory / name).IgnoreError("it is reported").value_or(false)) return false;
   }
-  return Exists(files, directory / SnapshotName(id)).IgnoreError("it is reported").value_or(true);
+  return Exists(files, directory / file).IgnoreError("it is reported").value_or(true);
 }
 
 }  // namespace
@@ -101,26 +118,9 @@ const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, i
   return newest;
 }
 
-// Looks at the file afresh: a backup may have been committed while its directory was being listed.
-Status CheckSnapshot(Files& files, const Files::Path& directory, const std::string& id,
-                     std::uint64_t size_bytes) {
-  const std::string file = SnapshotName(id);
-  WARDEN_ASSIGN_OR_RETURN(const auto snapshot, IfPresent(files.Stat(directory / file)));
-  if (!snapshot) return {Code::kNotFound, "the snapshot file " + file + " is missing"};
-  if (!snapshot->is_regular) {
-    return Status(Code::kDataLoss, "the snapshot file " + file + " is not a regular file");
-  }
-  if (snapshot->size_bytes != size_bytes) {
-    return Status(Code::kDataLoss, "the snapshot file has " + std::to_string(snapshot->size_bytes) +
-                                       " bytes, but the manifest says " +
-                                       std::to_string(size_bytes));
-  }
-  return {};
-}
-
 Result<Manifest> ReadBackup(Files& files, const Files::Path& directory, const std::string& id) {
   WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, id));
-  WARDEN_RETURN_IF_ERROR(CheckSnapshot(files, directory, id, manifest.size_bytes));
+  WARDEN_ASSIGN_OR_RETURN(manifest.local, FindLocalFile(files, directory, id, manifest.size_bytes));
   return manifest;
 }
 
@@ -147,12 +147,13 @@ std::vector<Stranger> VisitManifests(Files& files, const Files::Path& directory,
     }
     if (std::ranges::find(kOthers, name) != kOthers.end()) continue;
     if (name.ends_with(kPartialSuffix) || IsBeingDeleted(name)) continue;
-    const std::string id = IdOf(name, kSnapshotSuffix);
+    const std::string id = IdOfAnyForm(name);
     if (id.empty()) {
       strangers.push_back({name, "not a backup file", false});
     } else if (!has(ManifestName(id)) && !has(DeletedManifestName(id)) &&
-               IsOrphan(files, directory, id)) {
-      strangers.push_back({name, "a snapshot without a manifest", true});
+               IsOrphan(files, directory, id, name)) {
+      const bool is_ours = !IsForeignZstd(files, directory, id, name);
+      strangers.push_back({name, "a snapshot without a manifest", is_ours});
     }
   }
   std::ranges::reverse(strangers);
@@ -164,7 +165,7 @@ Result<Listing> ListBackups(Files& files, const Files::Path& directory) {
   Listing listing;
   const auto take = [&](const std::string& id, const DirectoryEntry& /*manifest*/, bool /*has*/) {
     WARDEN_ASSIGN_OR_RETURN(Manifest backup, ReadBackup(files, directory, id));
-    listing.stored_bytes += backup.size_bytes;
+    listing.stored_bytes += backup.local.BytesOnDisk(backup.size_bytes);
     listing.backups.push_back(std::move(backup));
     return Status();
   };
@@ -211,14 +212,13 @@ Files::Path Catalogue::PartialPath(std::string_view id) const {
 Status Catalogue::ClearUp(Logger& log) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<DirectoryEntry> entries, files_->ListNames(directory_));
   const std::string manifest_partial = WithPartialSuffix(std::string(kManifestSuffix));
-  const std::string snapshot_partial = WithPartialSuffix(std::string(kSnapshotSuffix));
   for (const DirectoryEntry& entry : entries) {
     const std::string id = IdOf(entry.name, manifest_partial);
     if (!id.empty()) {
       WARDEN_ASSIGN_OR_RETURN(const bool completed, CompleteCommit(id, log));
       if (completed) continue;
     }
-    if (id.empty() && IdOf(entry.name, snapshot_partial).empty()) continue;
+    if (id.empty() && IdOfAnyForm(entry.name, kPartialSuffix).empty()) continue;
     WARDEN_RETURN_IF_ERROR(files_->Remove(directory_ / entry.name));
     log.Log(LogLevel::kWarn, "removed a file left by an interrupted backup",
             {{"file", (directory_ / entry.name).string()}});

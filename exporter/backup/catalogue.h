@@ -1,6 +1,7 @@
 // The catalogue of one cluster: a directory, which is the truth about its backups.
 //
 //   <id>.db            the snapshot, byte for byte what `etcdctl snapshot save` writes
+//   <id>.db.zst, <id>.db.offsite    replace it in older backups (local_forms.h)
 //   <id>.json          its manifest; a backup exists if and only if this file does
 //   <id>.db.partial    a snapshot being streamed
 //   <id>.json.partial  a manifest whose backup is being committed
@@ -68,7 +69,7 @@ struct Unusable {
 struct Listing {
   std::vector<Manifest> backups;    // newest first, by when they were complete
   std::vector<Stranger> strangers;  // damaged or foreign files; never touched
-  std::uint64_t stored_bytes = 0;   // of the backups' snapshots
+  std::uint64_t stored_bytes = 0;   // that the snapshots take on this disk
 
   // The newest backup that is not in quarantine; nullptr if there is none.
   const Manifest* NewestGood() const;
@@ -89,10 +90,7 @@ const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, i
 // removed while it lists is left out. Fails only if the directory itself cannot be read.
 Result<Listing> ListBackups(Files& files, const Files::Path& directory);
 
-// Fails unless the snapshot of the backup is a file of this size.
-Status CheckSnapshot(Files& files, const Files::Path& directory, const std::string& id,
-                     std::uint64_t size_bytes);
-// As ReadManifest, and also checks the snapshot.
+// As ReadManifest, and also checks the snapshot and sets `local`.
 Result<Manifest> ReadBackup(Files& files, const Files::Path& directory, const std::string& id);
 
 // Calls `take` for each manifest among the entries of the directory, the highest id first. Returns

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/marks.h"
 #include "exporter/base/record_store.h"
 
@@ -15,6 +16,16 @@ constexpr Milliseconds kTurnPause{10};
 // The second step: nothing refers to these files any more.
 Status RemoveRest(Files& files, const Files::Path& directory, const std::string& id) {
   WARDEN_RETURN_IF_ERROR(RemoveIfThere(files, directory / SnapshotName(id)));
+  WARDEN_RETURN_IF_ERROR(
+      RemoveIfThere(files, directory / LocalFileName(id, LocalForm::kOffloaded)));
+  // A file that a user has compressed stays. So does one that we may not read, as it is not ours.
+  const Result<bool> is_compressed = HasCompressedFile(files, directory, id);
+  if (is_compressed.status().code() != Code::kPermissionDenied)
+    WARDEN_RETURN_IF_ERROR(is_compressed.status());
+  if (is_compressed.ok() && *is_compressed) {
+    WARDEN_RETURN_IF_ERROR(
+        RemoveIfThere(files, directory / LocalFileName(id, LocalForm::kCompressed)));
+  }
   // A snapshot that outlived this file in a power cut would look like a backup that lost its own.
   WARDEN_RETURN_IF_ERROR(files.SyncDirectory(directory));
   return RemoveIfThere(files, directory / DeletedManifestName(id));

@@ -8,6 +8,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/mvcc/history_summary.h"
 #include "exporter/mvcc/key_space.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::backup {
@@ -23,7 +24,7 @@ struct ComparedSnapshot {
 };
 
 Result<ComparedSnapshot> OpenForComparison(Files& files, const Files::Path& path) {
-  WARDEN_ASSIGN_OR_RETURN(auto file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(auto file, snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(const auto extent, snapshot::ExtentOf(state.size_bytes));
   WARDEN_ASSIGN_OR_RETURN(auto keys, mvcc::KeySpace::Open(*file, extent.database_bytes));
@@ -109,6 +110,7 @@ Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
                           .revision = backup.revision.value_or(0),
                           .at = backup.created};
     if (before.cluster_id != found.cluster_id || !record.Counts(before)) break;
+    if (backup.local.form == LocalForm::kOffloaded) continue;
     if (++compared > kComparedBackupsMax) break;
 
     const Result<bool> differs = comparison.Contradicts(backup.id, before.revision);

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "exporter/backup/alert_incidents.h"
+#include "exporter/backup/compress.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/summary_cache.h"
@@ -97,7 +98,9 @@ Status Housekeeper::CompressOlderBackups() {
     if (context_.is_awaited() || context_.env.clock.Steady() >= end) {
       return {Code::kAborted, "compression continues after the waiting jobs"};
     }
-    Status compressed(Code::kFailedPrecondition, "this build cannot compress backups");
+    Status compressed = CompressBackup(context_.env, context_.directory, backup.id,
+                                       {context_.config.disk.min_free, current->size_bytes});
+    if (compressed.code() == Code::kNotFound) continue;  // it was just deleted
     // A damaged backup must not keep the others from being compressed.
     if (!compressed.ok() && compressed.code() != Code::kDataLoss) return compressed;
     if (first_failure.ok()) first_failure = std::move(compressed);

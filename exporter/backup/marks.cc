@@ -10,7 +10,7 @@
 namespace warden::backup {
 namespace {
 
-constexpr std::array<std::string_view, 3> kLocalHolds = {"archive", "fetch", "repair"};
+constexpr std::array<std::string_view, 4> kLocalHolds = {"archive", "download", "fetch", "repair"};
 // An entry is needed only until every destination has received the change.
 constexpr std::size_t kUnpinnedBackupsMax = 1'000;
 constexpr std::size_t kEarlierMarksMax = 20;

@@ -1,7 +1,9 @@
 #include "exporter/backup/quarantine.h"
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::backup {
@@ -32,6 +34,12 @@ Status CheckReleasable(Files& files, const Files::Path& directory, const Manifes
 }  // namespace
 
 std::string FindDamage(Files& files, const Files::Path& directory, const Manifest& backup) {
+  // The same bytes have passed levels 1 and 2, which are slow to repeat in a compressed file.
+  if (backup.verified() && backup.local.form == LocalForm::kCompressed) {
+    const auto file = snapshot::OpenStoredFile(files, directory / backup.file);
+    const Status checked = file.ok() ? CheckSha256(**file, backup, {}) : file.error();
+    return checked.ok() ? "" : checked.message();
+  }
   const auto verified = snapshot::VerifyFile(files, directory / backup.file, {});
   if (!verified.ok()) return verified.error().message();
   if (!verified->ok()) return verified->FirstFinding();

@@ -12,7 +12,9 @@ void Summary::Arrange() {
   };
   if (!std::ranges::is_sorted(backups, is_newer)) std::ranges::sort(backups, is_newer);
   stored_bytes = 0;
-  for (const Brief& each : backups) stored_bytes += each.stored_bytes.value_or(each.size_bytes);
+  for (const Brief& each : backups) {
+    stored_bytes += each.stored_bytes.value_or(each.local.BytesOnDisk(each.size_bytes));
+  }
   by_id.resize(backups.size());
   std::iota(by_id.rbegin(), by_id.rend(), 0);
   const auto id_of = [&](std::uint32_t index) { return std::string_view(backups[index].id); };

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/shared.h"
 
 namespace warden::backup {
@@ -16,6 +17,12 @@ constexpr std::size_t kSummaryBytesMax = std::size_t{256} << 20;
 bool HasSameStrangers(const Summary& one, const Summary& other) {
   return std::ranges::equal(one.strangers, other.strangers, [](const auto& a, const auto& b) {
     return a.name == b.name && a.reason == b.reason;
+  });
+}
+
+bool HasSameLocalFiles(const Summary& one, const Summary& other) {
+  return std::ranges::equal(one.backups, other.backups, [](const Brief& a, const Brief& b) {
+    return a.local.form == b.local.form && a.local.compressed_bytes == b.local.compressed_bytes;
   });
 }
 
@@ -125,7 +132,8 @@ void SummaryCache::LoadFile() {
 Result<Brief> SummaryCache::Look(const std::string& id, const DirectoryEntry& manifest,
                                  bool is_trusted) {
   const Brief* known = summary_->Find(id);
-  if (is_trusted && known != nullptr && known->inode == manifest.inode && known->inode != 0) {
+  if (is_trusted && known != nullptr && known->inode == manifest.inode && known->inode != 0 &&
+      known->local.form == LocalForm::kPlain) {
     return *known;
   }
   WARDEN_ASSIGN_OR_RETURN(const DirectoryEntry state, files_.Stat(directory_ / manifest.name));
@@ -140,7 +148,7 @@ Result<Brief> SummaryCache::Look(const std::string& id, const DirectoryEntry& ma
     brief.version = state.version;
   }
   if (stored_ == Stored::kBackups) {
-    WARDEN_RETURN_IF_ERROR(CheckSnapshot(files_, directory_, id, brief.size_bytes));
+    WARDEN_ASSIGN_OR_RETURN(brief.local, FindLocalFile(files_, directory_, id, brief.size_bytes));
   } else if (!brief.stored_bytes) {
     return Status(Code::kInvalidArgument, "the manifest does not describe a copy");
   }
@@ -168,7 +176,7 @@ Status SummaryCache::Scan(bool checks_all) {
   is_current_ = std::ranges::none_of(next->strangers, &Stranger::damaged);
   const auto good = std::ranges::find(next->backups, "", &Brief::quarantined);
   const bool is_same = reads_ == reads_before && HasSameStrangers(*next, *summary_) &&
-                       next->backups.size() == summary_->backups.size() &&
+                       HasSameLocalFiles(*next, *summary_) &&
                        (good == next->backups.end() || summary_->newest_good);
   if (is_same) return {};
   if (good != next->backups.end()) {
@@ -177,6 +185,7 @@ Status SummaryCache::Scan(bool checks_all) {
     is_current_ = is_current_ && whole.ok();
     if (!whole.ok() && whole.error().code() != Code::kNotFound) return whole.error();
     next->newest_good = whole.ok() ? *std::move(whole) : good->Expand();
+    next->newest_good->local = good->local;
   }
   summary_ = std::move(next);
   return {};
@@ -188,9 +197,11 @@ void SummaryCache::WatchNewest() {
     const Brief& backup = summary_->backups[i];
     newest_.push_back({.path = directory_ / ManifestName(backup.id), .version = backup.version});
     if (stored_ == Stored::kCopies) continue;
-    const Files::Path path = directory_ / SnapshotName(backup.id);
+    const Files::Path path = directory_ / LocalFileName(backup.id, backup.local.form);
     const Result<DirectoryEntry> snapshot = files_.Stat(path);
-    const bool is_whole = snapshot.ok() && snapshot->size_bytes == backup.size_bytes;
+    const bool is_whole =
+        snapshot.ok() && (backup.local.form == LocalForm::kOffloaded ||
+                          snapshot->size_bytes == backup.local.BytesOnDisk(backup.size_bytes));
     newest_.push_back({.path = path, .version = is_whole ? snapshot->version : 0});
   }
 }
@@ -213,6 +224,7 @@ Result<Listing> ListAbridged(Files& files, const Files::Path& directory, Stored 
 Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest) {
   if (!manifest.is_abridged) return manifest;
   WARDEN_ASSIGN_OR_RETURN(Manifest whole, ReadManifest(files, directory, manifest.id));
+  whole.local = manifest.local;
   const bool is_same = whole.revision == manifest.revision &&
                        whole.cluster_id == manifest.cluster_id &&
                        whole.quarantined == manifest.quarantined &&

@@ -100,6 +100,9 @@ Result<DrillSources> FindSources(Files& files, const config::BackupConfig& backu
                                  const config::DrillConfig& drill) {
   WARDEN_ASSIGN_OR_RETURN(backup::Listing listing, backup::ListAbridged(files, backup.directory));
   DrillSources sources{.backups = std::move(listing.backups), .destinations = {}};
+  std::erase_if(sources.backups, [](const backup::Manifest& each) {
+    return each.local.form == backup::LocalForm::kOffloaded;
+  });
   if (!drill.copies) return sources;
   for (const config::DestinationConfig& each : backup.destinations) {
     if (!CanDrillFrom(each)) continue;

@@ -8,6 +8,7 @@
 #include "exporter/backup/queue.h"
 #include "exporter/base/text.h"
 #include "exporter/drill/steps.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::drill {
 namespace {
@@ -58,6 +59,7 @@ Status GoThrough(DrillSteps& steps, const DrillContext& context, DrillReceipt& r
 // By retention, say: there are others, and nothing is wrong with them.
 bool WasDeleted(const DrillRequest& request, Files& files, const Status& failure,
                 const DrillReceipt& receipt) {
+  if (failure.Is(snapshot::kOffloadedBackup)) return true;
   if (failure.code() != Code::kNotFound) return false;
   if (receipt.backup_id.empty() || !receipt.destination.empty()) return false;
   const auto manifest = backup::ReadManifest(files, request.backup.directory, receipt.backup_id);

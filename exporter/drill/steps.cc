@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
@@ -22,6 +23,7 @@
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::drill {
@@ -50,6 +52,14 @@ Result<datadir::Target> MinimumOf(const mvcc::Contents& contents,
 std::uint64_t Bounded(std::uint64_t snapshot_bytes) {
   constexpr std::uint64_t kSnapshotBytesMax = std::uint64_t{1} << 50;
   return std::min(snapshot_bytes, kSnapshotBytesMax);
+}
+
+Result<ChosenBackup> ChooseCopyOfOffloaded(const config::BackupConfig& config,
+                                           const std::string& id, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto marker,
+                          backup::FindOffloadMarker(env.files, config.directory, id));
+  WARDEN_ASSIGN_OR_RETURN(const auto copies, FindCopies(env.files, config, marker.destination));
+  return ChooseNamedCopy(copies, id, env.clock.Now());
 }
 
 }  // namespace
@@ -141,7 +151,10 @@ Result<ChosenBackup> DrillSteps::ChooseBackup() {
   if (request_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
                             backup::ListAbridged(context_.env.files, request_.backup.directory));
-    return ChooseNamed(listing.backups, request_.backup_id, context_.env.clock.Now());
+    WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamed(listing.backups, request_.backup_id,
+                                                             context_.env.clock.Now()));
+    if (chosen.backup.local.form != backup::LocalForm::kOffloaded) return chosen;
+    return ChooseCopyOfOffloaded(request_.backup, chosen.backup.id, context_.env);
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,
                           FindCopies(context_.env.files, request_.backup, request_.destination));
@@ -195,7 +208,18 @@ Status DrillSteps::ReserveSpace(std::uint64_t bytes) {
 Result<DrillSteps::Found> DrillSteps::Fetch() {
   if (chosen_.destination.empty()) {
     path_ = request_.backup.directory / chosen_.backup.file;
-    return Found();
+    if (chosen_.backup.local.form != backup::LocalForm::kCompressed) return Found();
+    // Like a restore, the drill unpacks the backup only if there is room, and is slower otherwise.
+    const bool has_room = ReserveSpace(BytesNeeded() + Bounded(chosen_.backup.size_bytes)).ok();
+    if (!has_room) {
+      WARDEN_RETURN_IF_ERROR(ReserveSpace(BytesNeeded()));
+      return Found();
+    }
+    WARDEN_RETURN_IF_ERROR(offsite::Pack(context_.env.files, path_, chosen_.backup.sha256,
+                                         scratch_->backup(), {.compress = false}, deadline_)
+                               .status());
+    path_ = scratch_->backup();
+    return Found("unpacked " + FormatBytes(chosen_.backup.size_bytes));
   }
   path_ = scratch_->backup();
   const SteadyTime began = context_.env.clock.Steady();
@@ -242,7 +266,7 @@ Result<snapshot::Verification> DrillSteps::VerifyAndOpen() {
   receipt_.revision = inspection_->revision();
   database_bytes_ = verified.database_bytes;
   keys_.reset();
-  WARDEN_ASSIGN_OR_RETURN(file_, context_.env.files.Open(path_));
+  WARDEN_ASSIGN_OR_RETURN(file_, snapshot::OpenStoredFile(context_.env.files, path_));
   WARDEN_ASSIGN_OR_RETURN(mvcc::KeySpace keys, mvcc::KeySpace::Open(*file_, database_bytes_));
   keys_.emplace(std::move(keys));
   return verified;

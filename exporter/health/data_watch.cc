@@ -197,7 +197,8 @@ Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token&
       backup::SummaryCache::Of(files_, directory_)->Read(backup::Freshness::kNames));
   const auto witness = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
     return each.verified() && each.cluster_id == loss.before.cluster_id &&
-           each.created < loss.found.at && each.revision > loss.found.revision;
+           each.created < loss.found.at && each.revision > loss.found.revision &&
+           each.local.form != backup::LocalForm::kOffloaded;
   });
   if (witness == summary->backups.end()) return false;
   const Files::Path path = directory_ / backup::SnapshotName(witness->id);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/copy_retention.h"
@@ -100,6 +101,7 @@ Status BackupCollection::Upload(const Names& ids) {
     if (copied.ok()) continue;
     const auto is_local = Exists(round_.files(), round_.directory() / backup::ManifestName(id));
     if (is_local.ok() && !*is_local) continue;  // it was pruned during the upload
+    if (backup::IsOffloaded(round_.files(), round_.directory(), id)) continue;
     // An immutable store rejects the name of an interrupted upload forever.
     const Code code = copied.code();
     if (!round_.destination.abilities().can_repair && has_uploaded_ &&
@@ -122,8 +124,7 @@ Status BackupCollection::HandleFault(CopyFault& fault, const backup::Summary& lo
   const auto copy = round_.copies.find(fault.id);
   if (copy == round_.copies.end()) return {};
   const backup::Brief* backup = local.Find(fault.id);
-  const bool can_upload =
-      backup != nullptr && backup->verified() && round_.destination.abilities().can_repair;
+  const bool can_upload = CanUpload(backup) && round_.destination.abilities().can_repair;
   const bool is_needed = ShouldStillExist(round_, local, copy->second, FindNewestUnclaimed(round_));
   const bool is_lost = !can_upload && (!fault.is_missing || is_needed);
   // If Forget fails, this still keeps a damaged copy from displacing a good one.
@@ -132,7 +133,10 @@ Status BackupCollection::HandleFault(CopyFault& fault, const backup::Summary& lo
   // Otherwise the cached manifest stays, because only it shows that the stored file is wrong.
   if (can_upload || fault.is_missing) WARDEN_RETURN_IF_ERROR(round_.Forget(fault.id));
   if (!is_lost) round_.ledger.lost.erase(fault.id);
-  if (!can_upload && backup != nullptr) round_.ledger.skipped[fault.id] = fault.fault;
+  // An offloaded backup can be uploaded again once it has been fetched from another destination.
+  const bool may_return =
+      backup != nullptr && backup->verified() && round_.destination.abilities().can_repair;
+  if (!may_return && backup != nullptr) round_.ledger.skipped[fault.id] = fault.fault;
 
   if (can_upload) {
     fault.fault += "; the backup will be uploaded again";
@@ -167,7 +171,7 @@ std::vector<CopyFault> BackupCollection::ReportUncachedLosses(const backup::Summ
     CopyFault fault{
         .id = id, .fault = is_missing ? "is missing" : "is damaged", .is_missing = is_missing};
     const backup::Brief* backup = local.Find(id);
-    if (backup != nullptr && backup->verified()) {
+    if (CanUpload(backup)) {
       pending.push_back(id);
     } else {
       round_.ledger.lost[id] = fault.fault;

@@ -14,6 +14,7 @@
 #include "exporter/offsite/copy_retention.h"
 #include "exporter/offsite/metadata_collection.h"
 #include "exporter/offsite/mounted.h"
+#include "exporter/offsite/offload.h"
 #include "exporter/offsite/succession.h"
 
 namespace warden::offsite {
@@ -119,7 +120,7 @@ std::size_t DestinationCopier::CountPending(const backup::SummaryPtr& local,
     if (is_same && now - counted_.at < backup::kFilesInterval) return counted_.pending;
   }
   std::size_t pending = std::ranges::count_if(local->backups, [&](const backup::Brief& each) {
-    return each.verified() && there->Find(each.id) == nullptr;
+    return CanUpload(&each) && there->Find(each.id) == nullptr;
   });
   if (pending > 0) {
     const auto round = BeginRound({}).IgnoreError("every backup without a copy then counts");
@@ -275,6 +276,7 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   backups.ReportUncachedLosses(local);
   const Status converged = Converge({&backups, &metadata}, round.destination.abilities());
   const Status saved = backups.SaveExpected(local);
+  const Status offloaded = ReconcileOffloaded(round);
   if (round.listing && !IsAboutDestination(converged.code())) ledger.scrubbed = scrub.to;
   if (backups.has_uploaded()) {
     state.last_success = round.now();
@@ -283,6 +285,7 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   WARDEN_RETURN_IF_ERROR(listed);
   WARDEN_RETURN_IF_ERROR(converged);
   WARDEN_RETURN_IF_ERROR(saved);
+  WARDEN_RETURN_IF_ERROR(offloaded);
   return DropStaleEntries(local, round);
 }
 
@@ -306,7 +309,9 @@ Result<CopyInspection> DestinationCopier::Verify(std::uint64_t bytes_max,
     for (CopyFault& fault : backups.ReportUncachedLosses(*local))
       inspection->faults.push_back(std::move(fault));
   }
+  const Status offloaded = ReconcileOffloaded(round);
   WARDEN_RETURN_IF_ERROR(store_.SaveLedger(round.ledger));
+  WARDEN_RETURN_IF_ERROR(offloaded);
   return inspection;
 }
 

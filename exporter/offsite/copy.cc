@@ -17,6 +17,7 @@
 #include "exporter/offsite/succession.h"
 #include "exporter/offsite/transfer.h"
 #include "exporter/snapshot/report.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::offsite {
@@ -36,7 +37,8 @@ Result<Package> MakePackage(const CopySource& source, const backup::Manifest& ba
                             const CopyContext& context, const Deadline& deadline) {
   const Files::Path snapshot = source.directory / backup.file;
   PackOptions options = PackOptionsOf(destination);
-  if (!options.compress && !options.encrypts()) {
+  const bool is_plain = snapshot::FindStoredFile(context.env.files, snapshot) == snapshot;
+  if (is_plain && !options.compress && !options.encrypts()) {
     WARDEN_ASSIGN_OR_RETURN(Packed packed,
                             Measure(context.env.files, snapshot, backup.sha256, deadline));
     return Package{snapshot, std::move(packed)};
@@ -196,7 +198,12 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
   const auto send = [&] {
     return SendFile(destination, package.path, copy.stored->file, packed, deadline);
   };
-  WARDEN_ASSIGN_OR_RETURN(copy.stored->proof, disk::RunBulk(packed.size_bytes, send));
+  Result<std::string> sent = disk::RunBulk(packed.size_bytes, send);
+  if (!sent.ok() && snapshot::FindStoredFile(context.env.files, package.path) != package.path) {
+    // The backup was compressed during the upload. The next attempt uses the spool.
+    return CopyBackup(source, backup, destination, store, context, deadline);
+  }
+  WARDEN_ASSIGN_OR_RETURN(copy.stored->proof, std::move(sent));
   WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, context.env.files));
   backup::Sign(copy, is_ours ? keys : DigestKeys());
   WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, context, deadline));

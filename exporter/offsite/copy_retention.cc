@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/prune.h"
+#include "exporter/offsite/offload.h"
 
 namespace warden::offsite {
 namespace {
@@ -40,7 +42,20 @@ std::map<std::string, backup::RetentionDecision> DecideById(const Round& round,
   return by_id;
 }
 
+// A backup that counts as lost is not listed, but a copy here could still revive it.
+bool MayBeOffloaded(const Round& round, const backup::Summary& local, const std::string& id) {
+  using backup::LocalForm;
+  if (const backup::Brief* here = local.Find(id)) return here->local.form == LocalForm::kOffloaded;
+  const Files::Path marker = round.directory() / backup::LocalFileName(id, LocalForm::kOffloaded);
+  return Exists(round.files(), marker).IgnoreError("the copy is then kept").value_or(true);
+}
+
 }  // namespace
+
+bool CanUpload(const backup::Brief* local) {
+  return local != nullptr && local->verified() &&
+         local->local.form != backup::LocalForm::kOffloaded;
+}
 
 std::string ExplainHold(const Round& round, const backup::Summary& local,
                         const backup::Brief& copy) {
@@ -57,6 +72,9 @@ std::string ExplainHold(const Round& round, const backup::Summary& local,
   if (round.destination.records().HasUnknownMarks(copy.id)) return "its pins cannot be read";
   const backup::Brief marked = round.ledger.WithMarks(copy);
   if (IsPinnedAnywhere(round, local, marked)) return "pinned";
+  if (CanHoldOffloaded(round.config()) && MayBeOffloaded(round, local, copy.id)) {
+    return "the local backup is stored only off-site";
+  }
   // Held copies count toward no rule, so this one cannot displace a good copy.
   const backup::Brief* here = local.Find(copy.id);
   const bool is_quarantined_here =
@@ -91,7 +109,7 @@ Names ListPendingBackups(const Round& round, const backup::Summary& local) {
   Names pending;
   Candidates candidates;
   for (const backup::Brief& each : local.backups) {
-    if (!each.verified() || round.copies.contains(each.id)) continue;
+    if (!CanUpload(&each) || round.copies.contains(each.id)) continue;
     if (round.ledger.skipped.contains(each.id)) continue;
     pending.push_back(each.id);
     candidates.push_back(backup::ToCandidate(each, round.now()));

@@ -10,6 +10,9 @@
 
 namespace warden::offsite {
 
+// Whether the backup is verified and its snapshot is on this host. `local` may be null.
+bool CanUpload(const backup::Brief* local);
+
 // Why the copy is kept regardless of the rules, or "" if the rules decide.
 std::string ExplainHold(const Round& round, const backup::Summary& local,
                         const backup::Brief& copy);

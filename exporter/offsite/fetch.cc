@@ -10,6 +10,7 @@
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/temporary_file.h"
@@ -19,8 +20,10 @@
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/rebuild.h"
+#include "exporter/offsite/recall.h"
 #include "exporter/offsite/trust.h"
 #include "exporter/snapshot/report.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::offsite {
@@ -156,7 +159,7 @@ Result<bool> HasSnapshot(const CopySource& source, const backup::Manifest& manif
       const bool is_deleted,
       Exists(files, source.directory / backup::DeletedManifestName(manifest.id)));
   if (is_deleted) return false;
-  return Exists(files, source.directory / manifest.file);
+  return Exists(files, snapshot::FindStoredFile(files, source.directory / manifest.file));
 }
 
 // Fails if the manifest is lost, and the snapshot is without damage and another one. A snapshot
@@ -165,10 +168,11 @@ Status CheckLostManifest(const CopySource& source, const backup::Manifest& copy,
                          const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const bool has_snapshot, HasSnapshot(source, copy, files));
   if (!has_snapshot) return {};
-  WARDEN_ASSIGN_OR_RETURN(
-      const snapshot::Verification here,
-      snapshot::VerifyFile(files, source.directory / copy.file, {.stop = deadline.stop}));
-  return here.ok() && here.sha256 != copy.sha256 ? AnotherSnapshot(copy.id) : Status();
+  const auto here =
+      snapshot::VerifyFile(files, source.directory / copy.file, {.stop = deadline.stop});
+  if (here.status().code() == Code::kDataLoss) return {};  // a damaged compressed file
+  WARDEN_RETURN_IF_ERROR(here.status());
+  return here->ok() && here->sha256 != copy.sha256 ? AnotherSnapshot(copy.id) : Status();
 }
 
 // Returns kAlreadyExists if the catalogue has the backup, and its file is intact.
@@ -233,7 +237,8 @@ Status Replace(const CopySource& source, const backup::Manifest& manifest,
                const Files::Path& unpacked, Files& files) {
   WARDEN_RETURN_IF_ERROR(files.Rename(unpacked, source.directory / manifest.file));
   WARDEN_RETURN_IF_ERROR(files.SyncDirectory(source.directory));
-  return backup::WriteManifest(files, source.directory, manifest);
+  WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files, source.directory, manifest));
+  return backup::RemoveOtherForms(files, source.directory, manifest.id, backup::LocalForm::kPlain);
 }
 
 // Moves the unpacked file into the catalogue, while no other process changes the catalogue. Returns
@@ -250,8 +255,13 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
   if (here.ok()) {
     const bool is_forged = backup::IsForged(files, source.directory, manifest.id, keys);
     if (!is_forged && here->sha256 != manifest.sha256) return AnotherSnapshot(manifest.id);
-    manifest = is_forged ? InsteadOfForged(*here, std::move(manifest))
-                         : AsRepaired(*here, manifest.fetched_from, now);
+    if (is_forged) {
+      manifest = InsteadOfForged(*here, std::move(manifest));
+    } else if (backup::IsOffloaded(files, source.directory, manifest.id)) {
+      manifest = WithRecallHold(*here, now);
+    } else {
+      manifest = AsRepaired(*here, manifest.fetched_from, now);
+    }
     WARDEN_RETURN_IF_ERROR(backup::LogMarksChange(files, source.directory, *here, manifest));
     WARDEN_RETURN_IF_ERROR(Replace(source, manifest, unpacked, files));
     return manifest;

@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/offsite/age.h"
 #include "exporter/offsite/zstd.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::offsite {
 namespace {
@@ -30,7 +31,9 @@ class Reader {
   static Result<std::unique_ptr<Reader>> Open(Files& files, const Files::Path& path,
                                               std::string_view sha256, const Deadline& deadline) {
     auto reader = std::make_unique<Reader>(path, sha256, deadline);
-    WARDEN_ASSIGN_OR_RETURN(reader->file_, files.Open(path));
+    // Only a backup comes with a digest.
+    WARDEN_ASSIGN_OR_RETURN(
+        reader->file_, sha256.empty() ? files.Open(path) : snapshot::OpenStoredFile(files, path));
     WARDEN_ASSIGN_OR_RETURN(const FileState state, reader->file_->State());
     reader->size_bytes_ = state.size_bytes;
     return reader;

@@ -5,6 +5,7 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/mvcc/history_summary.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::offsite {
@@ -16,6 +17,7 @@ Result<std::optional<backup::Manifest>> FindSuccessor(const Round& round,
                                                       const backup::Brief& copy) {
   for (auto each = local.backups.rbegin(); each != local.backups.rend(); ++each) {
     if (each->id <= copy.id || !each->verified() || each->is_assembled) continue;
+    if (each->local.form == backup::LocalForm::kOffloaded) continue;
     WARDEN_ASSIGN_OR_RETURN(const backup::Manifest manifest,
                             backup::ReadManifest(round.files(), round.directory(), each->id));
     if (!backup::IsFetched(manifest)) return std::optional(manifest);
@@ -80,7 +82,7 @@ ClusterIds ListLaterIds(const DestinationRecords& records, std::uint64_t cluster
 Result<std::string> DigestLastWrites(Files& files, const Files::Path& snapshot,
                                      std::int64_t revision, const DigestKeys& keys) {
   if (keys.empty()) return std::string();
-  WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(snapshot));
+  WARDEN_ASSIGN_OR_RETURN(const auto file, snapshot::OpenStoredFile(files, snapshot));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(const auto extent, snapshot::ExtentOf(state.size_bytes));
   WARDEN_ASSIGN_OR_RETURN(const auto space, mvcc::KeySpace::Open(*file, extent.database_bytes));

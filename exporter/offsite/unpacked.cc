@@ -14,6 +14,8 @@
 #include "exporter/offsite/gunzip.h"
 #include "exporter/offsite/zstd.h"
 #include "exporter/snapshot/form.h"
+#include "exporter/snapshot/seekable.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::offsite {
 namespace {
@@ -192,11 +194,32 @@ Status UnpackInto(Layer& layer, const ReadableFile& file, bool is_encrypted,
   return layer.Finish();
 }
 
+// Unpacking a compressed backup only makes random reads faster. That is pointless if it fits the
+// cache, and must not take the space that a restore needs for its own copy and the data directory.
+bool ShouldStayCompressed(Files& files, const Files::Path& name, const UnpackOptions& options) {
+  if (!options.may_stay_compressed || !snapshot::HasCompressedName(name)) return false;
+  auto file = files.Open(name);
+  if (file.ok()) file = snapshot::OpenSeekable(*std::move(file), name.string());
+  const auto state = (file.ok() ? (*file)->State() : Result<FileState>(file.error()))
+                         .IgnoreError("it is unpacked like any other file");
+  if (!state) return false;
+  const std::uint64_t bytes = state->size_bytes;
+  if (bytes <= snapshot::kSeekableCachedFrames * snapshot::kSeekableFrameBytes) return true;
+  const disk::Request request{disk::Purpose::kUpkeep, 3 * bytes, {.database_bytes = bytes}};
+  const bool has_room = disk::CheckSpace(files, options.scratch, request).ok() &&
+                        ScratchFile::Create(options.scratch).ok();
+  return !has_room;
+}
+
 }  // namespace
 
 Result<UnpackedFile> UnpackedFile::Open(Files& files, const Files::Path& name,
                                         const UnpackOptions& options) {
   UnpackedFile opened(name);
+  if (ShouldStayCompressed(files, name, options)) {
+    opened.layers_.emplace_back(snapshot::PackingName(Packing::kZstd));
+    return opened;
+  }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(name));
   std::string head(snapshot::kPackingBytes, '\0');
   WARDEN_ASSIGN_OR_RETURN(const std::size_t count,

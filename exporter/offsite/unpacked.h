@@ -21,6 +21,8 @@ struct UnpackOptions {
   Files::Path scratch = ScratchDirectory();
   Deadline deadline{.at = SteadyTime::max(), .stop = {}};
   mvcc::Progress progress;  // in bytes of the packed file; may be empty
+  // The caller reads with snapshot::OpenStoredFile, so a compressed backup need not be unpacked.
+  bool may_stay_compressed = false;
 };
 
 // Not thread-safe, but any thread may read the file at `path` as long as the object lives.

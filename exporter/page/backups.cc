@@ -1,5 +1,6 @@
 #include <span>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/page/sections.h"
@@ -84,6 +85,12 @@ Html HoldsOf(const backup::Brief& backup, WallTime now) {
   return !backup.pinned(now) ? Html("") : Mark("pin", "pinned") + html;
 }
 
+Html SizeAndFormOf(const backup::Brief& backup) {
+  Html size = FormatBytes(backup.size_bytes);
+  if (backup.local.form == backup::LocalForm::kPlain) return size;
+  return size + " " + Tag("span", {{"class", "sub"}}, backup::FormName(backup.local.form));
+}
+
 Html BackupTable(const Cluster& cluster, std::span<const backup::Brief> backups,
                  const Reader& reader) {
   Table table{.id = "backups-" + cluster.name,
@@ -101,7 +108,7 @@ Html BackupTable(const Cluster& cluster, std::span<const backup::Brief> backups,
   for (const backup::Brief& backup : backups) {
     const std::vector<std::string> copies = cluster.backups->CopiesOf(backup.id);
     const Html cells[] = {ProofOf(backup),
-                          FormatBytes(backup.size_bytes),
+                          SizeAndFormOf(backup),
                           backup.backup_class,
                           backup.asked_by,
                           backup.revision ? std::to_string(*backup.revision) : "unknown",

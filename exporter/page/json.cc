@@ -1,5 +1,6 @@
 #include "exporter/page/json.h"
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/page/sections.h"
 
@@ -67,6 +68,7 @@ Json ToJson(const backup::Brief& backup, const Backups& backups) {
           {"created", FormatTime(backup.created)},
           {"level", backup.verification_level},
           {"size_bytes", backup.size_bytes},
+          {"form", backup::FormName(backup.local.form)},
           {"revision", OrNull(backup.revision)},
           {"class", backup.backup_class},
           {"asked_by", backup.asked_by},

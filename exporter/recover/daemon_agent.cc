@@ -10,6 +10,7 @@
 #include "exporter/recover/link_ends.h"
 #include "exporter/recover/planning.h"
 #include "exporter/recover/stored.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
 namespace {
@@ -103,7 +104,7 @@ class DaemonAgent {
     }
     wanted.current = etcd::OptionsOf(options_.cluster);
     wanted.on_verified = [&](const Files::Path& path) {
-      WARDEN_ASSIGN_OR_RETURN(const auto file, env_.files.Open(path));
+      WARDEN_ASSIGN_OR_RETURN(const auto file, snapshot::OpenStoredFile(env_.files, path));
       WARDEN_RETURN_IF_ERROR(link_.Send({{"file_follows", true}}));
       return link_.SendFile(*file);
     };

@@ -9,6 +9,7 @@
 #include "exporter/base/x509.h"
 #include "exporter/bbolt/page_set.h"
 #include "exporter/mvcc/wire.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
 namespace {
@@ -71,7 +72,8 @@ Result<std::string> ReadCertifiedUser(const Credentials& credentials, WallTime n
 
 Result<Database> Database::Open(Files& files, const Files::Path& path) {
   constexpr std::uint64_t kSectorBytes = 512;  // the rest is the trailer of a snapshot
-  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(
       mvcc::KeySpace keys,

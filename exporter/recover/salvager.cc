@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/recover/later_writes.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
 namespace {
@@ -26,7 +27,7 @@ Result<Files::Path> Salvager::SnapshotOf(std::size_t index) {
 }
 
 Status Salvager::SendBase(std::size_t index, const Files::Path& path) {
-  WARDEN_ASSIGN_OR_RETURN(const auto file, env_.files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const auto file, snapshot::OpenStoredFile(env_.files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_RETURN_IF_ERROR(
       fleet_.Ask(index, {.step = Step::kPrepareBase, .base_bytes = state.size_bytes}).status());

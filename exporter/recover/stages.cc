@@ -8,6 +8,7 @@
 #include "exporter/recover/repair.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/preflight.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
 
@@ -54,7 +55,7 @@ Status Stages::Distribute(const Indexes& members, const Decision& decision,
     WARDEN_ASSIGN_OR_RETURN(
         unpacked, recovery_point::Unpack(env_.files, snapshot, options_.source.fetch.identity_file,
                                          env_.progress, env_.stop));
-    WARDEN_ASSIGN_OR_RETURN(file, env_.files.Open(unpacked->path()));
+    WARDEN_ASSIGN_OR_RETURN(file, snapshot::OpenStoredFile(env_.files, unpacked->path()));
   }
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   const ByteProgress meter = env_.progress.Measure("copy");

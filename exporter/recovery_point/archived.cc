@@ -12,11 +12,41 @@
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
+#include "exporter/offsite/recall.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
+#include "exporter/recovery_point/snapshot_file.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recovery_point {
+namespace {
+
+// Opens a backup in any form. Temporary files stay readable for as long as the base is open.
+Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::Manifest& listed,
+                                     const DigestKeys& keys, const Env& env) {
+  const config::BackupConfig& config = *access.cluster.backup;
+  Result<archive::Base> base =
+      archive::OpenBase(env.files, config.directory, listed, keys, env.stop);
+  if (base.status().Is(snapshot::kOffloadedBackup)) {
+    WARDEN_ASSIGN_OR_RETURN(const auto whole,
+                            backup::Complete(env.files, config.directory, listed));
+    WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                            offsite::RecallToScratch(config, whole, access.fetch, env));
+    return archive::OpenBase(env.files, scratch->path(), whole, keys, env.stop);
+  }
+  if (!base.ok() || listed.local.form != backup::LocalForm::kCompressed) return base;
+
+  const auto unpacked =
+      Unpack(env.files, config.directory / base->manifest.file, {}, env.progress, env.stop)
+          .IgnoreError("the compressed file is only slower");
+  if (!unpacked || !unpacked->is_packed()) return base;
+  WARDEN_ASSIGN_OR_RETURN(auto opened, archive::OpenSnapshotFile(env.files, unpacked->path()));
+  base->snapshot = std::make_shared<const archive::OpenSnapshot>(std::move(opened));
+  return base;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
     const config::ClusterConfig& cluster, const std::string& destination,
@@ -159,8 +189,11 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
       continue;
     }
     if (own == here.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
+    if (own == here.end()) continue;
+    const backup::Manifest& local = *own->second;
+    const bool is_offloaded = local.verified() && local.local.form == backup::LocalForm::kOffloaded;
     // The copy of a backup that a drill has found damaged may be good.
-    if (own != here.end() && own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
+    if (is_offloaded || local.failed_drill()) replaced.emplace_back(own->second, &copy);
   }
   for (const auto& [backup, copy] : replaced) *backup = copy->Expand();
   std::ranges::stable_sort(all, std::greater(), &backup::Manifest::created);
@@ -191,9 +224,8 @@ backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const 
 }
 
 Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
-  Files& files = env_.files;
   if (!backup.stored) {
-    Result<archive::Base> here = archive::OpenBase(files, catalogue_, backup, keys_, env_.stop);
+    Result<archive::Base> here = OpenListedBase(access_, backup, keys_, env_);
     const Code code = here.status().code();
     const bool may_fetch = code == Code::kDataLoss || code == Code::kUnauthenticated;
     if (destination_ == nullptr || !may_fetch) return here;

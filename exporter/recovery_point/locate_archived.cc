@@ -199,7 +199,12 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
   if (request.target.by_time()) return ResolveTime(request, states, found);
   if (request.target.given()) return {};
   if (request.prefers_backup) {
-    AddNewerValues(states, states.OpenBase(backup), found);
+    // A backup in the scratch directory has just been authenticated, and needs no second download.
+    AddNewerValues(states,
+                   found.scratch
+                       ? archive::OpenBase(env.files, found.scratch->path(), backup, {}, env.stop)
+                       : states.OpenBase(backup),
+                   found);
     return {};
   }
   const archive::EraEnd end = archive::FindEraEnd(states.reader(), states.reader().EraOf(backup));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "exporter/backup/id_part.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/config/destinations.h"
@@ -94,6 +95,14 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
   if (manifest.status().code() == Code::kInvalidArgument) {
     return manifest.error().WithCode(Code::kDataLoss).WithContext("backup " + name + " is damaged");
   }
+  if (manifest.ok()) {
+    const auto local = backup::FindLocalFile(files, directory, id, manifest->size_bytes)
+                           .IgnoreError("whoever opens the snapshot reports it");
+    if (local) manifest->local = *local;
+    if (!local && backup::IsOffloaded(files, directory, id)) {
+      manifest->local.form = backup::LocalForm::kOffloaded;
+    }
+  }
   return manifest;
 }
 
@@ -122,7 +131,9 @@ Result<std::optional<backup::Manifest>> FindManifestOf(Files& files, const Files
   WARDEN_ASSIGN_OR_RETURN(auto manifest,
                           IfPresent(backup::ReadManifest(files, path.parent_path(), id)));
   const bool is_its_copy = manifest && manifest->stored && manifest->stored->file == name;
-  if (manifest && manifest->file != name && !is_its_copy) manifest.reset();
+  const bool is_compressed = manifest && !manifest->stored &&
+                             name == backup::LocalFileName(id, backup::LocalForm::kCompressed);
+  if (manifest && manifest->file != name && !is_its_copy && !is_compressed) manifest.reset();
   return manifest;
 }
 

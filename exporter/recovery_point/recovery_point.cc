@@ -6,15 +6,18 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/rebuild.h"
+#include "exporter/offsite/recall.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/locate_archived.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -153,6 +156,24 @@ Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Loc
   }
 }
 
+// Downloads the snapshot if it is only off-site. As with a copy, only a restore keeps it.
+Status RecallIfOffloaded(const Request& request, const Env& env, Location& found) {
+  backup::Manifest& manifest = found.manifest.value();
+  if (found.path != found.catalogue / manifest.file ||
+      !backup::IsOffloaded(env.files, found.catalogue, manifest.id))
+    return {};
+  const config::BackupConfig& config = *request.cluster->backup;
+  if (request.writes_catalogue()) {
+    WARDEN_ASSIGN_OR_RETURN(manifest,
+                            offsite::RecallToCatalogue(config, manifest, request.fetch, env));
+    return {};
+  }
+  WARDEN_ASSIGN_OR_RETURN(found.scratch,
+                          offsite::RecallToScratch(config, manifest, request.fetch, env));
+  found.path = found.scratch->path() / manifest.file;
+  return {};
+}
+
 Status LocateState(const Request& request, const Env& env, Location& found) {
   if (found.is_latest) {
     const Result<bool> is_archived = LocateArchivedPatiently(request, env, found);
@@ -160,17 +181,19 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
       return is_archived.error().AndRemedy(
           {"to use a backup without the archive, specify its ID from ", {"backup list"}});
     }
-    if (!is_archived.ok() || *is_archived) return is_archived.status();
+    WARDEN_RETURN_IF_ERROR(is_archived.status());
+    if (*is_archived) return RecallIfOffloaded(request, env, found);
     found.scratch.reset();
   }
   WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
   const Files::Path directory = found.scratch ? found.scratch->path() : found.catalogue;
-  found.path = directory / found.manifest->file;
+  found.path = snapshot::FindStoredFile(env.files, directory / found.manifest->file);
   WARDEN_RETURN_IF_ERROR(CheckQuarantine(request, found));
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(found.manifest_key_file));
   if (backup::IsForged(env.files, directory, found.manifest->id, keys)) {
     return backup::ForgedManifest(found.manifest->id);
   }
+  WARDEN_RETURN_IF_ERROR(RecallIfOffloaded(request, env, found));
   return found.is_latest ? Status() : RelateToArchive(request, env, found);
 }
 
@@ -262,7 +285,8 @@ Result<std::int64_t> NewestRevisionOf(const mvcc::KeySpace& keys) {
 // The trailer proves the database, and the manifest proves the trailer.
 Status CompareTrailer(Files& files, const Location& found) {
   if (!found.is_backup || found.assembled || found.manifest->database_sha256.empty()) return {};
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(found.path));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, found.path));
   std::string trailer(kSha256Bytes, '\0');
   WARDEN_RETURN_IF_ERROR(file->ReadAt(found.manifest->size_bytes - kSha256Bytes,
                                       std::as_writable_bytes(std::span(trailer)))
@@ -313,6 +337,7 @@ Result<RecoveryPoint> Open(const Request& request, const Env& env) {
     const bool is_damaged = code == Code::kNotFound || code == Code::kDataLoss;
     return request.is_for_restore && is_damaged ? found.WithRemedy(file.error()) : file.error();
   }
+  found.path = file->name();  // the backup may have been compressed
   RecoveryPoint point{
       .location = std::move(found), .target = request.target, .file = *std::move(file)};
   if (point.location.target) point.target = *point.location.target;

@@ -60,6 +60,7 @@ std::string WhyNot(Files& files, const Files::Path& path, const DirectoryEntry& 
   using Kind = snapshot::Explanation::Kind;
   if (entry.is_directory) return "directories; run the command for each of them";
   if (EndsWithAny(entry.name, kUnfinishedSuffixes)) return "unfinished files";
+  if (entry.name.ends_with(".db.offsite")) return "stored only off-site; use `backup verify`";
   if (entry.name.ends_with(kSnapshotSuffix)) return "";
   const Result<Looked> looked = LookAt(files, path);
   if (!looked.ok()) {

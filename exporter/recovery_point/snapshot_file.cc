@@ -4,17 +4,23 @@
 
 #include "exporter/base/clock.h"
 #include "exporter/snapshot/form.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recovery_point {
 
 Result<offsite::UnpackedFile> Unpack(Files& files, const Files::Path& path,
                                      const Files::Path& identity_file, ProgressSink& progress,
                                      const std::stop_token& stop) {
-  return offsite::UnpackedFile::Open(
-      files, path,
+  Result<offsite::UnpackedFile> file = offsite::UnpackedFile::Open(
+      files, snapshot::FindStoredFile(files, path),
       {.identity_file = identity_file,
        .deadline = {.at = SteadyTime::max(), .stop = stop},
-       .progress = progress.Measure("unpacking " + path.filename().string())});
+       .progress = progress.Measure("unpacking " + path.filename().string()),
+       .may_stay_compressed = true});
+  if (file.status().code() != Code::kNotFound) return file;
+  Status stored = snapshot::OpenStoredFile(files, path).status();
+  if (stored.Is(snapshot::kOffloadedBackup)) return stored;
+  return file;
 }
 
 SnapshotFile::SnapshotFile(std::string name, std::unique_ptr<ReadableFile> file,
@@ -31,7 +37,8 @@ SnapshotFile::SnapshotFile(std::string name, std::unique_ptr<ReadableFile> file,
 
 Result<SnapshotFile> SnapshotFile::Open(Files& files, const offsite::UnpackedFile& unpacked) {
   const std::string name = unpacked.name().string();
-  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, files.Open(unpacked.path()));
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, unpacked.path()));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   const Result<snapshot::Extent> found = snapshot::ExtentOf(state.size_bytes);
   const snapshot::Extent extent = found.ok() ? *found : snapshot::WholeFile(state.size_bytes);

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/origins.h"
 #include "exporter/backup/quarantine.h"
+#include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/mvcc/hashes.h"
+#include "exporter/offsite/recall.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/recovery_point.h"
 
@@ -77,10 +80,20 @@ Result<StockStatus> ReadStockStatus(const SnapshotFile& file, const mvcc::Inspec
   return status;
 }
 
+std::string FindDamageInAnyForm(const config::BackupConfig& config,
+                                const backup::Manifest& manifest, const Env& env) {
+  if (!backup::IsOffloaded(env.files, config.directory, manifest.id)) {
+    return backup::FindDamage(env.files, config.directory, manifest);
+  }
+  const Status verified = offsite::VerifyOffloaded(config, manifest, env);
+  return verified.ok() ? "" : ToSingleLine(verified.message());
+}
+
 }  // namespace
 
-Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
+Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
                                       const std::vector<std::string>& names, const Env& env) {
+  const Files::Path& directory = config.directory;
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(env.files, directory));
   CatalogueReport report;
   std::vector<backup::Manifest> chosen;
@@ -103,7 +116,7 @@ Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
     }
   }
   for (backup::Manifest& each : chosen) {
-    std::string finding = backup::FindDamage(env.files, directory, each);
+    std::string finding = FindDamageInAnyForm(config, each, env);
     if (!finding.empty()) {
       report.ok = false;
     } else if (!each.quarantined.empty()) {

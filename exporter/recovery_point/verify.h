@@ -31,7 +31,8 @@ struct CatalogueReport {
 // Verifies the named backups (ids or "latest"), or all backups if `names` is empty. A backup in
 // quarantine makes the report fail only if it is named. Backups that are too damaged to be listed
 // are noted, and make the report fail if they are newer than "latest" or no backup is named.
-Result<CatalogueReport> VerifyBackups(const Files::Path& directory,
+// An offloaded backup is read at its destination.
+Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
                                       const std::vector<std::string>& names, const Env& env);
 
 struct VerifyOptions {

@@ -224,6 +224,14 @@ Result<MemberRestore> MemberRestore::Prepare(RunOptions run, const Files::Path& 
   WARDEN_ASSIGN_OR_RETURN(auto unpacked,
                           IfPresent(recovery_point::Unpack(env.files, run.snapshot, identity_file,
                                                            env.progress, env.stop)));
+  if (unpacked) run.snapshot = unpacked->name();
+  if (unpacked && !unpacked->is_packed() && !run.tool.empty()) {
+    // etcd's own tools cannot read a compressed backup in place.
+    WARDEN_ASSIGN_OR_RETURN(
+        unpacked,
+        offsite::UnpackedFile::Open(env.files, run.snapshot,
+                                    {.deadline = {.at = SteadyTime::max(), .stop = env.stop}}));
+  }
   if (unpacked && unpacked->is_packed()) run.unpacked = unpacked->path();
   MemberRestore restore(std::move(run), env);
   if (unpacked) restore.snapshot_.emplace(*std::move(unpacked));

@@ -18,6 +18,7 @@
 #include "exporter/restore/run/directories.h"
 #include "exporter/restore/run/facts.h"
 #include "exporter/restore/run/succession.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -230,7 +231,7 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const
     return fault.code() == Code::kDataLoss ? source.WithRemedy(fault) : fault;
   }
   if (source.assembled) facts->facts.backup_id.clear();  // no such backup exists
-  if (point.file.is_packed()) facts->remarks.push_back(RemarkOnPacking(point.file));
+  if (!point.file.layers().empty()) facts->remarks.push_back(RemarkOnPacking(point.file));
   if (source.is_latest) {
     std::ranges::move(RemarkOnNewer(env.files, source), std::back_inserter(remarks));
   }
@@ -242,7 +243,7 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const
 // Adds what the restored keys mean for their clients. `path` is the unpacked snapshot.
 Status AddClients(const Files::Path& path, const PlanOptions& options,
                   const machine::ApiServerFiles& api_server, const Env& env, ReadFacts& read) {
-  WARDEN_ASSIGN_OR_RETURN(const auto file, env.files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const auto file, snapshot::OpenStoredFile(env.files, path));
   WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, read.facts.database_bytes));
   const std::int64_t revision = read.moment ? read.moment->planned.revision : read.facts.revision;
   if (read.facts.holds_kubernetes) {

@@ -7,6 +7,7 @@
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/form.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::snapshot {
 namespace {
@@ -76,7 +77,7 @@ Status CheckUnchanged(Files& files, const Files::Path& path, const ReadableFile&
                       const FileState& before, const Extent& extent, const std::string& digest,
                       const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(const FileState after, file.State());
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> again, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> again, OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState now, again->State());
   if (before == after && after == now) return {};
   if (!digest.empty() && now.size_bytes == before.size_bytes) {
@@ -144,7 +145,7 @@ Result<Verification> FromInspection(Result<mvcc::Inspection> inspection) {
 
 Result<Verification> VerifyFile(Files& files, const Files::Path& path,
                                 const VerifyOptions& options) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState before, file->State());
   if (options.known != nullptr && options.known->state == before) return *options.known;
   const Result<Extent> found = ExtentOf(before.size_bytes);

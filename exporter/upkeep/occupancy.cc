@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/mvcc/census.h"
 #include "exporter/mvcc/visible.h"
+#include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::upkeep {
@@ -80,7 +81,8 @@ class PrefixSums {
 
 Result<Occupancy> MeasureOccupancy(Files& files, const Files::Path& snapshot, std::int64_t revision,
                                    const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(snapshot));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, snapshot));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Extent extent, snapshot::ExtentOf(state.size_bytes));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace keys,

@@ -167,6 +167,10 @@ warden_test(year_test SLOW
   SOURCES backup/year_test.cc
   DEPENDS warden_backup)
 
+warden_test(stored_forms_test
+  SOURCES backup/compress_test.cc offsite/offload_test.cc snapshot/seekable_test.cc
+  DEPENDS warden_offsite warden_test_databases)
+
 warden_test(offsite_test
   SOURCES offsite/copier_test.cc offsite/reconcile_test.cc offsite/destination_test.cc
           offsite/fetch_test.cc offsite/mounted_test.cc offsite/pack_test.cc

@@ -2,6 +2,7 @@
 #include <ostream>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
 #include "exporter/cli/command.h"
@@ -131,6 +132,7 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
   std::vector<Row> rows;
   Json json = Json::array();
   int exit_code = kSuccess;
+  bool has_forms = false;
   for (const config::ClusterConfig* cluster : *clusters) {
     const Result<ActAsOwner> acting = ActAsOwner::Of(cluster->backup->directory);
     if (!acting.ok()) return Fail(console, kFailed, acting.error());
@@ -141,7 +143,9 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
     }
     for (const backup::Manifest& backup : listing->backups) {
       PrintRow(backup, SystemClock().Now(), rows);
-      json.push_back(backup::ToJson(backup));
+      rows.back().push_back(backup::FormName(backup.local.form));
+      has_forms = has_forms || backup.local.form != backup::LocalForm::kPlain;
+      json.push_back(backup::ToListedJson(backup));
       if (const backup::Manifest* original = listing->OriginalOf(backup)) {
         json.back()["duplicate_of"] = original->id;
       }
@@ -158,7 +162,11 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
       if (stranger.damaged) exit_code = kFailed;
     }
   }
-  if (!console.is_screen()) Print(console, flags.format.format(), kBackupListHeader, rows, json);
+  // Scripts see the additional column only after compression or offloading has been enabled.
+  Row header = kBackupListHeader;
+  if (has_forms) header.emplace_back("STORED");
+  for (Row& row : rows) row.resize(header.size());
+  if (!console.is_screen()) Print(console, flags.format.format(), header, rows, json);
   return exit_code;
 }
 

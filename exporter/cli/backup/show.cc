@@ -4,6 +4,7 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/cli/command.h"
@@ -48,6 +49,11 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
   if (!backup.members.empty()) {
     rows.insert(rows.begin() + 2, {"members", snapshot::DescribeMembers(backup.members)});
   }
+  if (backup.local.form == backup::LocalForm::kCompressed) {
+    rows.push_back({"stored", "compressed to " + FormatBytes(backup.local.compressed_bytes)});
+  } else if (backup.local.form == backup::LocalForm::kOffloaded) {
+    rows.push_back({"stored", "only off-site; commands download it when they need it"});
+  }
   if (!backup.quarantined.empty()) rows.push_back({"quarantined", backup.quarantined});
   for (const backup::Hold& hold : backup.holds) rows.push_back({"held", DescribeHold(hold)});
   for (const std::string& note : backup.notes) rows.push_back({"note", note});
@@ -84,6 +90,9 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   const auto backup =
       recovery_point::FindBackupAndWarn(target->backup().directory, flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
+  const auto file = backup::FindLocalFile(command.files(), target->backup().directory, backup->id,
+                                          backup->size_bytes);
+  if (!file.ok()) Note(console, "warning: " + file.error().message());
   Json copies = Json::array();
   for (const config::DestinationConfig& destination : target->backup().destinations) {
     const offsite::DestinationStore store(command.files(), target->backup().directory,
@@ -103,7 +112,7 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
     PrintBackupScreen(console, *backup, copies);
     return kSuccess;
   }
-  Json json = backup::ToJson(*backup);
+  Json json = backup::ToListedJson(*backup);
   json["copies"] = copies;
   Print(console, flags.format.format(), {"FACT", ""}, Facts(*backup, copies),
         Json::array({std::move(json)}));

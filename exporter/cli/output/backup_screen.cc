@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/cli/output/screen.h"
@@ -40,6 +41,7 @@ Row ToBackupRow(const Console& console, const BackupListing& listing,
   return {console.is_verbose ? backup.id : ShortId(backup.id),
           Absolute(backup.created),
           FormatBytes(backup.stored ? backup.stored->size_bytes : backup.size_bytes),
+          backup.local.form == backup::LocalForm::kPlain ? "" : backup::FormName(backup.local.form),
           confirmed,
           DescribeCopiesOf(listing, backup.id),
           console.is_verbose ? backup.member_name : "",
@@ -132,8 +134,8 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
     return fmt::format("{} has no backups.\n\n{}\n", listing.owner,
                        WrapCommand(label, console.printer(listing.if_empty), console.columns));
   }
-  Table table{.header = {"ID", "TAKEN (UTC)", "SIZE", "VERIFIED", "COPIES", "MEMBER", "CLASS",
-                         "TRIGGER", "PINNED", "ERROR"},
+  Table table{.header = {"ID", "TAKEN (UTC)", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER",
+                         "CLASS", "TRIGGER", "PINNED", "ERROR"},
               .rows = {}};
   for (const backup::Manifest& backup : listing.backups) {
     table.rows.push_back(ToBackupRow(console, listing, backup, now));

@@ -17,6 +17,7 @@
 #include "exporter/cli/restore/recover.h"
 #include "exporter/restore/member_restore.h"
 #include "exporter/restore/run/preflight.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::cli {
 namespace {
@@ -102,7 +103,8 @@ Result<restore::RunOptions> MakeOptions(Console& console, const RestoreRunFlags&
 }
 
 Status PreviewRun(const restore::RunOptions& options, const Env& env) {
-  if (const Status opened = env.files.Open(options.snapshot).status(); !opened.ok()) {
+  if (const Status opened = snapshot::OpenStoredFile(env.files, options.snapshot).status();
+      !opened.ok()) {
     env.progress.Note("the run will need the snapshot: " + opened.message());
   }
   return restore::PreviewMember(options, env);

@@ -10,6 +10,7 @@
 #include "exporter/mvcc/hashes.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/restore/run/crashed.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -80,7 +81,8 @@ SnapshotFacts FactsOf(const snapshot::Verification& verification) {
 Result<std::optional<std::uint32_t>> HashOf(Files& files, const Files::Path& path,
                                             const SnapshotFacts& facts,
                                             const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace keys,
                           mvcc::KeySpace::Open(*file, facts.database_bytes));
   const Result<std::uint32_t> hash =

@@ -6,13 +6,15 @@
 #include "exporter/datadir/edits.h"
 #include "exporter/mvcc/hashes.h"
 #include "exporter/mvcc/moment.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 
 Result<MomentFacts> GatherMoment(Files& files, const Files::Path& path,
                                  const SnapshotFacts& snapshot, std::int64_t revision,
                                  const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace keys,
                           mvcc::KeySpace::Open(*file, snapshot.database_bytes));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::Moment moment, mvcc::ReadMoment(keys, revision, stop));

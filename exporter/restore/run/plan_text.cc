@@ -9,6 +9,7 @@
 #include "exporter/base/visible.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/foreign_tool.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -91,6 +92,12 @@ std::string DescribeRun(const Plan& plan, const MemberDirectories& place,
   Plan by_tool = plan;
   const bool keeps_revision = plan.bump && !CanRaiseRevisions(plan.etcd_version);
   if (keeps_revision) by_tool.bump.reset();
+  std::string file = plan.snapshot.file;
+  std::string unpack;
+  if (snapshot::HasCompressedName(file)) {
+    file = Files::Path(file).stem().string();
+    unpack = CommandLine({"zstd", "-d", plan.snapshot.file, "-o", file}) + "\n       ";
+  }
   return run +
          " For an empty directory, etcd's own tool"
          "\n     does the same" +
@@ -99,8 +106,8 @@ std::string DescribeRun(const Plan& plan, const MemberDirectories& place,
          (keeps_revision ? ",\n     except that " + tool + " " + plan.etcd_version +
                                " cannot raise the revision (3.4.27, 3.5.10 and newer versions can)"
                          : "") +
-         ":\n       " +
-         CommandLine(ToolCommand(tool, by_tool, place, plan.snapshot.file, has_trailer)) + "\n";
+         ":\n       " + unpack + CommandLine(ToolCommand(tool, by_tool, place, file, has_trailer)) +
+         "\n";
 }
 
 std::string DescribeStop(const Plan& plan) {

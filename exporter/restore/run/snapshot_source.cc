@@ -6,6 +6,7 @@
 
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -32,7 +33,8 @@ Result<std::string> DigestOf(const ReadableFile& file, std::uint64_t size,
 Result<std::unique_ptr<SnapshotSource>> SnapshotSource::Open(Files& files, const Files::Path& path,
                                                              const Plan& plan,
                                                              const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file,
+                          snapshot::OpenStoredFile(files, path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   if (state.size_bytes != plan.snapshot.size_bytes) {
     return Status(Code::kDataLoss, path.string() + " has " + std::to_string(state.size_bytes) +

@@ -11,6 +11,7 @@
 #include "exporter/base/text.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/journal.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -18,10 +19,13 @@ namespace {
 // The manifest of the snapshot, if that is the plan's.
 std::optional<backup::Manifest> FindManifest(Files& files, const Plan& plan,
                                              const Files::Path& snapshot) {
-  const std::string id = snapshot.stem().string();
+  const bool is_compressed = snapshot::HasCompressedName(snapshot);
+  const Files::Path name = is_compressed ? snapshot.stem() : snapshot.filename();
+  const std::string id = name.stem().string();
   if (!backup::IsId(id)) return std::nullopt;
   const auto manifest = backup::ReadManifest(files, snapshot.parent_path(), id);
-  const bool is_same = manifest.ok() && manifest->file == snapshot.filename() &&
+  const bool is_same = manifest.ok() && manifest->file == name &&
+                       !(is_compressed && manifest->stored) &&
                        manifest->sha256 == plan.snapshot.sha256;
   return is_same ? std::optional(*manifest) : std::nullopt;
 }

@@ -16,7 +16,9 @@ namespace {
 class VerifyTest : public CatalogueTest {
  protected:
   bool IsOk(const std::vector<std::string>& names) {
-    return VerifyBackups(source_.directory, names, Recovery())->ok;
+    config::BackupConfig config;
+    config.directory = source_.directory;
+    return VerifyBackups(config, names, Recovery())->ok;
   }
   // Gives the backup another valid snapshot of the same size.
   void Replace(const backup::Manifest& backup) {

@@ -1,0 +1,55 @@
+// The files that hold a backup's snapshot, or stand in for it. If a crash or `zstd -d` has left
+// several, the first of these counts:
+//
+//   <id>.db          plain
+//   <id>.db.zst      compressed (compress.h)
+//   <id>.db.offsite  a marker: the snapshot was removed on purpose (offsite/offload.h)
+//
+// To read a snapshot, use snapshot::OpenStoredFile.
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "exporter/backup/manifest.h"
+#include "exporter/base/files.h"
+
+namespace warden::backup {
+
+struct OffloadMarker {
+  std::string destination;
+  std::string lost = {};  // what is wrong with the copy, such as "is missing"; empty if nothing
+
+  void ListFields(RecordFields& fields);
+};
+
+std::string LocalFileName(std::string_view id, LocalForm form);
+std::string FormName(LocalForm form);  // "plain", "compressed", "off-site"
+
+// Fails if the snapshot is missing or truncated, or if its only copy is lost.
+Result<LocalFile> FindLocalFile(Files& files, const Files::Path& directory, const std::string& id,
+                                std::uint64_t size_bytes);
+
+// kNotFound unless the marker is all that is left of the snapshot.
+Result<OffloadMarker> FindOffloadMarker(Files& files, const Files::Path& directory,
+                                        const std::string& id);
+// Also true if the copy is lost.
+bool IsOffloaded(Files& files, const Files::Path& directory, const std::string& id);
+
+// False if there is no "<id>.db.zst", or if it lacks our seek table, as one that a user made does.
+Result<bool> HasCompressedFile(Files& files, const Files::Path& directory, const std::string& id);
+
+// Removes the files of all forms except `kept`. The caller holds the lock for changes.
+Status RemoveOtherForms(Files& files, const Files::Path& directory, const std::string& id,
+                        LocalForm kept);
+
+// Reads the whole snapshot. kDataLoss: its SHA-256 differs from the manifest.
+Status CheckSha256(const ReadableFile& content, const Manifest& manifest,
+                   const std::stop_token& stop);
+
+// The manifest for the CLI and the HTTP API. It adds `local`, and `file` is the file that exists.
+Json ToListedJson(const Manifest& manifest);
+
+}  // namespace warden::backup

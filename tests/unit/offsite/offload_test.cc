@@ -1,0 +1,187 @@
+#include "exporter/offsite/offload.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+
+#include "exporter/backup/compress.h"
+#include "exporter/backup/local_forms.h"
+#include "exporter/offsite/recall.h"
+#include "tests/unit/offsite/copies.h"
+#include "tests/unit/support/thorough.h"
+
+namespace warden::offsite {
+namespace {
+
+class OffloadTest : public CopiesTest {
+ protected:
+  void SetUp() override {
+    KeepLast(2);
+    Store(2);
+    ASSERT_TRUE(Copy().ok());
+  }
+  auto Offloader() { return MakeOffloader(source_, {destination_}, MakeContext()); }
+  Status Offload() { return Offloader()->Offload(old_.id, {}); }
+  Status Compress() { return backup::CompressBackup({}, source_.directory, old_.id, {}); }
+  Status Recall() {
+    config::BackupConfig config;
+    config.directory = source_.directory;
+    config.destinations = {destination_};
+    return RecallToCatalogue(config, old_, {}, MakeContext().env).status();
+  }
+  // As retention and the alerts see it.
+  std::string State() {
+    const auto listing = backup::ListAbridged(posix_, source_.directory);
+    const auto found = std::ranges::find(listing->backups, old_.id, &backup::Manifest::id);
+    if (found != listing->backups.end()) return backup::FormName(found->local.form);
+    return std::ranges::any_of(listing->strangers, &backup::Stranger::damaged) ? "damaged" : "gone";
+  }
+  void FlipByte(const Files::Path& path) {
+    std::string bytes = *posix_.ReadAll(path, 1 << 24);
+    bytes[bytes.size() / 2] ^= 1;
+    ASSERT_TRUE(WriteAtomically(posix_, path, bytes).ok());
+  }
+  bool HasIntactFile() { return IsIntact(source_, old_, posix_, Patience()); }
+
+  const backup::Manifest old_ = Store(1);
+  const Files::Path copy_ = dir_ / "far" / (old_.file + ".zst");
+};
+
+TEST_F(OffloadTest, TheDestinationKeepsTheCopyWhileTheBackupIsListed) {
+  ASSERT_TRUE(Compress().ok());
+  EXPECT_TRUE(Offloader()->ListCandidates().contains(old_.id));
+  ASSERT_TRUE(Offload().ok());
+  EXPECT_FALSE(Offloader()->ListCandidates().contains(old_.id));
+
+  Store(3);
+  std::filesystem::remove_all(source_.directory / backup::kCopiesName);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+  EXPECT_TRUE(std::filesystem::exists(copy_));
+
+  backup::DeleteBackups(posix_, source_.directory, {old_.id}, [](const auto&) { return true; });
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "gone");
+  EXPECT_FALSE(std::filesystem::exists(copy_));
+}
+
+TEST_F(OffloadTest, NeedsADestinationThatWillKeepTheCopy) {
+  const auto expect_refusal = [&](const char* why) {
+    EXPECT_TRUE(Offloader()->ListCandidates().empty()) << why;
+    EXPECT_EQ(Offload().code(), Code::kFailedPrecondition) << why;
+    EXPECT_EQ(State(), "plain") << why;
+  };
+  destination_.put_only = true;
+  expect_refusal("put_only");
+  destination_.put_only = false;
+  destination_.retention.reset();
+  expect_refusal("lifecycle rules");
+  KeepLast(2);
+  ASSERT_TRUE(TheStore().SaveClaims({}).ok());
+  expect_refusal("another host's copy");
+}
+
+TEST_F(OffloadTest, YieldsToAnUploadAndToANewPin) {
+  {
+    const auto lock = TheStore().Lock();
+    EXPECT_EQ(Offload().code(), Code::kAborted);
+  }
+  files_.FailWhere([&](auto, const Files::Path& path) {
+    return path.filename() == backup::kChangesLockName &&
+           !backup::Pin(posix_, source_.directory, old_.id, {.by = "manual"}).ok();
+  });
+  EXPECT_EQ(Offload().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(State(), "plain");
+}
+
+TEST_F(OffloadTest, ADamagedCopyIsUploadedAgainInstead) {
+  FlipByte(copy_);
+  EXPECT_EQ(Offload().code(), Code::kDataLoss);
+  EXPECT_TRUE(HasIntactFile());
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_TRUE(Offload().ok());
+}
+
+TEST_F(OffloadTest, TheBackupIsLostUntilItsCopyReturns) {
+  ASSERT_TRUE(Offload().ok());
+  std::filesystem::rename(copy_, dir_ / "aside");
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "damaged");
+  EXPECT_TRUE(TheStore().ReadLedger().lost.contains(old_.id));
+
+  Store(3);
+  std::filesystem::rename(dir_ / "aside", copy_);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+}
+
+TEST_F(OffloadTest, BitRotAtTheDestinationIsALoss) {
+  ASSERT_TRUE(Offload().ok());
+  FlipByte(copy_);
+  EXPECT_EQ(Recall().code(), Code::kDataLoss);
+  clock_.Advance(destination_.verify_interval);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "damaged");
+}
+
+TEST_F(OffloadTest, AnOutageIsNotALoss) {
+  ASSERT_TRUE(Offload().ok());
+  std::filesystem::rename(dir_ / "far", dir_ / "unmounted");
+  EXPECT_FALSE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+}
+
+TEST_F(OffloadTest, FollowsARenamedDestination) {
+  ASSERT_TRUE(Offload().ok());
+  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
+  EXPECT_EQ(State(), "off-site");
+  destination_.name = "renamed";
+  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
+  EXPECT_EQ(State(), "damaged");
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+}
+
+TEST_F(OffloadTest, ANewDestinationGetsTheBackupsThatHaveALocalFile) {
+  ASSERT_TRUE(Offloader()->Offload(Known().front(), {}).ok());
+  ASSERT_TRUE(Compress().ok());
+  destination_.name = "second";
+  destination_.remote = (dir_ / "second").string();
+  destination_.compress = false;
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(Known(), Ids{old_.id});
+  EXPECT_EQ(testing::Sha256Hex(*posix_.ReadAll(dir_ / "second" / old_.file, 1 << 24)), old_.sha256);
+}
+
+TEST_F(OffloadTest, FetchRepairsADamagedCompressedBackup) {
+  ASSERT_TRUE(Compress().ok());
+  EXPECT_EQ(Fetch(old_.id).status().code(), Code::kAlreadyExists);
+  const Files::Path compressed = source_.directory / copy_.filename();
+  FlipByte(compressed);
+  ASSERT_TRUE(Fetch(old_.id).ok());
+  EXPECT_TRUE(HasIntactFile());
+  EXPECT_FALSE(std::filesystem::exists(compressed));
+}
+
+TEST_F(OffloadTest, ACrashAtAnyStepLeavesARestorableBackup) {
+  for (int step = 1, left = 0; left <= 0; step += testing::FaultStep(2)) {
+    // Only the steps under the lock for changes touch the backup.
+    left = step;
+    bool is_changing = false;
+    files_.FailWhere([&](auto, const Files::Path& path) {
+      if (path.filename() == backup::kChangesLockName) is_changing = true;
+      if (path.filename() == backup::kSpoolName) is_changing = false;
+      return left <= 0 || (is_changing && --left == 0);
+    });
+    if (Offload().ok()) Recall().IgnoreError("it is meant to fail");
+    files_.FailNever();
+
+    ASSERT_TRUE(backup::Catalogue::Open(posix_, source_.directory, log_).ok()) << step;
+    ASSERT_TRUE(State() == "plain" || (State() == "off-site" && Recall().ok())) << step;
+    ASSERT_TRUE(HasIntactFile()) << step;
+    ASSERT_TRUE(backup::Unpin(posix_, source_.directory, old_.id).ok());
+  }
+}
+
+}  // namespace
+}  // namespace warden::offsite
