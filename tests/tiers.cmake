@@ -30,11 +30,12 @@ set(warden_tier_ci
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses)"
   "deploy\\.(dependencies|install|publish)"
-  "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|trust)"
+  "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
   "integration\\.(member_replace|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
   "power_cuts\\.seeds"
+  change_form
   stalls)
 
 function(warden_tier_of name result)

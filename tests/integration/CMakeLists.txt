@@ -111,8 +111,14 @@ warden_version_tests(moment "${every_minor}")
 # The hash of a snapshot at a revision, as a program for archive_test.py.
 add_executable(snapshot_hash harness/snapshot_hash.cc)
 target_link_libraries(snapshot_hash PRIVATE warden_mvcc warden_options)
+# Compressed and offloaded backups.
+add_executable(change_form harness/change_form.cc)
+target_link_libraries(change_form PRIVATE warden_offsite warden_options)
+warden_integration_test(stored_forms stored_forms_test.py --verbose)
+warden_skips(integration.stored_forms "only root can make namespaces")
+set_property(TEST integration.stored_forms APPEND PROPERTY ENVIRONMENT WARDEN_CHANGE_FORM=$<TARGET_FILE:change_form>)
 # The first one is built for the others, so it is the one that the default tier needs.
-foreach(program snapshot_hash lock_claimer restore_formats rewrite_database)
+foreach(program snapshot_hash change_form lock_claimer restore_formats rewrite_database)
   warden_precompile_helper(${program})
 endforeach()
 warden_version_tests(archive "3.4;3.6" WARDEN_HASHER=$<TARGET_FILE:snapshot_hash>)
