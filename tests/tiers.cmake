@@ -20,7 +20,7 @@ string(REPLACE . _ packaged ${warden_packaged_etcd})
 
 # Regular expressions for whole names. The first tier that matches wins; everything else is in `full`.
 set(warden_tier_default
-  "(base|bbolt|collector|diagnosis|keys|metrics|mvcc|recover|snapshot|webhook)_test"
+  "(backup|base|bbolt|collector|diagnosis|keys|metrics|mvcc|recover|snapshot|webhook)_test"
   "integration\\.(copies|quickstart|recover|scrape|snapshot|webhook)"
   "integration\\.(archive|keys_restore|member_replace|moment|restore)_${packaged}"
   snapshot_hash)

@@ -296,7 +296,14 @@ warden_test(cli_test
 # Long tests that only compute run one after the other from the start. They keep a processor busy while
 # the other tests wait for timers.
 if(NOT WARDEN_EACH_TEST)
-  set_tests_properties(backup_test restore_test year_test PROPERTIES ${warden_computes})
+  # These suites fail each file operation in turn, which takes too long for the default tier.
+  set(fault_suites EveryFault.*:PowerCut.*)
+  set_property(TEST backup_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${fault_suites})
+  warden_add_test(backup_faults_test COMMAND backup_test --gtest_filter=${fault_suites})
+  set_tests_properties(backup_faults_test PROPERTIES TIMEOUT 2400 ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+  add_custom_target(backup_faults_test ALL DEPENDS backup_test)
+
+  set_tests_properties(backup_faults_test backup_test restore_test year_test PROPERTIES ${warden_computes})
   set_tests_properties(copy_faults_test etcd_test http_test offsite_test PROPERTIES COST 50)
   set_tests_properties(recover_test PROPERTIES COST 200) # the default tier would otherwise end with it alone
 endif()
