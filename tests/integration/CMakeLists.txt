@@ -159,6 +159,8 @@ warden_integration_test(recover recover_test.py --verbose)
 warden_skips(integration.recover "only root can make namespaces")
 warden_integration_test(recover_lock recover_lock_test.py --verbose)
 warden_skips(integration.recover_lock "only root can make namespaces")
+warden_integration_test(shared_disk shared_disk_test.py --verbose)
+warden_skips(integration.shared_disk "only root can make namespaces")
 warden_integration_test(readiness readiness_test.py --verbose)
 warden_skips(integration.readiness "only root can make namespaces")
 warden_integration_test(recover_salvage recover_salvage_test.py --verbose)
@@ -195,11 +197,11 @@ endfunction()
 # checks the fsync latency panel. The others read the database file of a member, which has spare room at its end
 # only if etcd syncs.
 warden_set_for_subjects(ENVIRONMENT_MODIFICATION "LAB_ETCD_FLAGS=unset:;PATH=path_list_prepend:${warden_servers}"
-                        alerts quickstart restore_places snapshot_files versions_snapshot)
+                        alerts quickstart restore_places shared_disk snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock
                         member_changes member_service restore_kills space)
-warden_set_for_subjects(COST 100 age repairs)
+warden_set_for_subjects(COST 100 age repairs shared_disk)
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
 foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page patroni quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7)
