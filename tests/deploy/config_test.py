@@ -129,7 +129,8 @@ class DiskBudget(unittest.TestCase):
         for floor, *arguments in (
             (["etcd", "17%"], "default"),
             (["etcd", "17%"], "application-password", "storage.pvc.storageClassName=local-path"),
-            ("1%", "application-password"),
+            (["etcd", "17%"], "application-password"),
+            ("1%", "application-password", "storage.pvc.storageClassName=gp3"),
             ("etcd", "application-password", "mode=sidecar"),
         ):
             backup = self.backup(*arguments)

@@ -1,8 +1,8 @@
 {{- /* The default for backup.disk.min_free, as in exporter/machine/backup_disk.cc. */}}
 {{- define "etcd-warden.minFree" -}}
 {{- $type := include "etcd-warden.storageType" . }}
-{{- /* These provisioners make a directory on the node's disk instead of a volume. */}}
-{{- $onNode := regexMatch "local-?path|host-?path" (default "" (.Values.storage.pvc).storageClassName) }}
+{{- /* These provisioners make a directory on the node's disk instead of a volume. So can an unnamed default class. */}}
+{{- $onNode := regexMatch "^$|local-?path|host-?path" (default "" (.Values.storage.pvc).storageClassName) }}
 {{- if eq $type "member" }}etcd
 {{- else if and (eq $type "pvc") (not $onNode) }}1%
 {{- else }}[etcd, 17%]
