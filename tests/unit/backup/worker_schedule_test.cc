@@ -269,15 +269,14 @@ TEST_F(ScheduleTest, AReloadBringsSchedulesAndTakesThem) {
   EXPECT_EQ(NextRun(), "never");
 }
 
-TEST_F(ScheduleTest, WhatCannotBeStoredIsTriedAgainAndToldOnce) {
+TEST_F(ScheduleTest, ARunWhoseJobCannotBeStoredTakesItsBackupOnce) {
   Schedule(Hourly());
   FailWhere(FileOperation::kCreate, "/jobs/");
   Start();
-  while (log_.Count({"level=error", "/jobs/"}) == 0) std::this_thread::yield();
-  files_.FailNever();
-  AwaitLooks(1);  // a try that has just failed is in the history until its round ends
-  AwaitJobs(1);
+  while (log_.Count({"backup taken"}) == 0) std::this_thread::yield();
+  AwaitLooks(2);
   EXPECT_EQ(Ticks(), "10:00");
+  EXPECT_EQ(Backups(), 1U);
 }
 
 }  // namespace
