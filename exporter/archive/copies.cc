@@ -72,7 +72,7 @@ class SegmentCopier::NewSegments final : public offsite::Collection {
                               copier_.SendBatch(there_, left, state_, deadline));
       left = left.subspan(sent);
       state_.pending = left.size();
-      copier_.Publish(there_, state_);
+      if (!left.empty()) copier_.Publish(there_, state_);
     }
     return {};
   }
@@ -250,14 +250,15 @@ Status SegmentCopier::CopyNew(const ArchiveDestination& there,
     // If the credentials cannot list, everything is uploaded.
     if (recovered.code() == Code::kUnavailable && there.abilities().must_read) return recovered;
   }
+  const auto until_before = state.until;
   NewSegments segments(*this, there, pending, state, stop);
   Status sent = offsite::Converge({&segments}, there.abilities());
   // The last batch has no segments, but the records that name the revisions of the others.
   if (sent.ok()) sent = SendBatch(there, {}, state, {clock.Steady() + kCopyTime, stop}).status();
-  if (sent.ok()) {
-    UpdateCovered(there, state, stop);
-    return {};
-  }
+  if (sent.ok()) UpdateCovered(there, state, stop);
+  // Each save costs an fsync, so the last segments and their record share one.
+  if (state.until != until_before) Publish(there, state);
+  if (sent.ok()) return {};
   listed_for_ = {};
   // A segment that was merged just now is not a failure: the next round lists the merged segment.
   return sent.code() == Code::kAborted ? Status() : sent;

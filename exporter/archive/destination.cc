@@ -4,6 +4,7 @@
 #include <set>
 
 #include "exporter/archive/deleted.h"
+#include "exporter/archive/progress_record.h"
 #include "exporter/base/record_store.h"
 #include "exporter/offsite/store.h"
 
@@ -38,7 +39,7 @@ CopiedArchive ArchiveDestination::LoadState() const {
 Status ArchiveDestination::SaveState(const CopiedArchive& state) const {
   const Files::Path path = StatePath(catalogue_, destination_.name);
   WARDEN_RETURN_IF_ERROR(store_.files().MakeDirectories(path.parent_path()));
-  return SaveRecord(store_.files(), path, state);
+  return SaveProgress(store_.files(), path, WriteRecord(state));
 }
 
 Result<std::unique_ptr<RemoteArchive>> ArchiveDestination::OpenRemote(

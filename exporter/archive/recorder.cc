@@ -1,5 +1,6 @@
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/deleted.h"
+#include "exporter/archive/progress_record.h"
 #include "exporter/backup/manifest.h"
 
 #include <algorithm>
@@ -14,9 +15,12 @@ constexpr std::size_t kBufferBytes = std::size_t{256} << 10;
 // Above it, all leases count as new again.
 constexpr std::size_t kLeasesMax = 100'000;
 
-// The periods are saved so often while revisions arrive, and so often while none arrive.
+constexpr Milliseconds kBatchedSyncTime{5'000};
+// The periods are saved this often during a burst of revisions, and while none arrive.
 constexpr Seconds kBusySaveInterval{2};
 constexpr Seconds kIdleSaveInterval{5};
+// Saving forces a sync, so under steady writes it waits for the next one, but only this long.
+constexpr Seconds kSaveIntervalMax{6};
 constexpr Seconds kLeasePatience{2};
 constexpr Seconds kRestartPauseMax{300};
 
@@ -40,13 +44,22 @@ Status Recorder::Resume() {
   file_.reset();
   pending_revision_ = 0;
   buffer_.clear();
-  dirty_since_.reset();
+  sync_due_.reset();
   last_content_.clear();
   known_leases_.clear();  // the lives of some may have been in the buffer
   recorded_ = {};
   WARDEN_ASSIGN_OR_RETURN(ArchiveListing listing, store_.List());
   for (SegmentFile& segment : listing.segments) {
     if (!segment.is_open) continue;
+    // After a power cut, the beginning of a segment that was already completed can reappear.
+    const auto replaces = [&](const SegmentFile& other) {
+      return !other.is_open && other.first == segment.first && other.chain == segment.chain &&
+             store_.Read(other).ok();
+    };
+    if (std::ranges::any_of(listing.segments, replaces)) {
+      WARDEN_RETURN_IF_ERROR(store_.Remove(segment));
+      continue;
+    }
     const Result<SegmentFile> complete = store_.Complete(segment, options_.keys());
     if (complete.ok()) {
       segment = *complete;
@@ -280,20 +293,20 @@ Status Recorder::Append(std::int64_t revision, std::string content) {
   last_ = revision;
   last_content_ = std::move(content);
   recorded_.received = last_;
-  if (!dirty_since_) dirty_since_ = clock_.Steady();
+  PlanSync();
   return buffer_.size() < kBufferBytes ? Status() : Flush();
 }
 
 void Recorder::NoteLease(const LeaseLife& lease) {
   if (!file_) return lives_.push_back(lease);
   buffer_ += EncodeLease(clock_.Now(), lease.lease, lease.seconds);
-  if (!dirty_since_) dirty_since_ = clock_.Steady();
+  PlanSync();
 }
 
 Status Recorder::Open(std::int64_t first) {
   const Files::Path path = store_.OpenPath(chain_->id, first);
   WARDEN_ASSIGN_OR_RETURN(file_, store_.files().Create(path));
-  WARDEN_RETURN_IF_ERROR(store_.files().SyncDirectory(store_.directory()));
+  is_name_synced_ = false;
   open_ = {.name = path.filename(),
            .chain = chain_->id,
            .first = first,
@@ -318,21 +331,40 @@ Status Recorder::Flush() {
   return {};
 }
 
+void Recorder::PlanSync() {
+  if (sync_due_) return;
+  const SteadyTime now = clock_.Steady();
+  const Milliseconds delay = sync_credit_.IsAvailable(now) ? Milliseconds(0) : kBatchedSyncTime;
+  sync_due_ = now + std::max(options_.sync_time, delay);
+  sync_credit_.Spend(now);
+}
+
+void Recorder::NoteSynced() {
+  sync_due_.reset();
+  recorded_.revision = last_;
+}
+
 Status Recorder::Sync() {
-  if (!dirty_since_) return {};
+  if (!sync_due_) return {};
   WARDEN_RETURN_IF_ERROR(Flush());
   WARDEN_RETURN_IF_ERROR(file_->Sync());
-  dirty_since_.reset();
-  recorded_.revision = last_;
+  // In this order, one journal commit covers both the file and its name.
+  if (!is_name_synced_) WARDEN_RETURN_IF_ERROR(store_.files().SyncDirectory(store_.directory()));
+  is_name_synced_ = true;
+  NoteSynced();
   return {};
 }
 
 Status Recorder::Complete() {
   if (!file_) return {};
-  WARDEN_RETURN_IF_ERROR(Sync());
+  // The compressed segment is synced, so the rest of this file never has to reach the disk.
+  WARDEN_RETURN_IF_ERROR(Flush());
   WARDEN_RETURN_IF_ERROR(file_->Close());
   file_.reset();
-  WARDEN_RETURN_IF_ERROR(store_.Complete(open_, options_.keys()).status());
+  WARDEN_ASSIGN_OR_RETURN(const SegmentFile complete, store_.Complete(open_, options_.keys()));
+  // Without a sync, this is the only sign of a failed write. The next watch fetches the rest again.
+  if (complete.last != last_) return {Code::kUnavailable, open_.name + " was not fully written"};
+  NoteSynced();
   recorded_.completed = last_;
   return {};
 }
@@ -340,34 +372,43 @@ Status Recorder::Complete() {
 std::optional<SteadyTime> Recorder::NextLook() const {
   if (!file_) return std::nullopt;
   const SteadyTime end = opened_ + options_.segment_time;
-  return dirty_since_ ? std::min(end, *dirty_since_ + options_.sync_time) : end;
+  return sync_due_ ? std::min(end, *sync_due_) : end;
 }
 
-bool Recorder::ArePeriodsDue(SteadyTime now) const {
+bool Recorder::ArePeriodsDue(SteadyTime now, bool has_synced) const {
   if (!chain_ || tracker_->periods().empty()) return false;
   if (tracker_->begun() != saved_periods_) return true;
   const Period& period = tracker_->periods().back();
-  const bool is_idle = period.last_revision == chain_->covered_revision;
-  return period.to != chain_->covered &&
-         now - saved_ >= (is_idle ? kIdleSaveInterval : kBusySaveInterval);
+  if (period.to == chain_->covered) return false;
+  const bool is_busy = period.last_revision != chain_->covered_revision;
+  if (is_busy && (has_synced || save_credit_.IsAvailable(now))) {
+    return now - saved_ >= kBusySaveInterval;
+  }
+  return now - saved_ >= (sync_due_ ? kSaveIntervalMax : kIdleSaveInterval);
 }
 
 Status Recorder::SavePeriods() {
   if (!chain_ || tracker_->begun() == 0) return {};
   WARDEN_RETURN_IF_ERROR(TakeOver());
   WARDEN_RETURN_IF_ERROR(Sync());
-  if (saved_periods_ != tracker_->begun()) {
+  const bool is_new_period = saved_periods_ != tracker_->begun();
+  if (is_new_period) {
     saved_periods_ = tracker_->begun();
     const std::int64_t link = chain_->follows.empty() ? 0 : chain_->lowest_base();
     tracker_->ForgetUntil(std::max(link, ReadDeleted(store_).until[chain_->id]));
   }
   saved_ = clock_.Steady();
   const Period& period = tracker_->periods().back();
+  if (period.last_revision != chain_->covered_revision) save_credit_.Spend(saved_);
   chain_->periods = tracker_->periods();
   chain_->covered = period.to;
   chain_->covered_revision = period.last_revision;
   if (quota_bytes_ > 0) chain_->quota_bytes = quota_bytes_;
-  WARDEN_RETURN_IF_ERROR(store_.Save(*chain_));
+  // Under steady writes, the next segment syncs the directory, and revisions carry their own times.
+  const Files::Path path = store_.directory() / (chain_->id + ".json");
+  WARDEN_RETURN_IF_ERROR(is_new_period || save_credit_.IsAvailable(saved_)
+                             ? store_.Save(*chain_)
+                             : SaveProgress(store_.files(), path, WriteRecord(*chain_)));
   // The file has whole milliseconds.
   recorded_.period_from = std::chrono::floor<Milliseconds>(period.from);
   recorded_.covered = std::chrono::floor<Milliseconds>(period.to);
@@ -376,11 +417,13 @@ Status Recorder::SavePeriods() {
 
 Status Recorder::Look(bool awaits_leases) {
   const SteadyTime now = clock_.Steady();
-  if (dirty_since_ && now - *dirty_since_ >= options_.sync_time) WARDEN_RETURN_IF_ERROR(Sync());
-  if (ArePeriodsDue(now)) WARDEN_RETURN_IF_ERROR(SavePeriods());
-  const bool is_full = open_.size_bytes + buffer_.size() >= options_.segment_bytes;
+  WARDEN_RETURN_IF_ERROR(Flush());
+  const bool is_full = open_.size_bytes >= options_.segment_bytes;
   const Nanoseconds age_max = options_.segment_time + (awaits_leases ? kLeasePatience : Seconds(0));
-  return file_ && (is_full || now - opened_ >= age_max) ? Complete() : Status();
+  const bool completes = file_ && (is_full || now - opened_ >= age_max);
+  const bool syncs = completes || (sync_due_ && now >= *sync_due_);
+  if (syncs) WARDEN_RETURN_IF_ERROR(completes ? Complete() : Sync());
+  return ArePeriodsDue(now, syncs) ? SavePeriods() : Status();
 }
 
 Status Recorder::Finish() {

@@ -1,5 +1,5 @@
-// Writes what a watch brings: revision by revision, without a gap, and on stable storage within a
-// quarter of a second.
+// Writes what a watch brings: revision by revision, without a gap. Each Look writes to the file, so
+// only a power cut can lose what has not been synced yet.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "exporter/archive/store.h"
+#include "exporter/archive/sync_credit.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/result.h"
@@ -23,7 +24,7 @@ struct RecorderOptions {
   // After this time, a segment is complete and can be copied.
   Milliseconds segment_time{60'000};
   std::size_t segment_bytes = std::size_t{4} << 20;
-  Milliseconds sync_time{250};
+  Milliseconds sync_time{250};  // under a steady stream of writes, at least five seconds
   // Read for each segment, since the file can change.
   std::function<DigestKeys()> keys = [] { return DigestKeys(); };
   // Only a chain with this writer is continued (chain.h); empty: every chain is.
@@ -111,12 +112,14 @@ class Recorder {
   Status AppendRevision();
   void UseChain(Chain chain, std::int64_t last, std::int64_t newest);
   Status SavePeriods();
-  bool ArePeriodsDue(SteadyTime now) const;
+  bool ArePeriodsDue(SteadyTime now, bool has_synced) const;
   // Whether the newest revision, which came again, is what the archive has.
   bool IsKnown(std::string_view content) const;
   void NoteArrival(const etcd::WatchMessage& message);
   Status Append(std::int64_t revision, std::string content);
   Status Open(std::int64_t first);
+  void PlanSync();
+  void NoteSynced();
   Status Flush();
   Status Complete();
 
@@ -144,7 +147,9 @@ class Recorder {
   SegmentFile open_;
   SteadyTime opened_{};
   std::string buffer_;
-  std::optional<SteadyTime> dirty_since_;
+  std::optional<SteadyTime> sync_due_;  // set while the open segment has unsynced data
+  bool is_name_synced_ = false;
+  SyncCredit sync_credit_, save_credit_;  // for the segment, and for the periods
   WallTime arrived_{};  // of the newest message
   Recorded recorded_;
   std::set<std::int64_t> known_leases_;

@@ -4,6 +4,8 @@
 
 #include "exporter/archive/copy_records.h"
 #include "exporter/archive/remote.h"
+#include "exporter/base/text.h"
+#include "exporter/offsite/age.h"
 #include "exporter/offsite/transfer.h"
 
 namespace warden::archive {
@@ -17,6 +19,21 @@ Status WriteToSpool(Files& files, const Files::Path& path, std::string_view byte
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(path));
   WARDEN_RETURN_IF_ERROR(file->Append(std::as_bytes(std::span(bytes))));
   return file->Close();
+}
+
+// Unlike Pack, this syncs no file, so the spool usually never reaches the disk.
+Result<std::string> EncryptSegment(std::string_view plain, const offsite::PackOptions& options,
+                                   const Deadline& deadline) {
+  std::span<const std::byte> unread = std::as_bytes(std::span(plain));
+  std::string encrypted;
+  const auto collect = [&](std::span<const std::byte> bytes) {
+    encrypted += AsText(bytes);
+    return Status();
+  };
+  WARDEN_RETURN_IF_ERROR(offsite::EncryptWithAge(
+      options.age_recipients, options.age_recipients_file,
+      [&] { return std::exchange(unread, {}); }, collect, deadline));
+  return encrypted;
 }
 
 }  // namespace
@@ -53,18 +70,14 @@ Status UploadBatch::Add(const SegmentFile& segment, const std::string& folder,
   const config::DestinationConfig& config = destination_.config();
   const bool can_repair = destination_.abilities().can_repair;
   std::string path = Files::Path(folder) / (can_repair ? segment.name : UniqueCopyName(segment));
-  WARDEN_ASSIGN_OR_RETURN(const Files::Path plain, PrepareFile(path));
-  const std::uint64_t spooled_bytes = bytes->size() * (config.encrypts() ? 2 : 1);
-  WARDEN_RETURN_IF_ERROR(store_.CheckSpace(disk::Purpose::kUpkeep, spooled_bytes));
-  WARDEN_RETURN_IF_ERROR(WriteToSpool(files, plain, *bytes));
   if (config.encrypts()) {
     path += kEncryptedSuffix;
-    const offsite::PackOptions options = offsite::PackOptionsOf(ArchiveAt(config));
-    WARDEN_RETURN_IF_ERROR(
-        offsite::Pack(files, plain, "", spool_->path() / path, options, deadline).status());
-    bytes = files.ReadAll(spool_->path() / path, kUploadBytesMax);
-    WARDEN_RETURN_IF_ERROR(bytes.status());
+    bytes = EncryptSegment(*bytes, offsite::PackOptionsOf(ArchiveAt(config)), deadline);
+    WARDEN_RETURN_IF_ERROR(bytes.status().WithContext("pack " + source.string()));
   }
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path spooled, PrepareFile(path));
+  WARDEN_RETURN_IF_ERROR(store_.CheckSpace(disk::Purpose::kUpkeep, bytes->size()));
+  WARDEN_RETURN_IF_ERROR(WriteToSpool(files, spooled, *bytes));
   WARDEN_RETURN_IF_ERROR(
       CopyRecords::Add(files, destination_.source().directory, config.name, segment.name, *bytes));
   paths_.push_back(std::move(path));

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "exporter/base/posix_file.h"
+#include "exporter/base/temporary_name.h"
 
 namespace warden {
 namespace {
@@ -195,6 +196,8 @@ Status PosixFiles::MakeDirectories(const Path& directory) {
   } else if (errno != EEXIST) {
     return SystemError("create directory", directory);
   }
+  // It need not survive a power cut, and the archive makes one for every upload.
+  if (directory.filename().native().starts_with(kTemporaryDirectoryPrefix)) return {};
   return SyncDirectory(parent.empty() ? Path(".") : parent);
 }
 

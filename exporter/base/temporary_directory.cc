@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
+#include "exporter/base/temporary_name.h"
 #include "exporter/base/text.h"
 
 namespace warden {
 namespace {
 
-constexpr std::string_view kDirectoryPrefix = "etcd-warden-temporary-";
 constexpr std::string_view kInUseName = ".in-use";
 
 // Other users can create entries in /var/tmp, so only own directories are touched.
@@ -20,7 +20,7 @@ void RemoveLeftOverDirectories(Files& files, const Files::Path& parent) {
   const auto entries = files.List(parent).IgnoreError("leftovers only take up space");
   if (!entries) return;
   for (const DirectoryEntry& entry : *entries) {
-    if (!entry.name.starts_with(kDirectoryPrefix)) continue;
+    if (!entry.name.starts_with(kTemporaryDirectoryPrefix)) continue;
     const Files::Path path = parent / entry.name;
     struct stat state = {};
     if (::lstat(path.c_str(), &state) != 0 || !S_ISDIR(state.st_mode)) continue;
@@ -37,7 +37,7 @@ Result<std::unique_ptr<TemporaryDirectory>> TemporaryDirectory::Create(Files& fi
   RemoveLeftOverDirectories(files, parent);
   std::random_device random;
   const std::uint64_t name = std::uniform_int_distribution<std::uint64_t>()(random);
-  const Files::Path path = parent / (std::string(kDirectoryPrefix) + FormatId(name));
+  const Files::Path path = parent / (std::string(kTemporaryDirectoryPrefix) + FormatId(name));
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
   // The lock gets its name when it is held, so no other process takes the directory for left over.
   WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock, files.Lock(path / ".new"));

@@ -82,6 +82,34 @@ TEST_F(RecorderTest, LosesNothingThatWasSyncedWhenThePowerFails) {
   }
 }
 
+TEST_F(RecorderTest, WritesASteadyStreamImmediatelyAndSyncsItEveryFiveSeconds) {
+  history_.Play(700);
+  ASSERT_TRUE(recorder_.Accept(FirstMessage(1)).ok());
+  std::set<std::int64_t> syncs;
+  std::set<WallTime> saves;
+  for (std::int64_t revision = 2; revision <= 600; ++revision) {
+    ASSERT_TRUE(recorder_.Accept(MessageWith(history_, revision, revision)).ok());
+    recorder_.NotePulse({revision, clock_.Now(), clock_.Steady()});
+    ASSERT_TRUE(recorder_.Look().ok());
+    // What a killed daemon would leave behind.
+    ASSERT_EQ(store_.Read(store_.List()->segments.back())->last(), revision);
+    ASSERT_LE(revision - recorder_.recorded().revision, 50);
+    ASSERT_LE(clock_.Now() - recorder_.recorded().covered, Seconds(6));
+    if (revision > 300) {
+      syncs.insert(recorder_.recorded().revision);
+      saves.insert(recorder_.recorded().covered);
+    }
+    clock_.Advance(Milliseconds(100));
+  }
+  EXPECT_LE(syncs.size(), 7U);
+  EXPECT_LE(saves.size(), 7U);
+
+  clock_.Advance(Seconds(10));
+  ASSERT_TRUE(recorder_.Look().ok());
+  ASSERT_TRUE(recorder_.Accept(MessageWith(history_, 601, 601)).ok());
+  EXPECT_EQ(recorder_.NextLook(), clock_.Steady() + Milliseconds(250));
+}
+
 TEST_F(RecorderTest, JoinsTheFragmentsOfARevision) {
   ASSERT_TRUE(recorder_.Accept(FirstMessage(1)).ok());
   etcd::WatchMessage all = MessageWith(history_, 2, history_.last());
