@@ -62,6 +62,7 @@ warden_test(base_test
           base/service_manager_test.cc base/sha256_test.cc base/task_pool_test.cc base/tcp_probe_test.cc
           base/text_file_test.cc base/text_test.cc base/tree_test.cc base/unified_diff_test.cc base/visible_test.cc
           base/wait_notice_test.cc base/wording_test.cc base/x509_chain_test.cc base/x509_test.cc
+          base/write_back_test.cc
   DEPENDS warden_base)
 
 warden_test(config_test
@@ -89,6 +90,10 @@ warden_test(diagnosis_test
           diagnosis/rolling_restart_test.cc diagnosis/roster_test.cc diagnosis/slow_disk_test.cc
           diagnosis/states_test.cc diagnosis/trends_test.cc diagnosis/impact_test.cc diagnosis/replay_test.cc
   DEPENDS warden_diagnosis yaml-cpp::yaml-cpp PkgConfig::ZSTD)
+
+warden_test(heavy_job_test
+  SOURCES disk/heavy_job_test.cc
+  DEPENDS warden_disk)
 
 warden_test(bbolt_test
   SOURCES bbolt/bucket_test.cc bbolt/database_test.cc bbolt/findings_test.cc bbolt/freelist_test.cc
@@ -235,7 +240,7 @@ warden_test(salvage_test
 
 warden_test(upkeep_test
   SOURCES upkeep/defragment_test.cc upkeep/fake_upkeep.cc upkeep/founders_test.cc upkeep/guard_test.cc
-          upkeep/maintenance_test.cc
+          upkeep/disk_room_test.cc upkeep/maintenance_test.cc
           upkeep/member_change_test.cc upkeep/occupancy_test.cc upkeep/reclaim_test.cc upkeep/render_test.cc
           upkeep/replace_plan_test.cc upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
   DEPENDS warden_upkeep warden_test_databases)
