@@ -32,6 +32,7 @@ set(warden_tier_ci
   "deploy\\.(dependencies|install|publish)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
   "integration\\.(member_replace|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
+  "integration\\.(init_service|routes)"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
   "power_cuts\\.seeds"
