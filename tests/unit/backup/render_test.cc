@@ -26,7 +26,8 @@ Subject MakeSubject() {
           .listing = Summarize({}),
           .objective = std::chrono::hours(24),
           .space = disk::Space{123'456'789'012, 200'000'000'000},
-          .now = kNow + std::chrono::hours(1)};
+          .now = kNow + std::chrono::hours(1),
+          .thinning = Thinning()};
 }
 
 Listing OneBackup() {
@@ -146,6 +147,7 @@ TEST(BackupPages, UnreadableDirectory) {
   subject.listing.reset();
   subject.objective.reset();
   subject.space.reset();
+  subject.thinning.reset();
   subject.jobs = {FinishedJob(JobState::kFailed, Seconds(5)),
                   FinishedJob(JobState::kRunning, Seconds(65)),
                   {.id = IdOfBackup(2)}};
