@@ -28,7 +28,7 @@ def connection_options(command: str) -> list[str]:
 
 def generate() -> str:
     listing = output_of(str(WARDEN), "help", "--all")
-    commands = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?)  +([A-Z].*)", listing)
+    commands = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?) +([A-Z].*)", listing)
     shared = connection_options("recover")
     page = f"{INTRODUCTION}\n| Command | Purpose |\n|---|---|\n"
     for name, summary in commands:
