@@ -54,12 +54,17 @@ std::uint64_t Bounded(std::uint64_t snapshot_bytes) {
   return std::min(snapshot_bytes, kSnapshotBytesMax);
 }
 
-Result<ChosenBackup> ChooseCopyOfOffloaded(const config::BackupConfig& config,
-                                           const std::string& id, const Env& env) {
+Result<ChosenBackup> ChooseCopyOfOffloaded(const DrillRequest& request, const std::string& id,
+                                           const Env& env) {
+  const config::BackupConfig& config = request.backup;
   WARDEN_ASSIGN_OR_RETURN(const auto marker,
                           backup::FindOffloadMarker(env.files, config.directory, id));
   WARDEN_ASSIGN_OR_RETURN(const auto copies, FindCopies(env.files, config, marker.destination));
-  return ChooseNamedCopy(copies, id, env.clock.Now());
+  WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamedCopy(copies, id, env.clock.Now()));
+  if (CanOpen(chosen.backup, request.drill)) return chosen;
+  return Status(Code::kInvalidArgument,
+                "backup " + id + " is stored only off-site, and the copy is encrypted",
+                "add --identity FILE with recovery.key or another private key for it");
 }
 
 }  // namespace
@@ -154,7 +159,7 @@ Result<ChosenBackup> DrillSteps::ChooseBackup() {
     WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamed(listing.backups, request_.backup_id,
                                                              context_.env.clock.Now()));
     if (chosen.backup.local.form != backup::LocalForm::kOffloaded) return chosen;
-    return ChooseCopyOfOffloaded(request_.backup, chosen.backup.id, context_.env);
+    return ChooseCopyOfOffloaded(request_, chosen.backup.id, context_.env);
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,
                           FindCopies(context_.env.files, request_.backup, request_.destination));
