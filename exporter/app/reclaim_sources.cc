@@ -1,5 +1,6 @@
 #include "exporter/app/reclaim_sources.h"
 
+#include "exporter/base/temporary_directory.h"
 #include "exporter/drill/scratch.h"
 #include "exporter/offsite/offload.h"
 
@@ -11,6 +12,11 @@ void ClearScratchFiles(const config::ClusterConfig& cluster, const Env& env) {
   const Files::Path scratch =
       drill::ScratchDirectory(backup, backup.drill.value_or(config::DrillConfig()));
   drill::RemoveLeftOvers(env.files, scratch, env.log, env.stop);
+  if (!backup.destinations.empty()) {
+    // Creating a temporary directory removes those that killed downloads have left.
+    TemporaryDirectory::Create(env.files, backup.directory / backup::kSpoolName)
+        .IgnoreError("only the removal matters");
+  }
   for (const config::DestinationConfig& destination : backup.destinations) {
     const auto lock =
         offsite::DestinationStore(env.files, backup.directory, destination.name).Lock();
