@@ -57,9 +57,7 @@ Status UpdateOffloadMarker(const CopySource& source, const std::string& id,
 
 // An unclaimed copy is subject to the retention of another host, which cannot see our marker.
 bool HasOwnCopy(const Round& round, const std::string& id) {
-  const auto copy = round.copies.find(id);
-  return copy != round.copies.end() && round.claims.Has(id) && !round.ledger.lost.contains(id) &&
-         round.CheckListed(copy->second).ok();
+  return round.copies.contains(id) && round.claims.Has(id) && !round.ledger.lost.contains(id);
 }
 
 // After a key rotation, the private key for an older copy may no longer exist.

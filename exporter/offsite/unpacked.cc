@@ -206,9 +206,8 @@ bool ShouldStayCompressed(Files& files, const Files::Path& name, const UnpackOpt
   const std::uint64_t bytes = state->size_bytes;
   if (bytes <= snapshot::kSeekableCachedFrames * snapshot::kSeekableFrameBytes) return true;
   const disk::Request request{disk::Purpose::kUpkeep, 3 * bytes, {.database_bytes = bytes}};
-  const bool has_room = disk::CheckSpace(files, options.scratch, request).ok() &&
-                        ScratchFile::Create(options.scratch).ok();
-  return !has_room;
+  if (!disk::CheckSpace(files, options.scratch, request).ok()) return true;
+  return !ScratchFile::Create(options.scratch).ok();
 }
 
 }  // namespace

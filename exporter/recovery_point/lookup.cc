@@ -97,7 +97,7 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
   }
   if (manifest.ok()) {
     const auto local = backup::FindLocalFile(files, directory, id, manifest->size_bytes)
-                           .IgnoreError("whoever opens the snapshot reports it");
+                           .IgnoreError("opening the snapshot reports it");
     if (local) manifest->local = *local;
     if (!local && backup::IsOffloaded(files, directory, id)) {
       manifest->local.form = backup::LocalForm::kOffloaded;
