@@ -54,7 +54,7 @@ Status Recorder::Resume() {
     // After a power cut, the beginning of a segment that was already completed can reappear.
     const auto replaces = [&](const SegmentFile& other) {
       return !other.is_open && other.first == segment.first && other.chain == segment.chain &&
-             store_.Read(other).ok();
+             store_.Read(other).IgnoreError("the open file is then kept").has_value();
     };
     if (std::ranges::any_of(listing.segments, replaces)) {
       WARDEN_RETURN_IF_ERROR(store_.Remove(segment));
