@@ -38,6 +38,9 @@ BENCHMARKS = {
     "restore": ("restore:run", "load"),
     "salvage": ("salvage:run", "load"),
     "cost": ("cost:run", "age_history"),
+    "footprint-space": ("footprint:measure_space",),
+    "footprint-writes": ("footprint:measure_writes",),
+    "footprint-puts": ("footprint:measure_puts",),
     "fetch": ("fetch:run", "load"),
     "archive": ("archive:run",),
     "archive-deletion": ("archive_deletion:run",),
@@ -48,6 +51,10 @@ BENCHMARKS = {
     "age-clusters": ("age_scale:measure_clusters",),
     "history": ("history:run", "age_history"),
     "recover": ("recover:run",),
+}
+GROUPS = {
+    "all": list(BENCHMARKS),
+    "footprint": [name for name in BENCHMARKS if name.startswith("footprint-")],
 }
 PAGE = ROOT / "docs/reference/performance.md"
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
@@ -79,13 +86,13 @@ def run(names: list[str], short: bool, state: StateDirectory) -> list[Row]:
 def parse_options(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/run --bench", description=__doc__)
     add = parser.add_argument
-    add("names", nargs="*", metavar="NAME", help=f"all, or any of: {', '.join(BENCHMARKS)}")
+    add("names", nargs="*", metavar="NAME", help=f"any of: {', '.join([*GROUPS, *BENCHMARKS])}")
     add("--short", action="store_true", help="smoke test with few samples and small sizes")
     add("--check", action="store_true", help="exit with 1 if a threshold is exceeded")
     add("--binary", type=Path, metavar="FILE", help="measure FILE instead of building the release")
     add("--build-dir", type=Path, metavar="DIR", help="build nothing; use the programs in DIR")
     options = parser.parse_intermixed_args(arguments)
-    if unknown := set(options.names) - {"all", *BENCHMARKS}:
+    if unknown := set(options.names) - {*GROUPS, *BENCHMARKS}:
         parser.error(f"no such benchmark: {', '.join(sorted(unknown))}; --help lists them")
     if options.build_dir and not options.binary:
         options.binary = options.build_dir / "etcd-warden"
@@ -105,7 +112,8 @@ def configure_environment(binary: Path, build: Path) -> None:
 
 
 def run_and_report(options: argparse.Namespace) -> int:
-    names = list(BENCHMARKS) if "all" in options.names else options.names or ["headline"]
+    expanded = (each for name in options.names for each in GROUPS.get(name, [name]))
+    names = list(dict.fromkeys(expanded)) or ["headline"]
     helpers = sorted({helper for name in names for helper in BENCHMARKS[name][1:]})
     binary = (options.binary or provision.release_binary()).resolve()
     build = (options.build_dir or provision.build_helpers(helpers, "fetch" in names)).resolve()
