@@ -383,7 +383,9 @@ bool Engine::ClockWasSet() {
 void Engine::ApplyRetention(Job& job, const config::BackupConfig& config) {
   const bool clock_was_set = ClockWasSet();
   Status paused;
-  if (!clock_was_set) paused = UpdateLossRecord(context_.env.files, catalogue_.directory());
+  if (!clock_was_set) {
+    paused = UpdateLossRecord(context_.env.files, catalogue_.directory(), context_.env.clock.Now());
+  }
   if (!config.retention) return;
   if (clock_was_set) {
     Note(job, "retention was skipped because the system clock changed since the last backup");

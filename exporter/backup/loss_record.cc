@@ -42,6 +42,18 @@ Result<DataMark> ReadHighestSeen(Files& files, const Files::Path& directory,
   return DataMark{.cluster_id = cluster_id, .revision = seen->revision, .at = seen->at};
 }
 
+// After the clock was set back, the backup with the latest date is not the last one taken. The
+// summary must have a good backup.
+Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const Summary& summary,
+                               WallTime now) {
+  const auto found = std::ranges::find_if(summary.backups, [&](const Brief& backup) {
+    return backup.quarantined.empty() && backup.started <= now;
+  });
+  const Manifest& latest = summary.newest_good.value();
+  if (found == summary.backups.end() || found->id == latest.id) return latest;
+  return ReadManifest(files, directory, found->id);
+}
+
 }  // namespace
 
 Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory) {
@@ -55,7 +67,7 @@ Status SaveLossRecord(Files& files, const Files::Path& directory, const LossReco
   return SaveRecord(files, directory / kLossName, record);
 }
 
-Status UpdateLossRecord(Files& files, const Files::Path& directory) {
+Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now) {
   WARDEN_ASSIGN_OR_RETURN(LossRecord record, LoadLossRecord(files, directory));
   const auto cache = SummaryCache::Of(files, directory);
   WARDEN_ASSIGN_OR_RETURN(SummaryPtr summary, cache->Read(Freshness::kNames));
@@ -64,7 +76,7 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory) {
     WARDEN_ASSIGN_OR_RETURN(summary, cache->Read(Freshness::kNames));
   }
   if (!summary->newest_good) return {};
-  const Manifest& newest = summary->newest_good.value();
+  WARDEN_ASSIGN_OR_RETURN(const Manifest newest, FindLastTaken(files, directory, *summary, now));
   if (!newest.revision || newest.is_assembled()) return {};
   const DataMark found{
       .cluster_id = newest.cluster_id, .revision = *newest.revision, .at = newest.started};
@@ -137,10 +149,19 @@ LastMark FindLastMark(Files& files, const Files::Path& directory, const LossReco
     if (damaged == (*summary)->strangers.end()) return {};
     return {.unread = Status(Code::kUnknown, damaged->reason).WithContext(damaged->name)};
   }
-  const Manifest& newest = (*summary)->newest_good.value();
+  const Result<Manifest> last_taken = FindLastTaken(files, directory, **summary, now);
+  if (!last_taken.ok()) return {.unread = last_taken.error()};
+  const Manifest& newest = *last_taken;
+  // The backup before that period counts too. With daily or weekly backups, or after a long
+  // failure, it is the only one to compare with.
+  WallTime since = newest.created - kSetBackRemembered;
+  const auto previous = std::ranges::find_if((*summary)->backups, [&](const Brief& backup) {
+    return backup.verified() && !backup.is_assembled && backup.created <= since;
+  });
+  if (previous != (*summary)->backups.end()) since = previous->created;
   std::optional<DataMark> last;
   const auto consider = [&](const DataMark& mark) {
-    const bool is_current = mark.at <= now && mark.at > newest.created - kSetBackRemembered;
+    const bool is_current = mark.at <= now && mark.at >= since;
     if (is_current && record.Counts(mark) && (!last || mark.revision > last->revision)) last = mark;
   };
   for (const Brief& backup : (*summary)->backups) {

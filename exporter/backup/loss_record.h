@@ -29,8 +29,9 @@ Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory);
 Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record);
 
 // Records a loss that the newest backup shows against the earlier ones, and ends one that a restore
-// has ended. Without a daemon, nothing else does this.
-Status UpdateLossRecord(Files& files, const Files::Path& directory);
+// has ended. Without a daemon, nothing else does this. Backups dated after `now` are not the
+// newest.
+Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now = WallTime::max());
 
 // Records a loss that the newest backup shows against the copy of a backup that this directory has
 // not taken: the directory can have been lost together with the data.
