@@ -1,11 +1,52 @@
 #include "exporter/backup/prune.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/lineage.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/text.h"
 
 namespace warden::backup {
+namespace {
+
+// Retention keeps the newest backup of the two clusters before the current one. If the clock was
+// set back shortly before a restore, the last backup has an earlier date, but a higher revision.
+void KeepHighestRevisionsBeforeRestores(Files& files, const Files::Path& directory,
+                                        const Summary& summary, WallTime now,
+                                        std::vector<RetentionDecision>& decisions) {
+  constexpr std::size_t kClustersKept = 3;
+  std::vector<const Brief*> highest;  // of each cluster, the current one first
+  for (const Brief& backup : summary.backups) {
+    if (!backup.verified() || backup.created > now) continue;
+    const auto known = std::ranges::find(highest, backup.cluster_id, &Brief::cluster_id);
+    if (known == highest.end()) {
+      highest.push_back(&backup);
+    } else if (backup.revision > (*known)->revision) {
+      *known = &backup;
+    }
+  }
+  if (highest.size() > kClustersKept) {
+    // A wrong date must not make an older cluster look like one of the two.
+    const Lineage lineage =
+        Lineage::Load(files, directory).IgnoreError("the dates then decide").value_or(Lineage());
+    const auto record_of = [&](const Brief* backup) {
+      return std::ranges::find(lineage.restores(), backup->cluster_id,
+                               &RestoredCluster::cluster_id);
+    };
+    std::ranges::stable_sort(highest.begin() + 1, highest.end(), {}, record_of);
+  }
+  for (std::size_t i = 1; i < std::min(highest.size(), kClustersKept); ++i) {
+    RetentionDecision& decision =
+        *std::ranges::find(decisions, highest[i]->id, &RetentionDecision::id);
+    if (std::exchange(decision.keep, true)) continue;
+    decision.reason = "the highest revision of cluster " + FormatId(highest[i]->cluster_id) +
+                      ", from before a restore";
+  }
+}
+
+}  // namespace
 
 Candidate ToCandidate(const Brief& backup, WallTime now) {
   return {.id = backup.id,
@@ -37,7 +78,9 @@ Result<std::vector<RetentionDecision>> PlanPruning(Files& files, const Files::Pa
     candidate.alert = trigger.alertname;
     candidate.job = manifest.job_id;
   }
-  return DecideRetention(std::move(candidates), retention, now);
+  std::vector<RetentionDecision> decisions = DecideRetention(std::move(candidates), retention, now);
+  KeepHighestRevisionsBeforeRestores(files, directory, summary, now, decisions);
+  return decisions;
 }
 
 Result<Deletion> Prune(Files& files, const Files::Path& directory,
