@@ -64,10 +64,20 @@ class CutPlanner {
         dropped = DropSegments(chain, kAnyRevision, true, cut);
       }
       for (const backup::Manifest* each : BasesOf(chain)) {
-        (*each->revision < dropped ? useless : useful).insert(each->id);
+        const bool is_given_up = base == nullptr && !chain.is_fetched();
+        (*each->revision < dropped || is_given_up ? useless : useful).insert(each->id);
       }
     }
-    if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty()) return;
+    // The last cut releases every base. An archive that has stopped for lack of space has no more
+    // segments to drop, and its pins would block the next backup forever.
+    bool releases_pin = false;
+    for (const backup::Manifest& each : backups_) {
+      if (base != nullptr || !HasArchiveHold(each) || useful.contains(each.id)) continue;
+      useless.insert(each.id);
+      releases_pin = true;
+    }
+    const bool is_needed = releases_pin || (base == nullptr && !cuts_.empty());
+    if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty() && !is_needed) return;
     std::ranges::set_difference(useless, useful, std::back_inserter(cut.plan.release));
     cut.summary.released = cut.plan.release;
     if (base != nullptr) {

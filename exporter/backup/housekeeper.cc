@@ -184,7 +184,8 @@ Status Housekeeper::Reclaim(const disk::Budget& budget, Occasion occasion) {
   WARDEN_ASSIGN_OR_RETURN(disk::Space space, Measure(occasion));
   if (disk::Shortfall(disk::Headroom(budget), space) == 0) return {};
   WARDEN_RETURN_IF_ERROR(CheckRetentionMayDelete(context_.env.files, context_.directory));
-  // A failed offload invalidates the rest of a plan. Each one shrinks the options, so this ends.
+  // A failed offload or a cut invalidates the rest of a plan. Each counts once, so this ends.
+  std::set<std::string> cuts_made;
   for (bool needs_plan = true; std::exchange(needs_plan, false);) {
     WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary, ReadSummary());
     WARDEN_ASSIGN_OR_RETURN(ReclaimOptions options, ListOptions(*summary, occasion));
@@ -198,13 +199,27 @@ Status Housekeeper::Reclaim(const disk::Budget& budget, Occasion occasion) {
       plan = PlanReclaim(summary->backups, options, missing);
     }
     if (plan.empty()) break;
-    WARDEN_RETURN_IF_ERROR(UpdateLossRecord(context_.env.files, context_.directory));
+    // Only a fresh backup is certain to be the last one. Judged by the date, a clock step would
+    // look like a loss, and without room no further backup could disprove it.
+    if (occasion == Occasion::kAfterBackup) {
+      WARDEN_RETURN_IF_ERROR(
+          UpdateLossRecord(context_.env.files, context_.directory, context_.env.clock.Now()));
+    } else if (occasion == Occasion::kPeriodic && summary->newest_good) {
+      etcd::MemberStatus last_seen;
+      last_seen.cluster_id = summary->newest_good->cluster_id;
+      last_seen.revision = summary->newest_good->revision.value_or(0);
+      WARDEN_RETURN_IF_ERROR(CheckNoLoss(last_seen));
+    }
     for (const ReclaimStep& step : plan) {
       WARDEN_RETURN_IF_ERROR(CheckRetentionMayDelete(context_.env.files, context_.directory));
       Status done = Execute(step, occasion);
       if (done.ok()) {
         space.free_bytes += step.bytes;
         Report(step);
+        // The bases that a cut releases may have expired, and then they go next.
+        needs_plan =
+            step.kind == ReclaimStep::Kind::kCutArchive && cuts_made.insert(step.id).second;
+        if (needs_plan) break;
         continue;
       }
       const bool can_wait = done.code() == Code::kAborted && occasion != Occasion::kBeforeSnapshot;
