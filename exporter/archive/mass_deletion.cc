@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/disk/heavy_job.h"
 
 namespace warden::archive {
@@ -40,6 +41,24 @@ bool IsAlike(const deletions::DeletionIncident& earlier,
          (is_young || earlier.namespaces == incident.namespaces);
 }
 
+// Neither retention nor making room may take the closest state that there is.
+Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& files,
+                        const Files::Path& catalogue) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr summary,
+      backup::SummaryCache::Of(files, catalogue)->Read(backup::Freshness::kNames));
+  const auto closest = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
+    return each.verified() && each.revision < incident.first_revision &&
+           each.started <= incident.began;
+  });
+  if (closest == summary->backups.end()) return {};
+  const backup::Hold hold{.by = "archive, before a mass deletion",
+                          .since = incident.began,
+                          .until = incident.began + kAssembledHold,
+                          .reason = "the exact state could not be assembled"};
+  return backup::Pin(files, catalogue, closest->id, hold).status();
+}
+
 }  // namespace
 
 std::vector<deletions::DeletionIncident> FindMassDeletions(
@@ -65,27 +84,24 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
     return OpenBase(context.env.files, catalogue, backup, context.keys, context.env.stop);
   };
   const WallTime now = context.env.clock.Now();
-  WARDEN_ASSIGN_OR_RETURN(const FoundMoment moment,
-                          FindMoment({.archive = archive,
-                                      .backups = backups,
-                                      .open = open,
-                                      .now = now,
-                                      .stop = context.env.stop},
-                                     {.revision = incident.first_revision - 1}));
+  const Result<FoundMoment> found = FindMoment(
+      {.archive = archive, .backups = backups, .open = open, .now = now, .stop = context.env.stop},
+      {.revision = incident.first_revision - 1});
+  if (!found.ok()) {
+    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, catalogue));
+    return found.error();
+  }
+  const FoundMoment& moment = *found;
   Result<backup::Manifest> kept = moment.base.manifest;
   if (moment.is_replayed()) {
     const disk::HeavyJob job{catalogue, moment.base.manifest.size_bytes, disk::Urgency::kUrgent};
     kept = disk::RunHeavy(context.env.files, job, {SteadyTime::max(), context.env.stop},
                           [&] { return AssembleBackup(catalogue, archive, moment, context); });
   }
-  if (kept.status().code() == Code::kResourceExhausted) {
-    // Making room must not take the closest state that there is.
-    const backup::Hold closest{.by = "archive, before a mass deletion",
-                               .since = incident.began,
-                               .until = incident.began + kAssembledHold,
-                               .reason = "there was no room to assemble the exact state"};
-    WARDEN_RETURN_IF_ERROR(
-        backup::Pin(context.env.files, catalogue, moment.base.manifest.id, closest).status());
+  // A later backup has the state only in its history, so restoring it would not undo the deletion.
+  const bool is_later = moment.revision < moment.position.revision;
+  if (is_later || kept.status().code() == Code::kResourceExhausted) {
+    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, catalogue));
   }
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
