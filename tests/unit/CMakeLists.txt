@@ -150,7 +150,7 @@ warden_test(backup_test
   SOURCES backup/catalogue_test.cc backup/changes_test.cc backup/client_test.cc backup/crash_test.cc
           backup/id_part_test.cc
           backup/fault_loop_test.cc backup/jobs_test.cc backup/lineage_test.cc backup/manifest_proof_test.cc
-          backup/manifest_test.cc backup/origins_test.cc backup/queue_test.cc backup/render_test.cc
+          backup/manifest_test.cc backup/origins_test.cc backup/prune_test.cc backup/queue_test.cc backup/render_test.cc
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
           backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
           backup/timeline_test.cc
@@ -178,7 +178,7 @@ warden_test(stored_forms_test
 
 warden_test(offsite_test
   SOURCES offsite/copier_test.cc offsite/reconcile_test.cc offsite/destination_test.cc
-          offsite/fetch_test.cc offsite/mounted_test.cc offsite/pack_test.cc
+          offsite/fetch_test.cc offsite/last_good_copy_test.cc offsite/mounted_test.cc offsite/pack_test.cc
           offsite/rclone_errors_test.cc offsite/rclone_test.cc offsite/rebuild_test.cc
           offsite/rebuild_trouble_test.cc offsite/repair_test.cc offsite/render_test.cc
           offsite/unpacked_test.cc
