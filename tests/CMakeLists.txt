@@ -53,6 +53,7 @@ add_subdirectory(long/fuzz)
 add_subdirectory(long/incidents)
 add_subdirectory(long/power_cuts)
 add_subdirectory(long/retention)
+add_subdirectory(long/simulation)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.

@@ -14,6 +14,7 @@
 #include "exporter/base/text.h"
 #include "exporter/config/destinations.h"
 #include "exporter/offsite/rclone_errors.h"
+#include "exporter/offsite/rclone_override.h"
 #include "exporter/offsite/rclone_process.h"
 #include "exporter/offsite/share.h"
 
@@ -156,6 +157,7 @@ Result<Ended> Rclone::Call(std::vector<std::string> arguments, const Deadline& d
     arguments.push_back("--bwlimit=" + Bandwidth(options_.bandwidth_limit));
   }
   WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop));
+  if (const RcloneOverride& fake = RcloneOverrideForTests()) return fake(arguments, sink, input);
   return RunRclone(program_, options_, std::move(arguments), std::move(sink), deadline, input);
 }
 

@@ -1,0 +1,52 @@
+// An object store that handles rclone's command lines in memory. Several hosts can share one.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "exporter/offsite/rclone.h"
+
+namespace warden::simulation {
+
+inline constexpr const char* kRemote = "simulated:bucket";
+
+class Bucket {
+ public:
+  struct Object {
+    std::string content;
+    std::uint64_t version = 0;
+    bool is_damaged = false;
+    bool is_truncated = false;  // damage that a listing shows
+  };
+
+  bool is_reachable = true;
+  bool truncates_next_snapshot = false;                    // while the upload reports success
+  std::function<void(const std::string& name)> on_delete;  // called before the deletion
+
+  // Runs one rclone command for the host that has these files.
+  Status Run(Files& local, const std::vector<std::string>& arguments, const offsite::Sink& output,
+             std::string_view input);
+
+  // By their paths below kRemote.
+  const std::map<std::string, Object>& objects() const { return objects_; }
+  // The snapshot of a backup whose manifest is here too, or nullptr.
+  const Object* FindCopy(const std::string& id) const;
+  bool HasIntactCopy(const std::string& id) const;
+  void Truncate(const std::string& name);
+  void FlipByte(const std::string& name);
+
+ private:
+  Status Put(Files& local, const Files::Path& from, const std::string& name);
+  Status Get(Files& local, const std::string& name, const Files::Path& to) const;
+  void Delete(const std::string& name);
+  std::string List(const std::string& prefix) const;
+
+  std::map<std::string, Object> objects_;
+  std::uint64_t last_version_ = 0;
+};
+
+}  // namespace warden::simulation

@@ -1,0 +1,184 @@
+#include "tests/long/simulation/data_check.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace warden::simulation {
+
+void DataCheck::NoteRestore() {
+  // The next start can still complete a later backup that a crash has interrupted.
+  StateRange range{newest_state_, scene_.cluster.state()};
+  // If the clock went back and the cluster was wiped, neither dates nor revisions tell which backup
+  // was the last. The one with the highest revision must stay then.
+  const StoredBackup* latest = nullptr;
+  const StoredBackup* highest = nullptr;
+  for (const auto& [id, stored] : scene_.inventory.Scan()) {
+    if (stored.manifest.cluster_id != scene_.cluster.id() || !stored.restores) continue;
+    latest = &stored;
+    if (highest == nullptr || stored.manifest.revision >= highest->manifest.revision)
+      highest = &stored;
+  }
+  if (highest != nullptr && latest->state < newest_state_ && highest->state < newest_state_) {
+    scene_.report.Count("limit: the last backup before a restore is ambiguous");
+    range.first = highest->state;
+  }
+  before_restores_.push_back(range);
+  // Retention bounds these too: it covers the current cluster and the two before it.
+  if (before_restores_.size() > 2) before_restores_.pop_front();
+}
+
+void DataCheck::NoteMassDeletion(StateNumber backed_up, StateNumber state_before) {
+  const WallTime until = scene_.clock.Now() + std::chrono::days(7) - std::chrono::minutes(10);
+  before_deletions_.push_back({backed_up, state_before, until});
+}
+
+void DataCheck::ForgetArchivedRevisions() {
+  archived_.clear();
+  base_revision_ = 0;
+}
+
+void DataCheck::RequireState(const StoredBackups& backups, const StateRange& range,
+                             std::string_view rule) const {
+  const bool is_kept = std::ranges::any_of(backups, [&](const auto& each) {
+    return range.first <= each.second.state && each.second.state <= range.last;
+  });
+  scene_.report.Require(is_kept || range.first == 0, rule, std::to_string(range.first));
+}
+
+void DataCheck::CheckBackups() {
+  Report& report = scene_.report;
+  const config::RetentionConfig& retention = *scene_.host.config().retention;
+  const WallTime now = scene_.clock.Now();
+  const StoredBackups& backups = scene_.inventory.Scan();
+  for (const auto& [id, stored] : backups) {
+    report.Require(stored.restores || destroyed_.contains(id), "every listed backup restores", id);
+    if (stored.manifest.is_assembled()) continue;
+    seen_.insert(id);
+    newest_state_ = std::max(newest_state_, stored.state);
+    // Without the new setting, an alert's pin is as binding as it was in earlier versions.
+    if (retention.keep_incidents > 0) continue;
+    for (const backup::Hold& hold : stored.manifest.holds) {
+      if (hold.by != "webhook" && !hold.by.starts_with("alert")) continue;
+      pins_[id] = std::max(pins_[id], hold.until.value_or(WallTime::max()));
+    }
+  }
+
+  RequireState(backups, {newest_state_, newest_state_}, "the newest data stays");
+  auto newest = seen_.rbegin();
+  for (int i = 0; i < retention.keep_verified_min && newest != seen_.rend(); ++i, ++newest) {
+    report.Require(backups.contains(*newest), "the newest verified backups stay", *newest);
+  }
+  std::erase_if(pins_, [&](const auto& pin) { return pin.second <= now; });
+  for (const auto& [id, until] : pins_) {
+    report.Require(backups.contains(id), "a pinned backup stays", id);
+  }
+  RequireState(backups, before_wipe_, "the last backup before a wipe stays");
+  for (const StateRange& range : before_restores_) {
+    RequireState(backups, range, "the last backup before a restore stays");
+  }
+  std::erase_if(before_deletions_, [&](const StateRange& range) { return range.until <= now; });
+  for (const StateRange& range : before_deletions_) {
+    RequireState(backups, range, "the last backup before a mass deletion stays");
+  }
+}
+
+void DataCheck::CheckNewBackup() {
+  const std::vector<std::string>& ids = scene_.host.last_job().backup_ids;
+  if (ids.empty()) return;
+  base_revision_ = scene_.cluster.revision();
+  const StoredBackups& backups = scene_.inventory.Scan();
+  const bool is_ready = std::ranges::any_of(ids, [&](const std::string& id) {
+    const auto found = backups.find(id);
+    return found != backups.end() && found->second.is_plain &&
+           found->second.state == scene_.cluster.state();
+  });
+  scene_.report.Require(is_ready, "a new backup is a plain file with the current keys", ids.back());
+}
+
+void DataCheck::CheckCopyDeletion(const std::string& name) {
+  const std::string id = name.substr(0, name.find('.'));
+  if (!scene_.bucket.HasIntactCopy(id)) return;
+  Report& report = scene_.report;
+  report.Count("backup: copy pruned", id);
+  report.Require(!scene_.IsLossOnRecord(), "no copy is deleted while data loss is on record", id);
+  const auto pin = pins_.find(id);
+  report.Require(pin == pins_.end() || pin->second <= scene_.clock.Now(), "a pinned copy stays",
+                 id);
+  const bool has_newer = std::ranges::any_of(scene_.bucket.objects(), [&](const auto& object) {
+    const std::string other = object.first.substr(0, object.first.find('.'));
+    const Bucket::Object* copy = scene_.bucket.FindCopy(other);
+    return other > id && copy != nullptr && !copy->is_truncated;
+  });
+  report.Require(has_newer, "the newest complete copy stays", id);
+}
+
+void DataCheck::CheckArchive(bool restores) {
+  const config::BackupConfig& config = scene_.host.config();
+  if (!config.archive) return;
+  const SteadyTime now = scene_.clock.Steady();
+  std::erase_if(archived_, [&](const ArchivedRevision& each) {
+    return now - each.at >= config.archive->keep_within;
+  });
+  const archive::Recorded recorded = scene_.host.archived();
+  const bool follows_a_backup =
+      recorded.after < base_revision_ && base_revision_ < recorded.revision;
+  if (follows_a_backup && recorded.revision == scene_.cluster.revision()) {
+    archived_.push_back({recorded.revision, now});
+  }
+  if (!restores || archived_.empty()) return;
+
+  // The oldest one is the first to be lost.
+  const std::int64_t revision = archived_.front().revision;
+  scene_.report.Count("check: point-in-time recovery", std::to_string(revision));
+  scene_.host.disk().AsOperator([&] {
+    const Result<std::string> snapshot = scene_.host.RestoreRevision(revision);
+    const std::optional<Keys> keys = snapshot.ok() ? ReadKeys(*snapshot) : std::nullopt;
+    scene_.report.Require(keys && scene_.cluster.FindState(scene_.cluster.id(), revision, *keys),
+                          "every revision in the archive window restores",
+                          fmt::format("{}: {}", revision, snapshot.status().message()));
+  });
+}
+
+void DataCheck::CheckBounds() {
+  if (scene_.IsLossOnRecord()) return;
+  Report& report = scene_.report;
+  report.Count("check: bounds");
+  const config::RetentionConfig& retention = *scene_.host.config().retention;
+  const WallTime now = scene_.clock.Now();
+  const StoredBackups& backups = scene_.inventory.Scan();
+  const Ids exempt = FindExemptFromSpace(backups, retention, now);
+  Ids alert_jobs;
+  Ids alert_pins;
+  Ids recent_bases;
+  for (const auto& [id, stored] : backups) {
+    const backup::Manifest& manifest = stored.manifest;
+    if (manifest.created > now || destroyed_.contains(id)) continue;
+    const bool is_base = stored.IsHeldBy("archive", now);
+    if (stored.IsHeldBy("alert", now) || stored.IsHeldBy("webhook", now)) {
+      alert_pins.insert(manifest.job_id);
+    } else if (!manifest.trigger.alertname.empty() && !is_base && !exempt.contains(id)) {
+      alert_jobs.insert(manifest.job_id);
+    }
+    const bool is_recent = now - manifest.created < std::chrono::hours(1);
+    if (is_base && is_recent && !manifest.trigger.needed_by.empty()) recent_bases.insert(id);
+  }
+  const auto require_at_most = [&](const Ids& ids, int count, std::string_view rule) {
+    report.Require(std::ssize(ids) <= count, rule, std::to_string(ids.size()));
+  };
+  require_at_most(recent_bases, 4, "the bases after restarts are bounded");
+  if (retention.keep_incidents > 0) {
+    // Pins are released after retention has run, so one more incident can remain until next time.
+    require_at_most(alert_jobs, 2 * (retention.keep_incidents + 1), "alert backups are bounded");
+    require_at_most(alert_pins, 2 * retention.keep_incidents, "alert pins are bounded");
+  }
+
+  // A backup has a snapshot and a manifest, and each copy has a cached manifest.
+  std::size_t files = 0;
+  scene_.host.disk().Walk(scene_.host.directory(), [&](const auto&, const auto&) { ++files; });
+  constexpr std::size_t kOtherFilesMax = 100;
+  report.Require(files <= 2 * backups.size() + scene_.bucket.objects().size() + kOtherFilesMax,
+                 "other files are bounded", std::to_string(files));
+}
+
+}  // namespace warden::simulation

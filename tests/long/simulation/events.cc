@@ -1,0 +1,243 @@
+// The episodes of a year. Outages, full disks, pins and data loss last for several steps, so they
+// overlap with the following episodes. Crashes can happen in any step.
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "exporter/backup/changes.h"
+#include "exporter/backup/lineage.h"
+#include "exporter/backup/loss_record.h"
+#include "tests/long/simulation/year.h"
+
+namespace warden::simulation {
+
+using std::chrono::days;
+using std::chrono::hours;
+using std::chrono::minutes;
+
+void Year::PlayEvent() {
+  // The engine can also record a loss, and an operator eventually responds to the alert.
+  if (scene_.IsLossOnRecord() && dice_.OneIn(2)) return dice_.OneIn(2) ? Restore() : AcceptLoss();
+  static const std::vector<void (Year::*)()> events = {
+      &Year::Grow,       &Year::WriteIncompressibleData,
+      &Year::WriteStorm, &Year::FlapAlert,
+      &Year::FlapAlert,  &Year::RestartRepeatedly,
+      &Year::StepClock,  &Year::InterruptBucket,
+      &Year::DamageCopy, &Year::DamageCopy,
+      &Year::Wipe,       &Year::Restore,
+      &Year::Pin,        &Year::DeleteManyKeys,
+      &Year::FillDisk,   &Year::FillDisk};
+  (this->*dice_.Any(events))();
+}
+
+void Year::Grow() {
+  report_.Count("event: growth");
+  Step(hours(1), [this] { AddKeys(dice_.Between(4, 16)); });
+}
+
+void Year::WriteIncompressibleData() {
+  report_.Count("event: incompressible data");
+  is_compressible_ = false;
+  After(dice_.Between(2, 20), [this] { is_compressible_ = true; });
+  Step(hours(1), [this] {
+    for (const std::string& key : cluster_.ListKeys()) Put(key);
+  });
+}
+
+void Year::WriteStorm() {
+  report_.Count("event: write storm");
+  for (int i = dice_.Between(2, 3); i > 0; --i) {
+    Step(minutes(20), [this] { Write(dice_.Between(20, 60)); });
+    if (dice_.OneIn(2)) ScheduledStep(minutes(20));
+  }
+}
+
+void Year::FlapAlert() {
+  using config::RuleAction;
+  report_.Count("event: flapping alert");
+  const backup::Order order{
+      .action = dice_.Any<RuleAction>({RuleAction::kSnapshot, RuleAction::kPinBefore,
+                                       RuleAction::kPinBefore, RuleAction::kSnapshotAllMembers}),
+      .backup_class = "alert",
+      .hold = days(dice_.OneIn(2) ? 7 : 30)};
+  const std::string name = fmt::format("EtcdIncident{}", step_);
+  for (int i = dice_.OneIn(5) ? 8 : 3; i > 0; --i) {
+    Step(minutes(30), [&] {
+      Write(1);
+      host_.Enqueue({.kind = backup::TriggerKind::kWebhook,
+                     .alertname = name,
+                     .starts_at = FormatTime(clock_.Now())},
+                    order);
+    });
+  }
+}
+
+void Year::RestartRepeatedly() {
+  if (!dice_.OneIn(3)) return;  // a start is expensive, because it reads every manifest
+  report_.Count("event: restart loop");
+  for (int i = 0; i < 7; ++i) {
+    host_.Kill();
+    Step(minutes(2), [this] { Write(1); });
+  }
+}
+
+void Year::StepClock() {
+  const Nanoseconds size = minutes(10) + dice_.UpTo(dice_.OneIn(2) ? hours(5) : days(40));
+  const auto step = [this](Nanoseconds by) {
+    clock_.StepWall(by);
+    has_clock_stepped_ = true;
+    data_check_.ForgetArchivedRevisions();
+    report_.Count("event: clock step", fmt::format("{:.0f}s", ToSeconds(by)));
+  };
+  const Nanoseconds by = dice_.OneIn(2) ? size : -size;
+  step(by);
+  for (int i = dice_.Between(1, 2); i > 0; --i) ScheduledStep(hours(1));
+  if (!dice_.OneIn(3)) step(-by);
+  if (dice_.OneIn(5)) Wipe();
+}
+
+void Year::InterruptBucket() {
+  if (host_.config().destinations.empty()) return;
+  report_.Count("event: bucket outage");
+  bucket_.is_reachable = false;
+  After(dice_.Between(2, 10), [this] { bucket_.is_reachable = true; });
+}
+
+void Year::DamageCopy() {
+  std::vector<std::string> names;
+  for (const auto& [name, object] : bucket_.objects()) {
+    if (!name.ends_with(".json")) names.push_back(name);
+  }
+  if (names.empty()) return;
+  if (dice_.OneIn(4)) {
+    report_.Count("event: truncated upload");
+    bucket_.truncates_next_snapshot = true;
+    return;
+  }
+  const std::string name = dice_.OneIn(2) ? names.back() : dice_.Any(names);
+  if (dice_.OneIn(3)) {
+    report_.Count("event: corrupt copy", name);
+    bucket_.FlipByte(name);
+  } else {
+    report_.Count("event: truncated copy", name);
+    bucket_.Truncate(name);
+  }
+  for (const auto& [id, stored] : inventory_.Scan()) {
+    if (name.starts_with(id) && stored.local_bytes == 0) data_check_.NoteDestroyed(id);
+  }
+}
+
+void Year::Wipe() {
+  if (scene_.IsLossOnRecord() || PickBackup().empty()) return;
+  report_.Count("event: wipe");
+  const diagnosis::DataMark before{
+      .cluster_id = cluster_.id(), .revision = cluster_.revision(), .at = clock_.Now()};
+  clock_.Advance(minutes(1));
+  data_check_.NoteWipe();
+  cluster_.Wipe();
+  data_check_.ForgetArchivedRevisions();
+
+  // Without scrapes, only the backups of the empty cluster show the loss.
+  for (int i = dice_.OneIn(2) ? 3 : 0; i > 0 && !scene_.IsLossOnRecord(); --i) {
+    Step(hours(1), [this] { EnqueueScheduledBackup(); });
+  }
+  if (scene_.IsLossOnRecord()) return report_.Count("event: a backup reveals the wipe");
+  // In the daemon, health::DataWatch writes this record after the next scrape.
+  Operate([&] {
+    const diagnosis::DataLoss loss{
+        .before = before,
+        .found = {.cluster_id = cluster_.id(), .revision = 1, .at = clock_.Now()},
+        .evidence = "the cluster was wiped"};
+    return backup::SaveLossRecord(host_.disk(), host_.directory(), {.loss = loss});
+  });
+  ScheduledStep(hours(1));
+}
+
+void Year::Restore() {
+  const std::string id = PickBackup();
+  if (id.empty()) return;
+  report_.Count("event: restore", id);
+  data_check_.NoteRestore();
+  data_check_.ForgetArchivedRevisions();
+  clock_.Advance(minutes(1));
+  cluster_.Restore(*inventory_.Restore(id));
+  Operate([&] {
+    return backup::AddRestored(host_.disk(), host_.directory(),
+                               {.cluster_id = cluster_.id(),
+                                .from = inventory_.Scan().at(id).manifest.cluster_id,
+                                .plan_id = {},
+                                .at = clock_.Now()});
+  });
+  if (scene_.IsLossOnRecord()) AcceptLoss();  // as health::DataWatch does when it sees the restore
+}
+
+void Year::AcceptLoss() {
+  report_.Count("event: data loss ends");
+  data_check_.NoteLossEnded();
+  Operate([this] {
+    return backup::AcceptLoss(host_.disk(), host_.directory(), false, clock_.Now()).status();
+  });
+}
+
+void Year::DeleteManyKeys() {
+  std::vector<std::string> keys = cluster_.ListKeys();
+  if (keys.size() < 16) return;
+  dice_.Shuffle(keys);
+  keys.resize(keys.size() * 2 / 3);
+  // Some writes are newer than the last backup, so only the archive has the exact state.
+  Step(hours(1), [this] { Write(1); });
+  const StateNumber before = cluster_.state();
+  const StateNumber backed_up = data_check_.newest_state();
+  bool was_watching = false;
+  Step(hours(1), [&] {
+    report_.Count("event: mass deletion");
+    was_watching = host_.archived().received == cluster_.revision();
+    cluster_.Delete(keys);
+  });
+  // Only a running archive can notice a mass deletion.
+  if (was_watching && host_.archived().received == cluster_.revision()) {
+    data_check_.NoteMassDeletion(backed_up, before);
+  }
+  ScheduledStep(hours(1));
+}
+
+void Year::Pin() {
+  const std::string id = PickBackup();
+  if (id.empty()) return;
+  report_.Count("event: pin", id);
+  backup::Hold hold{.by = "manual", .since = clock_.Now(), .until = {}, .reason = {}};
+  if (dice_.OneIn(2)) hold.until = hold.since + days(dice_.Between(1, 90));
+  Operate([&] { return backup::Pin(host_.disk(), host_.directory(), id, hold).status(); });
+  data_check_.NotePin(id, hold.until.value_or(WallTime::max()));
+  if (hold.until) return;
+  After(dice_.Between(5, 40), [this, id] {
+    if (!inventory_.Scan().contains(id)) return;
+    report_.Count("event: unpin", id);
+    data_check_.NoteUnpin(id);
+    Operate([&] { return backup::Unpin(host_.disk(), host_.directory(), id).status(); });
+  });
+}
+
+void Year::FillDisk() {
+  // Usually it leaves about what the backups have now, where the decisions are hardest.
+  Bytes room = host_.disk().used() * dice_.Between(40, 120) / 100;
+  if (dice_.OneIn(3)) room = dice_.Any<Bytes>({-kMargin / 2, -2 * kMargin, -kCapacity});
+  report_.Count("event: another program fills the disk", std::to_string(room));
+  LeaveForBackups(room);
+  is_disk_filled_ = true;
+  After(dice_.Between(1, 5), [this] {
+    is_disk_filled_ = false;
+    LeaveForBackups(usual_room_);
+  });
+  if (dice_.OneIn(2)) ScheduledStep(hours(1));
+}
+
+std::string Year::PickBackup() {
+  std::vector<std::string> ids;
+  for (const auto& [id, stored] : inventory_.Scan()) {
+    if (stored.restores) ids.push_back(id);
+  }
+  return ids.empty() ? "" : dice_.Any(ids);
+}
+
+}  // namespace warden::simulation

@@ -1,0 +1,30 @@
+// What the manual promises about space and retention, restated without the product's code. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "exporter/config/backup_config.h"
+#include "tests/long/simulation/inventory.h"
+
+namespace warden::simulation {
+
+using Ids = std::set<std::string>;
+
+inline constexpr Bytes kCapacity = 2'000'000'000;
+// Bulk work starts only this far above the floor. That is more than all simulated backups together,
+// so the checks must hold it to this mark, and not only to the floor.
+inline constexpr Bytes kMargin = Bytes{16} << 20;
+
+Bytes FloorOf(const config::DiskConfig& config, Bytes database_bytes);
+
+// The backups that retention keeps if there is enough space.
+Ids FindRetained(const StoredBackups& backups, const config::RetentionConfig& retention,
+                 WallTime now);
+
+// The backups that may stay on the disk even if the next one is then refused: the newest, the last
+// before each restore or wipe, and those that are pinned other than by an alert or as a base.
+Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionConfig& retention,
+                        WallTime now);
+
+}  // namespace warden::simulation
