@@ -9,6 +9,7 @@
 #include "exporter/backup/prune.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/backup/thinning.h"
+#include "exporter/disk/heavy_job.h"
 #include "exporter/disk/reservation.h"
 
 namespace warden::backup {
@@ -91,15 +92,29 @@ Status Housekeeper::CompressOlderBackups() {
   if (current == nullptr) return {};
 
   const SteadyTime end = context_.env.clock.Steady() + kCompressionPassMax;
+  const disk::Budget budget{context_.config.disk.min_free, current->size_bytes};
+  // On a nearly full disk, a snapshot may be waiting for the room.
+  const Status room =
+      disk::CheckSpace(context_.env.files, context_.directory, disk::Headroom(budget));
+  const auto urgency = room.ok() ? disk::Urgency::kBackground : disk::Urgency::kUrgent;
   Status first_failure;
+  bool has_compressed = false;
   for (const Brief& backup : summary->backups) {
     if (&backup == current || backup.local.form != LocalForm::kPlain) continue;
     if (!backup.verified() || IsInUse(backup, context_.now)) continue;
-    if (context_.is_awaited() || context_.env.clock.Steady() >= end) {
-      return {Code::kAborted, "compression continues after the waiting jobs"};
-    }
-    Status compressed = CompressBackup(context_.env, context_.directory, backup.id,
-                                       {context_.config.disk.min_free, current->size_bytes});
+    Status postponed(Code::kAborted, "compression continues after the waiting jobs");
+    // Without progress, the next pass would spend its time on the same damaged backup.
+    const bool is_time_up = has_compressed && context_.env.clock.Steady() >= end;
+    if (context_.is_awaited() || is_time_up) return postponed;
+    // Scheduled backups need this thread too. A turn waits for a quarter of its deadline.
+    const disk::Turn turn(context_.env.files,
+                          {context_.directory, backup.size_bytes, urgency, context_.is_awaited},
+                          context_.env.After(4 * kCompressionPassMax));
+    if (turn.has_waited() && context_.is_awaited()) return postponed;
+    Status compressed = disk::RunBulk(backup.size_bytes, [&] {
+      return CompressBackup(context_.env, context_.directory, backup.id, budget);
+    });
+    has_compressed = has_compressed || compressed.ok();
     if (compressed.code() == Code::kNotFound) continue;  // it was just deleted
     // A damaged backup must not keep the others from being compressed.
     if (!compressed.ok() && compressed.code() != Code::kDataLoss) return compressed;
