@@ -42,7 +42,7 @@ Result<DataMark> ReadHighestSeen(Files& files, const Files::Path& directory,
   return DataMark{.cluster_id = cluster_id, .revision = seen->revision, .at = seen->at};
 }
 
-// After the clock was set back, the backup with the latest date is not the last one taken. The
+// After the clock went back, the backup with the latest date is not the last one taken. The
 // summary must have a good backup.
 Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const Summary& summary,
                                WallTime now) {

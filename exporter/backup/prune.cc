@@ -11,8 +11,8 @@
 namespace warden::backup {
 namespace {
 
-// Retention keeps the newest backup of the two clusters before the current one. If the clock was
-// set back shortly before a restore, the last backup has an earlier date, but a higher revision.
+// Retention keeps the newest backup of the two clusters before the current one. If the clock went
+// back shortly before a restore, the last backup has an earlier date, but a higher revision.
 void KeepHighestRevisionsBeforeRestores(Files& files, const Files::Path& directory,
                                         const Summary& summary, WallTime now,
                                         std::vector<RetentionDecision>& decisions) {

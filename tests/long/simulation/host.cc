@@ -219,6 +219,8 @@ Result<std::string> Host::RestoreRevision(std::int64_t revision) {
   WARDEN_ASSIGN_OR_RETURN(const archive::FoundMoment moment,
                           archive::FindMoment({reader, listing.backups, open, env_.clock.Now()},
                                               {.revision = revision}));
+  env_.log.Log(LogLevel::kDebug, "restoring",
+               {{"base", moment.base.manifest.id}, {"base_revision", moment.position.revision}});
   const TemporaryFile output(disk_, directory().parent_path() / "restored.db");
   WARDEN_ASSIGN_OR_RETURN(const auto file, disk_.Create(output.path()));
   WARDEN_RETURN_IF_ERROR(archive::WriteMoment(reader, moment, {disk_, *file, output.path()}));

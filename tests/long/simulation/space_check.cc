@@ -165,6 +165,8 @@ void SpaceCheck::CheckRefusal() {
   Bytes removable = ScratchBytes();
   if (scene_.IsLossOnRecord()) {
     report.Count("room: none, because data loss is on record");
+  } else if (scene_.cluster.revision() == 1) {
+    report.Count("room: none, because the cluster was just wiped");
   } else {
     const StoredBackups& backups = scene_.inventory.Scan();
     for (const std::string& id : FindRemovable(config_.disk.when_full)) {

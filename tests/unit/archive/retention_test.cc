@@ -157,5 +157,17 @@ TEST(Keeping, EachCutLeavesABaseWithAllLaterSegments) {
   EXPECT_EQ(cuts[2].plan.old_segments.size(), 2U) << "the recorder continues from the newest";
 }
 
+TEST(Keeping, TheLastCutReleasesTheBasesOfAStoppedArchive) {
+  const std::string chain = backup::IdOfBackup(0);
+  const ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}},
+                               .segments = {SegmentOf(chain, 1'001)}};
+  std::vector<Manifest> backups = {BackupAt(6), BackupAt(0)};
+  backups[1].holds = {{.by = kArchiveHold}};
+
+  const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
+  ASSERT_EQ(cuts.size(), 1U);
+  EXPECT_EQ(cuts[0].plan.release, std::vector{backups[1].id});
+}
+
 }  // namespace
 }  // namespace warden::archive
