@@ -46,7 +46,8 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
   const History history(sources.archive, era);
   Findings passed;
   Status failure(Code::kNotFound, "no backup or archive covers this recovery point");
-  for (const backup::Manifest* backup : BasesBefore(sources, era, least)) {
+  const std::vector<const backup::Manifest*> bases = BasesBefore(sources, era, least);
+  for (const backup::Manifest* backup : bases) {
     if (history.Reach(*backup->revision) < least) continue;
     Result<Base> base = sources.open(*backup);
     if (base.status().code() == Code::kDataLoss) {
@@ -58,6 +59,15 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
     }
     if (!base.ok()) return base.error();
     Result<FoundMoment> found = Replay(sources.archive, *std::move(base), last, sources.stop);
+    // Once the chains from before a wipe have expired, its backups seem to belong to this era. The
+    // segments do not continue them, but may continue a later backup with a lower revision.
+    const auto supersedes = [&](const backup::Manifest* other) {
+      return other->created > backup->created && other->revision < backup->revision;
+    };
+    if (!found.ok() && IsFaultOfFile(found.error()) && std::ranges::any_of(bases, supersedes)) {
+      failure = found.error();
+      continue;
+    }
     if (!found.ok()) return found;
     if (found->revision < least) break;
     found->remarks = std::move(passed);
