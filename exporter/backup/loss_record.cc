@@ -42,6 +42,11 @@ Result<DataMark> ReadHighestSeen(Files& files, const Files::Path& directory,
   return DataMark{.cluster_id = cluster_id, .revision = seen->revision, .at = seen->at};
 }
 
+// Whether a record was written before the clock went back. It cannot explain what happens now.
+bool IsDatedAhead(WallTime recorded, WallTime now) {
+  return now != WallTime() && recorded - kClockSkewMax > now;
+}
+
 // After the clock went back, the backup with the latest date is not the last one taken. The
 // summary must have a good backup.
 Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const Summary& summary,
@@ -162,7 +167,8 @@ LastMark FindLastMark(Files& files, const Files::Path& directory, const LossReco
   std::optional<DataMark> last;
   const auto consider = [&](const DataMark& mark) {
     const bool is_current = mark.at <= now && mark.at >= since;
-    if (is_current && record.Counts(mark) && (!last || mark.revision > last->revision)) last = mark;
+    const bool counts = record.Counts(mark) || IsDatedAhead(*record.settled, now);
+    if (is_current && counts && (!last || mark.revision > last->revision)) last = mark;
   };
   for (const Brief& backup : (*summary)->backups) {
     // An assembled backup has the data of an earlier time than its own.
@@ -185,6 +191,7 @@ Result<bool> IsRestoreOf(Files& files, const Files::Path& directory, const DataM
   if (!lineage.CheckFollows(before.cluster_id, found.cluster_id, found.revision).ok()) return false;
   const bool is_restored_since =
       std::ranges::any_of(lineage.restores(), [&](const RestoredCluster& each) {
+        if (found.cluster_id == before.cluster_id && IsDatedAhead(each.at, found.at)) return false;
         return each.cluster_id == found.cluster_id && each.at > before.at;
       });
   if (is_restored_since || found.cluster_id == before.cluster_id) return is_restored_since;
