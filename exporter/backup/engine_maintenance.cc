@@ -28,7 +28,11 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   // Compression comes first, because it frees space without giving anything up.
   Status compressed = has_new_backup_ ? housekeeper.CompressOlderBackups() : Status();
   if (compressed.code() == Code::kAborted) return kResumeAfter;
-  const Status reclaimed = housekeeper.KeepHeadroom(has_new_backup_);
+  // After a refusal, the database may have outgrown the newest backup, and room for one of that
+  // size would not help. The next job makes room for the real size.
+  const bool was_refused = !history.empty() && history.back().state == JobState::kFailed &&
+                           history.back().database_bytes.has_value();
+  const Status reclaimed = was_refused ? Status() : housekeeper.KeepHeadroom(has_new_backup_);
   if (reclaimed.code() == Code::kAborted) return kResumeAfter;
   if (compressed.code() == Code::kResourceExhausted)
     compressed = housekeeper.CompressOlderBackups();
