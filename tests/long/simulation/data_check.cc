@@ -67,7 +67,10 @@ void DataCheck::CheckBackups() {
   RequireState(backups, {newest_state_, newest_state_}, "the newest data stays");
   auto newest = seen_.rbegin();
   for (int i = 0; i < retention.keep_verified_min && newest != seen_.rend(); ++i, ++newest) {
-    report.Require(backups.contains(*newest), "the newest verified backups stay", *newest);
+    // An assembled backup is verified too, and can be newer.
+    const auto newer = std::distance(backups.upper_bound(*newest), backups.end());
+    report.Require(backups.contains(*newest) || newer >= retention.keep_verified_min,
+                   "the newest verified backups stay", *newest);
   }
   std::erase_if(pins_, [&](const auto& pin) { return pin.second <= now; });
   for (const auto& [id, until] : pins_) {
