@@ -130,6 +130,15 @@ void Year::DamageCopy() {
 void Year::Wipe() {
   if (scene_.IsLossOnRecord() || PickBackup().empty()) return;
   report_.Count("event: wipe");
+  // A restored cluster that is empty before its first backup is refused as foreign until adopted.
+  const std::uint64_t backed_up = inventory_.Scan().rbegin()->second.manifest.cluster_id;
+  if (backed_up != cluster_.id()) {
+    Operate([&] {
+      return backup::AddRestored(
+          host_.disk(), host_.directory(),
+          {.cluster_id = cluster_.id(), .from = backed_up, .plan_id = {}, .at = clock_.Now()});
+    });
+  }
   const diagnosis::DataMark before{
       .cluster_id = cluster_.id(), .revision = cluster_.revision(), .at = clock_.Now()};
   clock_.Advance(minutes(1));
@@ -165,6 +174,7 @@ void Year::Restore() {
     return backup::AddRestored(host_.disk(), host_.directory(),
                                {.cluster_id = cluster_.id(),
                                 .from = inventory_.Scan().at(id).manifest.cluster_id,
+                                .revision = cluster_.revision(),
                                 .plan_id = {},
                                 .at = clock_.Now()});
   });
