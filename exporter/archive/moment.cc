@@ -118,6 +118,10 @@ Result<FoundMoment> FindByTime(const MomentSources& sources, WallTime time) {
 // After a restore, the cluster had some revisions twice: the latest are meant.
 Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t revision) {
   std::vector<Era> eras;
+  // A backup that is dated in the future must not put an earlier history first.
+  if (const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now)) {
+    eras.push_back(sources.archive.EraOf(*latest));
+  }
   for (const backup::Manifest& backup : sources.backups) {
     const Era era = sources.archive.EraOf(backup);
     if (IsOriginalBackup(backup) && std::ranges::count(eras, era) == 0) eras.push_back(era);

@@ -134,9 +134,11 @@ void Year::Wipe() {
   const std::uint64_t backed_up = inventory_.Scan().rbegin()->second.manifest.cluster_id;
   if (backed_up != cluster_.id()) {
     Operate([&] {
-      return backup::AddRestored(
-          host_.disk(), host_.directory(),
-          {.cluster_id = cluster_.id(), .from = backed_up, .plan_id = {}, .at = clock_.Now()});
+      // The date stays, because a later one would also vouch for the wipe.
+      backup::RestoredCluster adopted =
+          backup::Lineage::Load(host_.disk(), host_.directory())->restores().front();
+      adopted.revision = 0;
+      return backup::AddRestored(host_.disk(), host_.directory(), adopted);
     });
   }
   const diagnosis::DataMark before{
