@@ -37,12 +37,18 @@ void KeepHighestRevisionsBeforeRestores(Files& files, const Files::Path& directo
     };
     std::ranges::stable_sort(highest.begin() + 1, highest.end(), {}, record_of);
   }
+  const auto keep = [&](const Brief& backup, const std::string& what) {
+    RetentionDecision& decision = *std::ranges::find(decisions, backup.id, &RetentionDecision::id);
+    if (std::exchange(decision.keep, true)) return;
+    decision.reason =
+        what + " of cluster " + FormatId(backup.cluster_id) + ", from before a restore";
+  };
   for (std::size_t i = 1; i < std::min(highest.size(), kClustersKept); ++i) {
-    RetentionDecision& decision =
-        *std::ranges::find(decisions, highest[i]->id, &RetentionDecision::id);
-    if (std::exchange(decision.keep, true)) continue;
-    decision.reason = "the highest revision of cluster " + FormatId(highest[i]->cluster_id) +
-                      ", from before a restore";
+    const auto newest = std::ranges::find_if(summary.backups, [&](const Brief& each) {
+      return each.verified() && each.created <= now && each.cluster_id == highest[i]->cluster_id;
+    });
+    keep(*newest, "the newest verified");
+    keep(*highest[i], "the highest revision");
   }
 }
 
