@@ -85,6 +85,7 @@ class AtAServer:
         def test_each_form_arrives_and_the_stock_programs_open_it(self) -> None:
             manifest = self.everywhere()
             status = self.assert_good_backup(self.state / "backups", manifest)
+            self.assertEqual("plain", manifest.pop("local")["form"])  # only listings have it
             for name, (suffix, settings) in self.forms.items():
                 with self.subTest(name):
                     copy = self.assert_copied(self.config, name, self.server, name)
