@@ -52,6 +52,7 @@ class Complete(DoctorTest):
             "destinations": [{"name": "nas", "remote": str(cls.state / "nas")}],
             "drill": {"every": "7d"},
             "attest": "all",
+            "disk": {"min_free": "etcd"},
         }
         token = cls.state / "token"
         token.write_text("secret")
@@ -66,6 +67,8 @@ class Complete(DoctorTest):
         self.command.output("backup", "take", f"--config.file={self.config}")
         flags = [f"--config.file={self.config}", f"--web.listen-address={self.warden.address}"]
         checks = self.examine(GOOD, *flags)
+        # Whether a database at its quota would fit depends on this host.
+        self.assertIn(checks.pop("projected disk use")["severity"], ("ok", "note"))
         expected = {f"endpoint {endpoint}" for endpoint in self.cluster.endpoints} | {
             "members", "health", "certificates", "users", "snapshots", "clock", "backup directory",
             "room for backups", "backups", "destination nas", "drills", "webhook", "daemon",
