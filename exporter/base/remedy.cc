@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/record.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
@@ -20,7 +21,7 @@ void Invocation::ListFields(RecordFields& fields) {
 std::string FormatInvocation(const Invocation& invocation) {
   std::vector<std::string> words;
   if (invocation.needs_root) words.emplace_back("sudo");
-  words.emplace_back("etcd-warden");
+  words.push_back(ShellWord(CommandName()));
   words.push_back(invocation.command);
   for (const std::string& argument : invocation.arguments) words.push_back(ShellWord(argument));
   return Join(words, " ");

@@ -33,7 +33,8 @@ TUNABLES = [
                  "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes")
 ]  # fmt: skip
 # What a machine has for itself. The rest, programs above all, is that of the machine around.
-OWN = ("/etc/cni/net.d", "/etc/etcd-warden", "/etc/kubernetes", "/run", "/var/lib", "/var/log")
+OWN = ("/etc/cni/net.d", "/etc/etcd-warden", "/etc/kubernetes", "/opt/etcd-warden", "/run",
+       "/var/lib", "/var/log")  # fmt: skip
 
 CONTAINERD = """\
 version = 3
@@ -175,7 +176,7 @@ def remove_link(name: str) -> None:
 
 
 class Cluster:
-    """As a context manager it is there; only its files stay, and empty directories in /etc.
+    """As a context manager it is there; only its files stay, and empty mount points.
 
     `size` nodes have a control plane, and the `workers` follow them. Clusters with different
     `site`s, of at most five letters, can run at the same time.
