@@ -39,6 +39,7 @@ struct Brief {
   std::uint64_t inode = 0;
   std::uint64_t version = 0;
   LocalFile local = {};
+  std::vector<snapshot::MemberVote> votes = {};  // empty for a copy
 
   static Brief Of(const Manifest& manifest);
   // A manifest with these fields, for code that takes manifests. It is marked as abridged.

@@ -39,7 +39,7 @@ class Socket {
 // kUnavailable, with the text of errno.
 Status SocketFailure();
 
-// Only an address of this machine can be bound.
+// Whether the address is known not to belong to this host.
 bool IsForeignAddress(const IpAddress& address);
 
 }  // namespace warden

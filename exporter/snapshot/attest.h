@@ -20,6 +20,7 @@
 #include "exporter/config/attest_policy.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/mvcc/key_space.h"
+#include "exporter/snapshot/vote.h"
 
 namespace warden::snapshot {
 
@@ -36,6 +37,7 @@ struct Attestation {
   int voters = 0;                      // of the cluster, asked or not
   std::vector<std::string> differing;  // voters whose hash is another one
   std::string reason;                  // one line; empty if all that were to be asked agreed
+  std::vector<MemberVote> votes = {};  // of the members that were compared
 
   // Whether a voter has other data, and no quorum confirms the snapshot.
   bool IsContradicted() const {
@@ -48,6 +50,7 @@ struct Attestation {
     fields("voters", voters, Presence::kAdded);
     fields("differing", differing, Presence::kOptional);
     fields("reason", reason, Presence::kOptional);
+    fields("votes", votes, Presence::kOptional);
   }
 };
 
