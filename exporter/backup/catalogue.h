@@ -45,6 +45,7 @@ inline constexpr std::string_view kClaimsName = "claims";
 inline constexpr std::string_view kUnpinnedName = "unpinned.json";
 inline constexpr std::string_view kThinnedName = "thinned.json";
 inline constexpr std::string_view kArchiveName = "archive";
+inline constexpr std::string_view kFilesName = "files";
 inline constexpr std::string_view kSpoolName = "spool";
 inline constexpr std::string_view kDrillsName = "drills";
 inline constexpr std::string_view kScratchName = "scratch";

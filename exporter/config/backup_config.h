@@ -87,6 +87,16 @@ struct ArchiveConfig {
   friend bool operator==(const ArchiveConfig&, const ArchiveConfig&) = default;
 };
 
+// Encrypted backups of the control plane's certificates, keys and manifests.
+struct FilesConfig {
+  std::vector<std::string> age_recipients = {};   // never empty in a valid configuration
+  std::vector<std::filesystem::path> paths = {};  // in addition to the discovered files
+  // `files seal` writes the encrypted files there, and the daemon reads them.
+  std::filesystem::path sealed_directory = "/run/etcd-warden-files";
+
+  friend bool operator==(const FilesConfig&, const FilesConfig&) = default;
+};
+
 struct BackupConfig {
   std::filesystem::path directory;
   std::filesystem::path manifest_key_file;  // base/keyed_digest.h; empty: manifests prove nothing
@@ -101,6 +111,7 @@ struct BackupConfig {
   std::optional<ArchiveConfig> archive;
   std::vector<std::string> named_prefixes = {};  // that metrics may name
   DiskConfig disk = {};
+  std::optional<FilesConfig> files = {};
 
   friend bool operator==(const BackupConfig&, const BackupConfig&) = default;
 };

@@ -26,6 +26,8 @@ class Loader {
 
   // Checks the text alone: syntax, keys, values and how they go together. No file is opened.
   Status CheckText(std::string_view text) const;
+  // Like CheckText, but returns the settings. For a process that cannot access the secrets.
+  Result<Config> ParseText(std::string_view text) const;
 
  private:
   Reading MakeReading(bool check_files) const;

@@ -59,6 +59,7 @@ void AppendRetentionKeys(std::vector<std::string>& keys, const std::string& pref
 TimeZone ReadTimeZone(Reading& reading, const TreeNode& node);
 
 // In destinations.cc.
+std::vector<std::string> ReadAgeRecipients(Reading& reading, const TreeNode& node);
 void ReadDestinations(Reading& reading, const TreeNode& node, BackupConfig& backup);
 void AppendDestinationKeys(std::vector<std::string>& keys, const std::string& prefix);
 
