@@ -65,6 +65,7 @@ struct ClusterRuntime {
   const std::unique_ptr<drill::DrillHistory> drill_history;  // null without a backup section
   EndpointLog endpoint_log;
   const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
+  Background idle_observer;                        // see idle_observer.h
 };
 
 // Thread-safe. Nothing of it waits for etcd but an observation.

@@ -21,6 +21,8 @@ struct ClientOptions {
   Milliseconds accept_timeout{15'000};
   Milliseconds poll{100};     // between two looks at the job
   std::stop_token stop = {};  // ends the wait with kCancelled
+  // Stops waiting, with kUnavailable, once the attempts have kept failing for this long.
+  std::optional<Milliseconds> retry_timeout = {};
 };
 
 // Returns the job when it has ended, also if it has failed. Each failed attempt before the end is

@@ -44,6 +44,7 @@ struct Settings {
   std::optional<std::uint64_t> quota_bytes;  // of members that do not report their quota
   ReclaimSources reclaim = {};
   bool is_one_shot = false;  // the process exits when its job has ended
+  bool discovers = false;    // the cluster's `discover` setting
 };
 
 // The configured limit for the snapshot of the job, in bytes a second. Only plain scheduled backups
@@ -91,6 +92,7 @@ class Engine {
   void PauseBeforeNextTry(Milliseconds pause, const std::function<Settings()>& settings,
                           const std::stop_token& stop) const;
   Failure TryOnce(Job& job, const Settings& settings, const std::stop_token& stop);
+  void DiscoverMembers(const Attempt& attempt);
   // Lets the snapshot make pauses that spare etcd.
   void SlowDown(Attempt& attempt) const;
   Failure BackUpBestMember(Attempt& attempt);
@@ -118,9 +120,10 @@ class Engine {
   Catalogue& catalogue_;
   const WorkerContext context_;
   const std::function<bool()> is_awaited_;
-  Nanoseconds wall_over_steady_;  // to tell when the wall clock was set
-  bool has_new_backup_ = false;   // and Maintain has not finished since
-  std::string last_failure_;      // of Maintain, so that it is logged once
+  Nanoseconds wall_over_steady_;             // to tell when the wall clock was set
+  bool has_new_backup_ = false;              // and Maintain has not finished since
+  std::string last_failure_;                 // of Maintain, so that it is logged once
+  std::weak_ptr<etcd::Cluster> discovered_;  // the connection that DiscoverMembers has completed
 };
 
 }  // namespace warden::backup

@@ -61,6 +61,7 @@ struct BucketOptions {
   // target is, for the proof of what it wrote. It keeps all alarms.
   std::optional<Target> tool = {};
   Deletion deletion = {};
+  std::string restore_record = {};  // see backup/restore_record.h; empty: none
 };
 
 // An entry of a bucket at the root.

@@ -54,6 +54,8 @@ class DataWatch {
   };
 
   std::optional<diagnosis::DataMark> Ask(const std::stop_token& stop) const;
+  void LookForRestore(const State& state, const diagnosis::DataMark& now,
+                      const std::stop_token& stop);
   void ReadRecord(State& state) const;
   void StoreRecord(State& state) const;
   void Confirm(State& state, const diagnosis::DataMark& now) const;
@@ -70,6 +72,11 @@ class DataWatch {
   Logger& log_;
   // Only for the rounds.
   SteadyTime next_comparison_{};
+  struct {
+    std::uint64_t cluster_id = 0;  // whose database was last searched for a restore record
+    SteadyTime retry_at{};
+    int failures = 0;
+  } search_;
 
   mutable Mutex mutex_;
   State state_ WARDEN_GUARDED_BY(mutex_);

@@ -29,6 +29,14 @@ EtcdLog ReadLogFile(Files& files, const Files::Path& path);
 // `pods` is the directory in which the kubelet keeps the logs.
 EtcdLog ReadPodLog(Files& files, const Files::Path& pods = "/var/log/pods");
 
+// One log file of the static pod. The kubelet starts a new one for each restart.
+struct PodRun {
+  int restarts = 0;
+  std::vector<std::string> lines = {};
+};
+// The logs that the kubelet has kept, oldest first.
+Result<std::vector<PodRun>> ReadPodRuns(Files& files, const Files::Path& pods = "/var/log/pods");
+
 // Lines for people: the fatal error if there is one, or else the end of the log.
 std::vector<std::string> DescribeLog(const EtcdLog& log);
 

@@ -21,6 +21,9 @@ inline constexpr std::string_view kKeyBucket = "key";
 inline constexpr std::string_view kLeaseBucket = "lease";
 // Where the compaction, the indexes and the version of the storage stand.
 inline constexpr std::string_view kMetaBucket = "meta";
+// A restore adds an entry with this key prefix to the bucket (backup/restore_record.h).
+inline constexpr std::string_view kClusterBucket = "cluster";
+inline constexpr std::string_view kRestoreRecordPrefix = "etcd-warden-restore-";
 
 // What stands outside the bucket `key`.
 struct Contents {
@@ -38,6 +41,7 @@ struct Contents {
   std::uint64_t removed_members = 0;
   std::string cluster_version;  // empty until the members have agreed on one
   std::optional<Downgrade> downgrade;
+  std::string restore_records = {};  // their values, concatenated
   // Of `lease`, `alarm`.
   std::uint64_t leases = 0;
   std::vector<Alarm> alarms;

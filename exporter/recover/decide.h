@@ -32,6 +32,7 @@ struct Wishes {
   std::string from_file = {};      // the named state, if it is a whole snapshot file
   bool has_base = false;
   bool allows_partial = false;
+  bool uses_ssh = true;
 
   bool has_chosen() const { return names_state || !from_member.empty(); }
 };

@@ -110,6 +110,7 @@ struct MachineFacts {
   std::string distribution;  // as machine::InstalledEtcd
   std::vector<std::string> configured_peer_urls;
   std::vector<Status> unchecked;  // what could not be read
+  Status port_conflict = {};      // this etcd and another one on its host need the same port
 
   void ListFields(RecordFields& fields);
 };
@@ -134,7 +135,8 @@ struct LiveView {
   std::vector<std::string> silent;  // these neither accept nor refuse it
   // Why the etcd of this machine would not start, each with its remedy.
   std::vector<Status> obstacles;
-  std::string certificate;  // the verdict of the preflight about its peer certificate
+  std::string certificate;   // the verdict of the preflight about its peer certificate
+  Status restart_loop = {};  // the kubelet keeps stopping this host's etcd after it became ready
 
   const LiveMember* Find(const Member& member) const;
   Members Listed() const;

@@ -27,6 +27,7 @@ struct Options {
   std::map<std::string, std::string> hosts = {};  // the targets of ssh, by the names of members
   std::vector<std::string> gone = {};
   std::string ssh_config = {};
+  bool uses_ssh = true;           // otherwise the operator runs the steps on each host
   std::string distribution = {};  // of the machines that cannot be reached; empty: unknown
   // The pods or containers of the members, and the etcd-warden next to them. Both can be null.
   std::shared_ptr<workload::Workload> workload = {};
@@ -64,7 +65,8 @@ struct Options {
             .unconfirmed = unconfirmed,
             .from_file = names_file ? source.source : "",
             .has_base = !base.empty(),
-            .allows_partial = allows_partial};
+            .allows_partial = allows_partial,
+            .uses_ssh = uses_ssh};
   }
   // The file of the snapshot on this machine.
   Files::Path SnapshotOf(const restore::Plan& planned) const {

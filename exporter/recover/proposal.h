@@ -25,7 +25,7 @@ struct RehearsalResult {
 struct Proposal {
   std::vector<Row> table;  // the header first, then the members, then the places of the backups
   std::vector<Remedy> findings;
-  std::string way;     // as WayName, or "continue", "undo" or "handover"
+  std::string way;     // as WayName, or "continue", "undo", "handover" or "manual"
   std::string action;  // one sentence
   std::vector<std::string> reasons;
   std::vector<std::string> losses;

@@ -77,15 +77,18 @@ Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console) {
 
 Result<backup::Job> RunBackupJob(CommandEnv& command, const BackupTarget& target,
                                  backup::JobRequest request, Milliseconds timeout,
-                                 const std::stop_token& stop) {
+                                 const std::stop_token& stop,
+                                 std::optional<Milliseconds> retry_timeout) {
   const Env env = command.env();
   const backup::ClientOptions options{
       .cluster_name = target.cluster->name,
       .settings = {.cluster = etcd::MakeCluster(target.connection, env.clock),
                    .config = target.backup(),
-                   .reclaim = app::MakeReclaimSources(*target.cluster, command.ForCopies())},
+                   .reclaim = app::MakeReclaimSources(*target.cluster, command.ForCopies()),
+                   .discovers = target.cluster->discover},
       .timeout = timeout,
-      .stop = stop};
+      .stop = stop,
+      .retry_timeout = retry_timeout};
   return backup::RunJob(
       std::move(request), options,
       {.env = env, .instruments = command.instruments(), .retry_pause = Seconds(1)}, env.progress);

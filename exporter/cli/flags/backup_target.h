@@ -68,7 +68,8 @@ Result<BackupTarget> LoadTarget(const ConfigFlags& flags, Console& console);
 // Lets the daemon run the job, or runs it here if there is no daemon.
 Result<backup::Job> RunBackupJob(CommandEnv& command, const BackupTarget& target,
                                  backup::JobRequest request, Milliseconds timeout,
-                                 const std::stop_token& stop);
+                                 const std::stop_token& stop,
+                                 std::optional<Milliseconds> retry_timeout = {});
 
 // The name of the destination that --destination means; empty if the flag is not given.
 Result<std::string> NameOfDestination(const config::ClusterConfig& cluster,
