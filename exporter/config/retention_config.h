@@ -48,6 +48,8 @@ struct RetentionConfig {
   TimeZone time_zone;        // in which hours, days, weeks, months and years begin
   // Replaces the rules for the backups of alerts (backup/alert_incidents.h); 0: the rules apply.
   int keep_incidents = 0;
+  // `scope: cluster`, only at a destination: the rules count all hosts' copies (offsite/sharing.h).
+  bool is_cluster_wide = false;
 
   friend bool operator==(const RetentionConfig&, const RetentionConfig&) = default;
 };
