@@ -72,6 +72,7 @@ struct ScrapeConfig {
   Milliseconds timeout{10'000};      // the most a scrape may take, whatever Prometheus allows
   Milliseconds timeout_offset{500};  // kept back from Prometheus' own timeout for the answer's way
   int max_concurrent = 40;           // scrapes and probes at once; one more is answered with 503
+  bool message_labels = true;        // sentences as label values, which older rule files quote
 };
 
 // How a target that Prometheus names is dialled.
