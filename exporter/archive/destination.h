@@ -21,6 +21,18 @@
 
 namespace warden::archive {
 
+// Every time in it can be restored from the archive of at least one host.
+struct SharedWindow {
+  WallTime from{};
+  WallTime to{};
+
+  void ListFields(RecordFields& fields) {
+    fields("from", from);
+    fields("to", to);
+  }
+  friend bool operator==(const SharedWindow&, const SharedWindow&) = default;
+};
+
 // The known state of a destination, in copies/<destination>/archive.json.
 struct CopiedArchive {
   std::map<std::string, std::int64_t> until;  // the newest revision of each chain
@@ -35,6 +47,7 @@ struct CopiedArchive {
   std::optional<UploadFolder> folder = {};         // only of a destination that is put_only
   std::map<std::string, std::string> finals = {};  // digests of the records of ended chains
   std::optional<WallTime> scrubbed = {};           // the end of the last ScrubWindow
+  std::vector<SharedWindow> shared = {};           // at the last check; empty without other hosts
 
   void ListFields(RecordFields& fields) {
     fields("chains", until);
@@ -47,6 +60,7 @@ struct CopiedArchive {
     fields("error", error, Presence::kAdded);
     fields("final_records", finals, Presence::kAdded);
     fields("scrubbed", scrubbed);
+    fields("shared_windows", shared, Presence::kOptional);
   }
   friend bool operator==(const CopiedArchive&, const CopiedArchive&) = default;
 };
@@ -71,6 +85,7 @@ struct CheckReport {
   std::vector<std::string> awaited;  // copies of bases that are damaged until they are made again
   std::vector<Hole> holes;           // that are left at the destination
   std::vector<std::string> faults;   // the holes, and damaged copies of bases
+  std::vector<SharedWindow> shared = {};
 };
 
 // All references outlive it.

@@ -27,6 +27,8 @@ struct CopySource {
   std::vector<config::Endpoint> endpoints = {};
   config::TlsConfig tls = {};
   std::optional<config::MinFree> min_free = {};
+  bool has_lock = false;     // other hosts may take the scheduled backups
+  bool may_offload = false;  // a copy may become the only one
 
   SavedSettings SettingsFor(const config::DestinationConfig& destination) const;
 };

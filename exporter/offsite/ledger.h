@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "exporter/backup/summary.h"
 #include "exporter/offsite/description.h"
@@ -22,6 +23,9 @@ struct Ledger {
   std::map<std::string, MarksRecord> sent = {};     // the last upload, for its sequence number
   std::map<std::string, std::string> lost = {};     // faults of copies that cannot be made again
   std::map<std::string, std::string> skipped = {};  // backups that are not copied again, and why
+  // The names of the active hosts that share the destination, and which has lost which copy.
+  std::vector<std::string> other_hosts = {};
+  std::map<std::string, std::string> lost_by_others = {};
 
   void Learn(const DestinationRecords& records, const backup::Brief& copy);
   // The copy with the pins and the quarantine that it has today.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +14,8 @@
 #include "exporter/offsite/reconcile.h"
 
 namespace warden::offsite {
+
+struct HostTable;  // hosts.h
 
 struct ListOptions {
   Unproven unproven = Unproven::kRefuse;
@@ -31,6 +34,7 @@ struct Round {
   std::optional<SizesByName> listing = {};           // nullopt: only the cache is known
   std::map<std::string, Status> rejected = {};       // listed copies that cannot be used
   std::map<std::string, backup::Manifest> uncached = {};
+  std::shared_ptr<HostTable> hosts = {};
 
   // Reads the cache, without contacting the destination.
   static Result<Round> Begin(const CopySource& source, const config::DestinationConfig& config,
