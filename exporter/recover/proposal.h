@@ -15,6 +15,7 @@ using Row = std::vector<std::string>;
 struct NextStep {
   Remedy text;
   std::string command = {};  // for the shell; it follows the text
+  std::string member = {};   // in a manual restore, the command runs on this member's host
 };
 
 struct RehearsalResult {
@@ -37,6 +38,7 @@ struct Proposal {
   std::vector<NextStep> next_steps;  // after the work has succeeded
   // The cluster will have all changes up to this revision. nullopt: it keeps all that it has.
   std::optional<std::int64_t> kept_revision;
+  std::string directory = {};  // holds the files of a manual restore
 
   bool changes() const { return way != WayName(Way::kNone); }
   // Replaces the plan by a refusal, and keeps the lines that explain it.
