@@ -135,7 +135,7 @@ warden_module(diagnosis
   USES base config etcd mvcc
   SOURCES alert_table.cc announce.cc cluster.cc data_loss.cc diagnose.cc disks.cc endpoints.cc failures.cc growth.cc
           impact.cc incident.cc incident_log.cc links.cc load.cc readings.cc roster.cc servers.cc shared_readings.cc
-          slow_links.cc storage.cc trends.cc verdict.cc view_record.cc)
+          cause_table.cc reporting.cc slow_links.cc storage.cc trends.cc verdict.cc view_record.cc)
 
 warden_module(machine
   LAYER observation
@@ -169,7 +169,7 @@ warden_module(collector
   LAYER observation
   USES base config diagnosis etcd metrics
   SOURCES budget.cc certificates.cc cluster.cc findings.cc hashkv.cc incidents.cc members.cc monitor.cc observer.cc
-          reachability.cc render.cc)
+          problems.cc reachability.cc render.cc)
 
 warden_module(snapshot
   LAYER stores
@@ -280,9 +280,9 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis disk drill etcd machine mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis disk drill etcd machine metrics mvcc offsite snapshot upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
-          incident_store.cc overview.cc)
+          backup_problems.cc incident_store.cc overview.cc)
 
 warden_module(http
   LAYER faces

@@ -14,6 +14,7 @@
 #include "exporter/collector/render.h"
 #include "exporter/drill/render.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/health/backup_problems.h"
 #include "exporter/offsite/render.h"
 #include "exporter/upkeep/founders.h"
 #include "exporter/upkeep/render.h"
@@ -123,6 +124,8 @@ collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterR
       health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, *runtime.local_etcds().Get());
   facts.subject.budget = budget;
   facts.subject.shared = observed.shared;
+  facts.subject.observed_for = cluster.monitor->ObservedFor();
+  facts.subject.has_message_labels = runtime.config()->scrape.message_labels;
   cluster.endpoint_log.Note(view, runtime.env());
   collector::Render(page, facts.subject);
   cluster.maintenance->Follow(view);
@@ -151,6 +154,7 @@ std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
   drill::RenderDrills(
       page, {.cluster = catalogue.cluster, .plan = facts.drill_plan, .now = catalogue.now},
       *facts.drills);
+  health::RenderBackupProblems(page, facts, cluster.monitor->incidents());
   if (!catalogue.listing) return std::nullopt;
   const std::optional<backup::Manifest>& newest = catalogue.listing->newest_good;
   if (!newest || !newest->revision) return std::nullopt;

@@ -54,6 +54,7 @@ struct Finding {
   bool is_of_member = false;           // false: it is about the cluster, even if it names a member
   std::optional<WallTime> since = {};  // only a daemon knows when a finding began
   bool blocks_installation = false;    // an error here stops `init`
+  std::string destination = {};        // of a finding about copies
 
   MemberKey key() const { return {member_id, member}; }
   bool ok() const { return severity < Severity::kUnknown; }

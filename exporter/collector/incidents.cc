@@ -1,4 +1,4 @@
-// The incidents as metrics: the list for the boards, and the alerts that the rules let fire.
+// The incidents as metrics: the recent ones, and their alerts as older rule files expect them.
 #include <algorithm>
 #include <span>
 
@@ -13,13 +13,14 @@ namespace {
 constexpr std::size_t kIncidentsListed = 10;
 
 void RenderAnnouncement(metrics::Page& page, const metrics::Label& cluster,
-                        const diagnosis::Incident& incident, const diagnosis::Announcement& each) {
+                        const diagnosis::Incident& incident, const diagnosis::Announcement& each,
+                        bool has_message) {
+  diagnosis::Message message = has_message ? each.message : diagnosis::Message();
   // Alertmanager can still send an alert that is being held, for example when a silence ends.
-  std::string summary = each.message.summary;
-  if (each.has_cleared) summary += each.is_flapping ? " (cleared, but flapping)" : " (cleared)";
+  if (has_message && each.has_cleared)
+    message.summary += each.is_flapping ? " (cleared, but flapping)" : " (cleared)";
   page.Gauge("incident_alert",
-             "Rank (1 to 6) of an alert for the incident, with its message in the labels. The "
-             "alert can start firing only while due is true.",
+             "Deprecated: use etcdwarden_problem. Rank (1 to 6) of an alert for the incident.",
              each.Rank(),
              {cluster,
               {"incident", incident.id},
@@ -31,10 +32,10 @@ void RenderAnnouncement(metrics::Page& page, const metrics::Label& cluster,
               {"address", each.address},
               {"cause", each.cause},
               {"peer", each.peer},
-              {"summary", summary},
-              {"evidence", each.message.evidence},
-              {"effect", each.message.effect},
-              {"first_step", each.message.first_step}});
+              {"summary", message.summary},
+              {"evidence", message.evidence},
+              {"effect", message.effect},
+              {"first_step", message.first_step}});
 }
 
 // Members that do not answer have an incident, which explains their missing pages.
@@ -60,7 +61,7 @@ void RenderIncidents(metrics::Page& page, const Subject& subject) {
   std::size_t newer = subject.incidents.size();
   for (const diagnosis::Incident& incident : subject.incidents) {
     for (const diagnosis::Announcement& each : incident.announcements)
-      RenderAnnouncement(page, cluster, incident, each);
+      RenderAnnouncement(page, cluster, incident, each, subject.has_message_labels);
     if (--newer >= kIncidentsListed && incident.ended) continue;
     page.Gauge("incident_began_timestamp_seconds",
                "Start time of a recent incident. summary is its most severe finding.",
@@ -69,7 +70,7 @@ void RenderIncidents(metrics::Page& page, const Subject& subject) {
                 {"incident", incident.id},
                 {"severity", std::string(diagnosis::LevelName(incident.worst.severity))},
                 {"began", Absolute(incident.began)},
-                {"summary", incident.worst.found}});
+                {"summary", subject.has_message_labels ? incident.worst.found : ""}});
     if (!incident.ended) continue;
     page.Gauge("incident_ended_timestamp_seconds",
                "End time of the incident. Absent while it is ongoing.",

@@ -240,6 +240,11 @@ std::vector<diagnosis::Incident> Monitor::incidents() const {
   return history_.incidents.incidents();
 }
 
+Nanoseconds Monitor::ObservedFor() const {
+  const MutexLock lock(mutex_);
+  return history_.first_observed ? clock_.Steady() - *history_.first_observed : Nanoseconds();
+}
+
 std::uint64_t Monitor::CountIncidentChanges() const {
   const MutexLock lock(mutex_);
   return history_.incidents.changes();

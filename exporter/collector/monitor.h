@@ -47,6 +47,7 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   diagnosis::Trends history() const WARDEN_EXCLUDES(mutex_);
   diagnosis::Timeline timeline() const WARDEN_EXCLUDES(mutex_);
   std::vector<diagnosis::Incident> incidents() const WARDEN_EXCLUDES(mutex_);
+  Nanoseconds ObservedFor() const WARDEN_EXCLUDES(mutex_);
   std::uint64_t CountIncidentChanges() const WARDEN_EXCLUDES(mutex_);
   void RestoreIncidents(std::vector<diagnosis::Incident> earlier) WARDEN_EXCLUDES(mutex_);
   // The configured endpoints, or those of the last view.

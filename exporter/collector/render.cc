@@ -1,5 +1,7 @@
 #include "exporter/collector/render.h"
 
+#include "exporter/collector/problems.h"
+
 namespace warden::collector {
 
 void Render(metrics::Page& page, const Subject& subject) {
@@ -8,6 +10,7 @@ void Render(metrics::Page& page, const Subject& subject) {
   RenderCluster(page, subject);
   RenderFindings(page, subject);
   RenderIncidents(page, subject);
+  RenderProblems(page, subject);
   RenderCertificates(page, subject);
 }
 

@@ -42,6 +42,8 @@ struct Subject {
   CertificateTimes certificates;
   diagnosis::Verdict verdict;
   std::vector<diagnosis::Incident> incidents = {};  // only a daemon has them
+  Nanoseconds observed_for{};
+  bool has_message_labels = true;  // scrape.message_labels
 
   // The view with the known members, from which the verdict is made.
   diagnosis::Evidence evidence() const {

@@ -28,6 +28,10 @@ constexpr Field<ScrapeConfig> kScrapeFields[] = {
      [](Reading& reading, const TreeNode& node, ScrapeConfig& scrape) {
        if (const auto offset = ReadDuration(reading, node)) scrape.timeout_offset = *offset;
      }},
+    {"message_labels", false,
+     [](Reading& reading, const TreeNode& node, ScrapeConfig& scrape) {
+       scrape.message_labels = ReadFlag(reading, node).value_or(true);
+     }},
     {"max_concurrent", false,
      [](Reading& reading, const TreeNode& node, ScrapeConfig& scrape) {
        if (const auto most = ReadNumber(reading, node, 1, kScrapesMax)) {

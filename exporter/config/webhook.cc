@@ -146,7 +146,10 @@ std::vector<WebhookRule> DefaultRules() {
                Seconds(15 * 60)),
       MakeRule(RuleAction::kPinBefore, {R"m(alertname=~"(?i)etcd.*(Quota|NoSpace|Growth).*")m"},
                kWeek, Seconds(3600)),
-      MakeRule(RuleAction::kSnapshot, {R"m(alertname=~"(?i)etcd.*")m", R"(severity="critical")"},
+      // A failed scrape of the daemon must not back up all of its clusters at once.
+      MakeRule(RuleAction::kSnapshot,
+               {R"m(alertname=~"(?i)etcd.*")m", R"(severity="critical")",
+                R"(alertname!="EtcdWardenDown")"},
                kWeek, Seconds(30 * 60)),
       // Whoever writes an alert can ask for a backup, as ours do.
       MakeRule(RuleAction::kSnapshot, {R"(backup="true")"}, kWeek, Seconds(30 * 60)),

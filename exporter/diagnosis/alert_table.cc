@@ -9,6 +9,8 @@ namespace warden::diagnosis {
 namespace {
 
 using enum Topic;
+using std::chrono_literals::operator""min;
+using std::chrono_literals::operator""s;
 
 constexpr std::string_view kNoWrites = "All writes fail.";
 constexpr std::string_view kSlow = "The cluster is available, but requests may be slow.";
@@ -22,77 +24,79 @@ constexpr FirstStep kReadLog = {"check the member's log"};
 constexpr FirstStep kReplace = {"identify the inconsistent member with ", "endpoint hashkv",
                                 "--cluster", ", and replace it"};
 
-constexpr AlertKind Outage(std::string_view name, Topic topic, std::string_view effect,
-                           FirstStep first_step, bool names_member = false) {
-  return {name, topic, Stage::kClusterFails, Urgency::kCritical, names_member, effect, first_step};
+constexpr AlertKind Outage(std::string_view name, Seconds delay, Topic topic,
+                           std::string_view effect, FirstStep first_step,
+                           bool names_member = false) {
+  return {name,         delay,  topic,     Stage::kClusterFails, Urgency::kCritical,
+          names_member, effect, first_step};
 }
 
-constexpr AlertKind Failure(std::string_view name, Topic topic, Urgency urgency,
+constexpr AlertKind Failure(std::string_view name, Seconds delay, Topic topic, Urgency urgency,
                             std::string_view effect, FirstStep first_step,
                             bool names_member = true) {
-  return {name, topic, Stage::kMemberFails, urgency, names_member, effect, first_step};
+  return {name, delay, topic, Stage::kMemberFails, urgency, names_member, effect, first_step};
 }
 
-constexpr AlertKind Risk(std::string_view name, Topic topic, std::string_view effect,
+constexpr AlertKind Risk(std::string_view name, Seconds delay, Topic topic, std::string_view effect,
                          Urgency urgency = Urgency::kWarning, bool names_member = true) {
-  return {name, topic, Stage::kRisk, urgency, names_member, effect, kRunStatus};
+  return {name, delay, topic, Stage::kRisk, urgency, names_member, effect, kRunStatus};
 }
 
 // The alerts of etcd-native.rules.yml come last, because not every Prometheus has this file.
 constexpr auto kAlertTable = std::to_array<AlertKind>({
-    Outage("EtcdDataLost", kData, "Clients are seeing stale or missing data.", kRunStatus),
-    Outage("EtcdAlarmCorrupt", kData, kNoWrites, kReplace, true),
-    Outage("EtcdQuorumLost", kMembers, "Writes and consistent reads fail or time out.",
+    Outage("EtcdDataLost", 0s, kData, "Clients are seeing stale or missing data.", kRunStatus),
+    Outage("EtcdAlarmCorrupt", 0s, kData, kNoWrites, kReplace, true),
+    Outage("EtcdQuorumLost", 30s, kMembers, "Writes and consistent reads fail or time out.",
            {"start the members that are down; if that fails, run ", "recover", "--dry-run"}),
-    Outage("EtcdClusterUnreachable", kMembers,
+    Outage("EtcdClusterUnreachable", 30s, kMembers,
            "The cluster is down or unreachable from etcd-warden.",
            {"check that etcd is running, then run ", "doctor"}),
-    Outage("EtcdWritesStalled", kMembers, kNoWrites, kRunStatus),
-    Outage("EtcdAlarmNoSpace", kSpace, "All writes fail; reads and deletions work.",
+    Outage("EtcdWritesStalled", 30s, kMembers, kNoWrites, kRunStatus),
+    Outage("EtcdAlarmNoSpace", 0s, kSpace, "All writes fail; reads and deletions work.",
            {"run ", "defragment", "--dry-run",
             " to see how much space can be reclaimed. If old revisions fill the database, add "
             "`--compact-after 1s`, which discards them"},
            true),
 
-    Failure("EtcdEndpointWrongCluster", kMembers, Urgency::kCritical,
+    Failure("EtcdEndpointWrongCluster", 2min, kMembers, Urgency::kCritical,
             "Clients of this endpoint are using a different cluster.",
             {"check the address, and whether this server was started without its data"}, false),
-    Failure("EtcdSplitView", kData, Urgency::kCritical, kWrongAnswers,
+    Failure("EtcdSplitView", 2min, kData, Urgency::kCritical, kWrongAnswers,
             {"compare `etcd-warden member list --endpoints URL` for each endpoint"}, false),
-    Failure("EtcdHashMismatch", kData, Urgency::kCritical, kWrongAnswers, kReplace, false),
-    Failure("EtcdRevisionDivergence", kData, Urgency::kCritical, kWrongAnswers, kReplace),
-    Failure("EtcdMemberNotWorking", kMembers, Urgency::kCritical, kMemberAway, kReadLog),
-    Failure("EtcdMemberUnreachable", kMembers, Urgency::kRises, kMemberAway,
+    Failure("EtcdHashMismatch", 0s, kData, Urgency::kCritical, kWrongAnswers, kReplace, false),
+    Failure("EtcdRevisionDivergence", 10min, kData, Urgency::kCritical, kWrongAnswers, kReplace),
+    Failure("EtcdMemberNotWorking", 30s, kMembers, Urgency::kCritical, kMemberAway, kReadLog),
+    Failure("EtcdMemberUnreachable", 2min, kMembers, Urgency::kRises, kMemberAway,
             {"check that the host is up and etcd is running, then check its log"}),
     Failure(
-        "EtcdMemberUnstarted", kMembers, Urgency::kRises,
+        "EtcdMemberUnstarted", 5min, kMembers, Urgency::kRises,
         "The member is not serving clients. Unless it is a learner, it affects the quorum size.",
         {"start the member, or remove it with ", "member remove", "ID"}),
-    Failure("EtcdMemberRestarting", kMembers, Urgency::kWarning,
+    Failure("EtcdMemberRestarting", 0s, kMembers, Urgency::kWarning,
             "Each restart disconnects the member's clients.", kReadLog),
-    Failure("EtcdQuotaCritical", kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
-    Failure("EtcdDatabaseFilling", kSpace, Urgency::kWarning, kNearlyFull, kRunStatus),
+    Failure("EtcdQuotaCritical", 5min, kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
+    Failure("EtcdDatabaseFilling", 3min, kSpace, Urgency::kWarning, kNearlyFull, kRunStatus),
 
-    Risk("EtcdQuotaHigh", kSpace, kNearlyFull),
-    Risk("EtcdDatabaseSizeSkew", kData, "Members may have inconsistent data.", Urgency::kWarning,
-         false),
-    Risk("EtcdMemberAtRisk", kMembers,
-         "If this continues, requests may slow down and the member may fail.", Urgency::kRises),
-    Risk("EtcdNoFaultTolerance", kMembers, "The cluster is still available.", Urgency::kRises,
-         false),
-    Risk("EtcdFrequentLeaderChanges", kMembers, "Each election stops writes for about a second.",
+    Risk("EtcdQuotaHigh", 10min, kSpace, kNearlyFull),
+    Risk("EtcdDatabaseSizeSkew", 30min, kData, "Members may have inconsistent data.",
          Urgency::kWarning, false),
-    Risk("EtcdMemberLagging", kMembers, "Reads from this member may be slow or stale."),
-    Risk("EtcdWalFsyncSlow", kMembers, kSlow),
-    Risk("EtcdBackendCommitSlow", kMembers, kSlow),
-    Risk("EtcdPeerSendFailing", kMembers, kSlow),
-    Risk("EtcdPeerRoundTripSlow", kMembers, kSlow),
-    Risk("EtcdGrpcErrorsHigh", kMembers, kErrors, Urgency::kCritical),
-    Risk("EtcdProposalsFailing", kMembers, kErrors),
-    Risk("EtcdProposalsPending", kMembers, kSlow),
-    Risk("EtcdGrpcErrors", kMembers, kErrors),
-    Risk("EtcdSlowApplies", kMembers, kSlow),
-    Risk("EtcdGrpcSlow", kMembers, kSlow),
+    Risk("EtcdMemberAtRisk", 5min, kMembers,
+         "If this continues, requests may slow down and the member may fail.", Urgency::kRises),
+    Risk("EtcdNoFaultTolerance", 5min, kMembers, "The cluster is still available.", Urgency::kRises,
+         false),
+    Risk("EtcdFrequentLeaderChanges", 0s, kMembers,
+         "Each election stops writes for about a second.", Urgency::kWarning, false),
+    Risk("EtcdMemberLagging", 5min, kMembers, "Reads from this member may be slow or stale."),
+    Risk("EtcdWalFsyncSlow", 10min, kMembers, kSlow),
+    Risk("EtcdBackendCommitSlow", 10min, kMembers, kSlow),
+    Risk("EtcdPeerSendFailing", 10min, kMembers, kSlow),
+    Risk("EtcdPeerRoundTripSlow", 10min, kMembers, kSlow),
+    Risk("EtcdGrpcErrorsHigh", 5min, kMembers, kErrors, Urgency::kCritical),
+    Risk("EtcdProposalsFailing", 5min, kMembers, kErrors),
+    Risk("EtcdProposalsPending", 5min, kMembers, kSlow),
+    Risk("EtcdGrpcErrors", 10min, kMembers, kErrors),
+    Risk("EtcdSlowApplies", 10min, kMembers, kSlow),
+    Risk("EtcdGrpcSlow", 10min, kMembers, kSlow),
 });
 
 Remedy ToRemedy(const FirstStep& step) {
@@ -122,6 +126,21 @@ const AlertKind* FindAlertKind(std::string_view name) {
 bool ReportsMemberDown(std::string_view alert) {
   return alert == "EtcdMemberUnreachable" || alert == "EtcdMemberNotWorking" ||
          alert == "EtcdMemberUnstarted";
+}
+
+bool ReportsClusterDown(std::string_view alert) {
+  return alert == "EtcdQuorumLost" || alert == "EtcdClusterUnreachable";
+}
+
+Seconds DefaultDelay(const AlertKind& kind, bool is_critical) {
+  // An absence escalates only after it has lasted, but a risk can be critical from its start.
+  const bool has_waited = kind.urgency == Urgency::kRises && kind.name != "EtcdMemberAtRisk";
+  return is_critical && has_waited ? 1min : kind.delay;
+}
+
+bool NeedsHistory(const AlertKind& kind) {
+  return kind.stage == Stage::kRisk || kind.name == "EtcdDatabaseFilling" ||
+         kind.name == "EtcdHashMismatch" || kind.name == "EtcdMemberRestarting";
 }
 
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster) {

@@ -1,5 +1,5 @@
-// The alerts that report incidents, in the order of their precedence. The rules in alerts/ have the
-// same names and severities; tests/unit/diagnosis/alert_table_test.cc compares them.
+// The alerts that report incidents, in the order of their precedence. The rules take their
+// severities, delays and texts from alerts/diagnosis.json, which a test keeps equal to this table.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,7 @@ struct FirstStep {
 
 struct AlertKind {
   std::string_view name;
+  Seconds delay;
   Topic topic;
   Stage stage;
   Urgency urgency;
@@ -46,6 +47,12 @@ std::span<const AlertKind> AlertTable();
 const AlertKind* FindAlertKind(std::string_view name);
 // Whether the alert says that a member is not serving clients.
 bool ReportsMemberDown(std::string_view alert);
+// Whether the alert says that no member is.
+bool ReportsClusterDown(std::string_view alert);
+// The `for` of the alert's rule, unless the user has changed it.
+Seconds DefaultDelay(const AlertKind& kind, bool is_critical);
+// Whether its findings need minutes of samples or a background check.
+bool NeedsHistory(const AlertKind& kind);
 // Returns the finding's advice, or else the first step of its alert. The commands select `cluster`,
 // so that they can be pasted on a host with several clusters.
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster);

@@ -88,6 +88,11 @@ Message WordMessage(const Finding& top, const std::vector<const Finding*>& findi
 
 Announcement MakeAnnouncement(const Finding& top, bool is_critical, const Verdict& verdict) {
   Announcement made{.alert = top.alert, .is_critical = is_critical};
+  // All replicas blame the same member for these, unlike for elections or stalled writes.
+  if (top.alert == "EtcdHashMismatch" || top.alert == "EtcdDatabaseSizeSkew" ||
+      top.alert == "EtcdEndpointWrongCluster") {
+    made.suspect = top.member;
+  }
   if (!KindOf(top).names_member) return made;
   made.member_id = top.member_id;
   made.member = top.member;
@@ -137,6 +142,17 @@ const Finding* FindSubject(const Announcement& announcement, const Finding& top,
   if (fits(&top)) return &top;
   const auto found = std::ranges::find_if(findings, fits);
   return found == findings.end() ? nullptr : *found;
+}
+
+// The finding about an outage says only that there is one. Those of its members say why.
+Cause FindLikelyCause(const Finding& subject, const std::vector<const Finding*>& findings) {
+  if (!ReportsClusterDown(subject.alert)) return subject.cause;
+  // Members that are gone also cut the links of the survivors, so they come first.
+  for (const char* alert : {"EtcdMemberUnreachable", "EtcdMemberNotWorking"}) {
+    const auto found = std::ranges::find(findings, alert, &Finding::alert);
+    if (found != findings.end()) return (*found)->cause;
+  }
+  return subject.cause;
 }
 
 // Symptoms are judged over five minutes, so they outlast their cause by no more than that.
@@ -244,6 +260,7 @@ void Announce(Incident& incident, const std::vector<const Finding*>& findings,
 
     const Finding* subject = FindSubject(each, top, findings);
     if (!is_present || subject == nullptr) continue;
+    each.likely_cause = FindLikelyCause(*subject, findings);
     const Nanoseconds age_max = std::max<Nanoseconds>(kWordingAgeMin, (now - incident.began) / 3);
     if (each.subject == subject->cause && std::chrono::abs(now - each.worded) < age_max) continue;
     each.message = WordMessage(*subject, findings, verdict, log.cluster());

@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/errors.h"
@@ -146,8 +147,7 @@ void CheckWrites(const Context& context) {
                           .severity = Severity::kError,
                           .found = "has stalled writes: nothing has been committed for " +
                                    Span(now - *since) + ", although reads succeed",
-                          .advice = "the network is probably dropping large packets; check the MTU "
-                                    "between the members, and then their disks",
+                          .advice = FirstStepFor(Cause::kWritesStall),
                           .alert = "EtcdWritesStalled"});
   }
 }
@@ -213,12 +213,11 @@ void CheckElections(const Context& context) {
     text += ", and " + loser->Label() + " lost leadership in " + std::to_string(most->second) +
             " of them";
   }
-  context.AddForCluster(
-      {.cause = Cause::kElections,
-       .found = std::move(text),
-       .advice = "check disk latency, CPU and network on the member that keeps losing leadership",
-       .alert = "EtcdFrequentLeaderChanges"},
-      loser);
+  context.AddForCluster({.cause = Cause::kElections,
+                         .found = std::move(text),
+                         .advice = FirstStepFor(Cause::kElections),
+                         .alert = "EtcdFrequentLeaderChanges"},
+                        loser);
 }
 
 // Names and client URLs reach the list when a member starts, so they may differ for a moment.
@@ -307,7 +306,7 @@ void CheckVersions(const Context& context) {
     if (fault.empty()) continue;
     context.Add(subject, {.cause = Cause::kVersionUnsafe,
                           .found = "runs etcd " + status->version + ", which " + fault,
-                          .advice = "upgrade to the latest patch release, at least 3.4.22 or 3.5.6",
+                          .advice = FirstStepFor(Cause::kVersionUnsafe),
                           .alert = "EtcdMemberAtRisk"});
   }
   if (versions.size() > 1) {

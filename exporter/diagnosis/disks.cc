@@ -5,6 +5,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/config/limits_config.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 
@@ -14,8 +15,6 @@ namespace {
 using etcd::Durations;
 using etcd::MemberMetrics;
 
-constexpr const char* kDiskAdvice =
-    "check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms";
 constexpr Seconds kBlockedPageAgeMax{60};
 constexpr Seconds kStillSlow{25};
 
@@ -43,7 +42,7 @@ bool IsStillSlow(const Subject& subject) {
 Finding MakeDiskFinding(const std::string& text, std::string alert) {
   return {.cause = Cause::kDiskSlow,
           .found = "has a slow disk: " + text,
-          .advice = kDiskAdvice,
+          .advice = FirstStepFor(Cause::kDiskSlow),
           .alert = std::move(alert),
           .problems = {text}};
 }
@@ -96,9 +95,7 @@ Finding BlameProcessor(const Finding& disk) {
               "is starved of CPU, or has a slow disk and network: it responds slowly to all peers, "
               "and " +
               disk.problems.front(),
-          .advice =
-              "check load, steal time and swap with `top`, etcd's CPU limit, and the disk with "
-              "`iostat -x 1`",
+          .advice = FirstStepFor(Cause::kProcessorStarved),
           .alert = "EtcdMemberAtRisk"};
 }
 

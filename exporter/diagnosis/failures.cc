@@ -4,6 +4,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
@@ -13,8 +14,6 @@ namespace {
 
 // After so long without progress, a disk is no longer called slow.
 constexpr Seconds kStandstill{10};
-constexpr const char* kLookAtDisk = "check the member's disk with `dmesg` and `iostat -x 1`";
-constexpr const char* kLookAtLog = "check the member's log";
 
 // Whether the server accepts a connection and then stays silent.
 bool AcceptsConnections(const Context& context, const Subject& subject,
@@ -66,9 +65,7 @@ Finding ExplainSilence(const Context& context, const Subject& subject) {
   } else if (etcd::SaysNoAnswer(error) && AcceptsConnections(context, subject, error)) {
     finding.cause = Cause::kCallHangs;
     finding.found = "accepts connections but is not responding";
-    finding.advice =
-        "etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the "
-        "member's log";
+    finding.advice = FirstStepFor(Cause::kCallHangs);
     if (const auto link = FindCutLinks(context, subject);
         link && link->cause == Cause::kPeerCertificateExpired) {
       finding.cause = link->cause;
@@ -123,8 +120,7 @@ std::optional<Finding> FindStuckApply(const Subject& subject, const Interval& re
                           Span(subject.readings->WithoutApply()) + " (committed " +
                           FormatCount(recent.now.committed) + ", applied " +
                           FormatCount(recent.now.applied) + ")",
-                 .advice = "a backend commit or WAL write is probably hung or very slow; " +
-                           std::string(kLookAtDisk)};
+                 .advice = FirstStepFor(Cause::kApplyStuck)};
 }
 
 // Whether the failure of other members explains that no read goes through this member. Until its
@@ -170,7 +166,9 @@ std::optional<Finding> FindHungDisk(const Context& context, const Subject& subje
   } else if (is_behind) {
     text += ", while the other members have committed new entries";
   }
-  return Finding{.cause = Cause::kDiskHangs, .found = std::move(text), .advice = kLookAtDisk};
+  return Finding{.cause = Cause::kDiskHangs,
+                 .found = std::move(text),
+                 .advice = FirstStepFor(Cause::kDiskHangs)};
 }
 
 std::optional<Finding> FindStuckReplication(const Context& context, const Subject& subject,
@@ -179,12 +177,10 @@ std::optional<Finding> FindStuckReplication(const Context& context, const Subjec
                         recent.now.has_leader == 1 && SendsRaftMessages(subject, recent) &&
                         recent.now.syncs.count == recent.before.syncs.count;
   if (!is_stuck) return std::nullopt;
-  return Finding{
-      .cause = Cause::kReplicationStuck,
-      .found = "it receives heartbeats but no entries, and is " +
-               std::to_string(*subject.member.lag) + " behind",
-      .advice =
-          "the network is probably dropping large packets; check the MTU between the members"};
+  return Finding{.cause = Cause::kReplicationStuck,
+                 .found = "it receives heartbeats but no entries, and is " +
+                          std::to_string(*subject.member.lag) + " behind",
+                 .advice = FirstStepFor(Cause::kReplicationStuck)};
 }
 
 std::optional<Finding> ExplainByPage(const Context& context, const Subject& subject) {
@@ -193,12 +189,12 @@ std::optional<Finding> ExplainByPage(const Context& context, const Subject& subj
   if (subject.metrics()->defragmenting == 1) {
     return Finding{.cause = Cause::kDefragmenting,
                    .found = "it is defragmenting its database",
-                   .advice = "wait for it to finish, and keep the other members running"};
+                   .advice = FirstStepFor(Cause::kDefragmenting)};
   }
   if (subject.metrics()->receiving_snapshots > 0) {
     return Finding{.cause = Cause::kReceivingSnapshot,
                    .found = "it is catching up from the leader's snapshot",
-                   .advice = "wait for it to finish; a restart would start the transfer over"};
+                   .advice = FirstStepFor(Cause::kReceivingSnapshot)};
   }
   const std::optional<Interval> recent = subject.readings->Recent();
   if (!recent) return FindCutLinks(context, subject);
@@ -234,7 +230,8 @@ Finding ExplainByCalls(const Context& context, const Subject& subject) {
   if (!etcd::IsAnswered(answer.status)) {
     return {.cause = Cause::kApplyStuck,
             .found = "Status requests hang, although other requests succeed",
-            .advice = "its database is probably blocked; " + std::string(kLookAtDisk)};
+            .advice = "its database is probably blocked; " +
+                      std::string(FirstStepFor(Cause::kDiskHangs))};
   }
   const bool lacks_leader = status ? status->leader_id == 0 && !context.verdict.is_kine
                                    : answer.read->error->reason == etcd::Reason::kNoLeader;
@@ -243,8 +240,7 @@ Finding ExplainByCalls(const Context& context, const Subject& subject) {
       return {.cause = Cause::kNoQuorum, .found = "it has no leader"};
     return {.cause = Cause::kNoLeader,
             .found = "it has no leader",
-            .advice = "it is probably partitioned from its peers; check the peer port, and " +
-                      std::string(kLookAtLog)};
+            .advice = FirstStepFor(Cause::kNoLeader)};
   }
   if (answer.read->ok()) {
     return {
@@ -265,11 +261,9 @@ Finding ExplainByCalls(const Context& context, const Subject& subject) {
   // If no read succeeds anywhere, a failed one says nothing about this member.
   if (context.verdict.has_quorum != true && context.verdict.voters > 1)
     return {.cause = Cause::kNoQuorum, .found = std::move(text)};
-  return {
-      .cause = Cause::kReadFails,
-      .found = std::move(text),
-      .advice =
-          "check the disks and logs of this member and the leader, and the network between them"};
+  return {.cause = Cause::kReadFails,
+          .found = std::move(text),
+          .advice = FirstStepFor(Cause::kReadFails)};
 }
 
 void AddHidden(const Context& context, const Subject& subject) {
@@ -310,9 +304,7 @@ void AddFailure(const Context& context, const Subject& subject) {
     by_page =
         Finding{.cause = Cause::kNoNewConnections,
                 .found = "it is not accepting new connections, although an existing one works",
-                .advice =
-                    "check the firewall in front of its client port, and look for \"too many "
-                    "open files\" in its log"};
+                .advice = FirstStepFor(Cause::kNoNewConnections)};
   } else if (!context.verdict.is_kine) {
     by_page = ExplainByPage(context, subject);
   }

@@ -47,6 +47,8 @@ void Announcement::ListFields(RecordFields& fields) {
   fields("address", address);
   fields("cause", cause);
   fields("peer", peer);
+  fields("suspect", suspect, Presence::kOptional);
+  fields("confirmed", is_confirmed, Presence::kAdded);
   fields("message", message);
 }
 

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/finding.h"
@@ -31,7 +33,7 @@ struct Message {
   void ListFields(RecordFields& fields);
 };
 
-// An alert that may report the incident. Its rule lets only the first one of a rank fire.
+// An alert that may report the incident. Only the first one of a rank does; see reporting.h.
 struct Announcement {
   // These fields become labels of the alert, so they never change.
   std::string alert;
@@ -41,6 +43,7 @@ struct Announcement {
   std::string address = {};
   std::string cause = {};
   std::string peer = {};
+  std::string suspect = {};  // the member that an alert about the whole cluster points to
 
   bool is_due = false;  // otherwise the alert may continue to fire, but must not begin
   WallTime held{};      // when the incident was last at the stage of the alert
@@ -49,11 +52,20 @@ struct Announcement {
   WallTime worded{};
   bool is_flapping = false;
   bool has_cleared = false;  // the symptom is gone, and the alert is only being held
+  Cause likely_cause = Cause::kNone;
+  std::optional<WallTime> reported_since = {};  // set while it is exported as a problem
+  bool is_confirmed = false;
 
   MemberKey key() const { return {member_id, member}; }
   // From 1 to 6. Every critical alert outranks every warning.
   int Rank() const;
   void ListFields(RecordFields& fields);
+};
+
+// When a confirmed alert was last reported.
+struct LastReport {
+  int rank = 0;
+  WallTime time{};
 };
 
 struct Incident {
@@ -66,6 +78,7 @@ struct Incident {
   int rank = 0;                        // of this alert
   std::vector<Event> events = {};      // the oldest first
   std::vector<Announcement> announcements = {};
+  std::map<std::string_view, LastReport> last_reports = {};  // by AlertKind::name; not stored
 
   void ListFields(RecordFields& fields);
 };

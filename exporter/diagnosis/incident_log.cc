@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/diagnosis/alert_table.h"
+#include "exporter/diagnosis/reporting.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -167,7 +168,7 @@ void IncidentLog::Add(const Verdict& verdict, WallTime now) {
     const std::size_t alerts = incident.announcements.size();
     Close(incident, current[i], now);
     Announce(incident, current[i], verdict, *this, now);
-    if (alerts != incident.announcements.size()) ++changes_;
+    if (ChooseReports(incident, now) || alerts != incident.announcements.size()) ++changes_;
   }
   // Short incidents, such as restarts, must not push out the long ones.
   while (incidents_.size() > kIncidentsKept) {

@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 
 namespace warden::diagnosis {
@@ -57,9 +58,7 @@ std::optional<Finding> FindExpiredCertificate(const Context& context, const Subj
   return Finding{.cause = Cause::kPeerCertificateExpired,
                  .found = "the peer certificate of " + subject.member.Label() + " expired on " +
                           Absolute(validity->not_after) + " UTC",
-                 .advice =
-                     "renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm "
-                     "certs renew etcd-peer`"};
+                 .advice = FirstStepFor(Cause::kPeerCertificateExpired)};
 }
 
 Finding DescribeCut(const Context& context, const Subject& subject,
@@ -76,11 +75,8 @@ Finding DescribeCut(const Context& context, const Subject& subject,
   if (finding) {
     finding->found = cut + ", because " + finding->found;
   } else {
-    finding = Finding{.cause = Cause::kLinkCut,
-                      .found = cut,
-                      .advice =
-                          "check the network and the firewalls for the peer port in both "
-                          "directions, and the peer certificates"};
+    finding =
+        Finding{.cause = Cause::kLinkCut, .found = cut, .advice = FirstStepFor(Cause::kLinkCut)};
   }
   finding->peer = Join(names, ",");
   return *finding;

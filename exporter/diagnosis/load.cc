@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 
@@ -12,7 +13,6 @@ namespace {
 using Metrics = etcd::MemberMetrics;
 
 constexpr const char* kAtRisk = "EtcdMemberAtRisk";
-constexpr const char* kFindRequests = "search the member's log for \"took too long\"";
 constexpr double kLargeAnswerBytes = 1e6;
 constexpr double kHeapShare = 0.9;
 constexpr Seconds kRestartRemembered{900};
@@ -52,7 +52,7 @@ std::optional<Finding> FindExpensiveRequests(const Context& context, const Subje
                  .found = "is probably serving expensive reads: in " + Span(recent->span) + ", " +
                           FormatCount(slow) + " requests took more than 100 ms, and it sent " +
                           FormatSize(bytes) + " to clients",
-                 .advice = kFindRequests,
+                 .advice = FirstStepFor(Cause::kExpensiveRequests),
                  .alert = kAtRisk};
 }
 
@@ -101,7 +101,7 @@ std::optional<Finding> FindBadCalls(const Context& context, const Interval& wind
                       .found = "took more than " +
                                FormatLatency(ToSeconds(context.limits().slow_call)) + " for " +
                                FormatCount(calls.durations.slow) + of_all,
-                      .advice = kFindRequests,
+                      .advice = FirstStepFor(Cause::kExpensiveRequests),
                       .alert = "EtcdGrpcSlow"};
     }
   }
@@ -136,7 +136,7 @@ std::optional<Finding> FindBadRequests(const Context& context, const Subject& su
                    .found = "took more than 100 ms for " +
                             FormatCount(window->Increase(&Metrics::slow_requests)) +
                             " requests in " + Span(window->span),
-                   .advice = kFindRequests,
+                   .advice = FirstStepFor(Cause::kExpensiveRequests),
                    .alert = "EtcdSlowApplies"};
   }
   return calls;
@@ -150,13 +150,11 @@ void CheckWatchers(const Context& context, const Subject& subject) {
       !(std::min({lately->before.slow_watchers, recent->before.slow_watchers,
                   recent->now.slow_watchers}) > 0))
     return;
-  context.Add(subject,
-              {.cause = Cause::kWatchersBehind,
-               .found = "has slow watchers: " + FormatCount(recent->now.slow_watchers) + " of " +
-                        FormatCount(recent->now.watchers) + " are lagging",
-               .advice = "look for a client that does not read its events, or that has a saturated "
-                         "connection: `ss -tn sport = :2379` shows a full Send-Q",
-               .alert = kAtRisk});
+  context.Add(subject, {.cause = Cause::kWatchersBehind,
+                        .found = "has slow watchers: " + FormatCount(recent->now.slow_watchers) +
+                                 " of " + FormatCount(recent->now.watchers) + " are lagging",
+                        .advice = FirstStepFor(Cause::kWatchersBehind),
+                        .alert = kAtRisk});
 }
 
 void CheckLeak(const Context& context, const Subject& subject, Cause cause, const Growth& growth) {
@@ -164,10 +162,8 @@ void CheckLeak(const Context& context, const Subject& subject, Cause cause, cons
   const std::string what = is_watchers ? "watchers" : "leases";
   const double limit = is_watchers ? context.limits().watchers : context.limits().leases;
   Finding finding{.cause = cause,
-                  .advice = is_watchers
-                                ? "look for a client that opens watches and never cancels them"
-                                : "list them with `etcdctl lease list`, and look for a client "
-                                  "that grants leases and never revokes them"};
+                  .advice = is_watchers ? FirstStepFor(Cause::kWatchersGrow)
+                                        : FirstStepFor(Cause::kLeasesGrow)};
   const Nanoseconds span = subject.readings->last()->finished - growth.since;
   const bool is_leak =
       growth.rises >= 2 && growth.now - std::max(growth.from, growth.level) >= limit &&
@@ -189,9 +185,8 @@ void CheckLeak(const Context& context, const Subject& subject, Cause cause, cons
 
 // etcd does not know the memory limit of its machine or container, so a kill leaves only hints.
 std::optional<Finding> FindLowMemory(const Context& context, const Subject& subject) {
-  Finding finding{.cause = Cause::kMemoryLow,
-                  .advice = "look for \"Out of memory\" in `dmesg`, and check etcd's memory limit",
-                  .alert = kAtRisk};
+  Finding finding{
+      .cause = Cause::kMemoryLow, .advice = FirstStepFor(Cause::kMemoryLow), .alert = kAtRisk};
   const Metrics* metrics = subject.metrics();
   if (metrics != nullptr && metrics->heap_bytes > kHeapShare * metrics->heap_limit_bytes) {
     finding.found = "is low on memory: its heap is " + FormatSize(metrics->heap_bytes) +
@@ -223,8 +218,7 @@ void CheckFiles(const Context& context, const Subject& subject) {
   context.Add(subject, {.cause = Cause::kDescriptorsLow,
                         .found = "uses " + FormatCount(metrics.open_files) + " of its " +
                                  FormatCount(metrics.files_max) + " file descriptors",
-                        .advice = "raise etcd's LimitNOFILE, or find the client holding the "
-                                  "connections: `ss -tn sport = :2379`",
+                        .advice = FirstStepFor(Cause::kDescriptorsLow),
                         .alert = kAtRisk});
 }
 
@@ -247,8 +241,7 @@ void CheckClocks(const Context& context) {
              "has a clock that is at least " + Span(std::chrono::abs(offset)) +
              (offset > Seconds(0) ? " ahead of" : " behind") + " this host" +
              (are_all_off ? ". All members differ, so this host's clock is probably wrong" : ""),
-         .advice = "synchronize both hosts with NTP, because the age of backups and the validity "
-                   "of certificates depend on the clocks",
+         .advice = FirstStepFor(Cause::kClockOff),
          .alert = kAtRisk});
   }
 }

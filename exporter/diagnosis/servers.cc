@@ -7,6 +7,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/membership.h"
@@ -27,12 +28,11 @@ void CheckRestarts(const Context& context, const Subject& subject) {
   }
   const auto count = std::ranges::count_if(restarts, [&](SteadyTime at) { return at > from; });
   if (count < context.limits().restarts || now - restarts.back() > kWindow) return;
-  context.Add(
-      subject,
-      {.cause = Cause::kRestarts,
-       .found = "has restarted " + std::to_string(count) + " times within " + Span(kElectionWindow),
-       .advice = "check the log before the last restart, the liveness probe and the memory limit",
-       .alert = "EtcdMemberRestarting"});
+  context.Add(subject, {.cause = Cause::kRestarts,
+                        .found = "has restarted " + std::to_string(count) + " times within " +
+                                 Span(kElectionWindow),
+                        .advice = FirstStepFor(Cause::kRestarts),
+                        .alert = "EtcdMemberRestarting"});
 }
 
 std::string NameInOwnList(const etcd::EndpointView& endpoint) {
@@ -79,15 +79,12 @@ void CheckDuplicates(const Context& context, const Subject& subject) {
     if (relation == etcd::ServerRelation::kSplitOrClone) urls.push_back(other.endpoint.url);
   }
   if (urls.size() == 1) return;
-  context.Add(subject,
-              {.cause = Cause::kDuplicateMember,
-               .severity = Severity::kError,
-               .found = "shares its member id with other servers: " + Join(urls, " and ") +
-                        " are separate servers, each with its own data",
-               .advice = "they were bootstrapped separately or cloned, and etcd ignores "
-                         "--initial-cluster once it has data. Choose the server whose data to "
-                         "keep, stop the others, and add them again with empty data directories",
-               .alert = "EtcdSplitView"});
+  context.Add(subject, {.cause = Cause::kDuplicateMember,
+                        .severity = Severity::kError,
+                        .found = "shares its member id with other servers: " + Join(urls, " and ") +
+                                 " are separate servers, each with its own data",
+                        .advice = FirstStepFor(Cause::kDuplicateMember),
+                        .alert = "EtcdSplitView"});
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/diagnosis/thresholds.h"
 
@@ -47,9 +48,8 @@ std::optional<Finding> JudgeLink(const Context& context, const Subject& subject,
   const SteadyTime window_start = subject.readings->last()->finished - window->span;
   const double lost = CountLostMessages(context, subject, other, window_start);
   const std::string name = other.member.Label();
-  Finding finding{.cause = Cause::kLinkSlow,
-                  .advice = "check the network between the two members",
-                  .peer = name};
+  Finding finding{
+      .cause = Cause::kLinkSlow, .advice = FirstStepFor(Cause::kLinkSlow), .peer = name};
   // A restart of the other member explains lost messages.
   if (lost / ToSeconds(window->span) > kSendFailuresPerSecond &&
       WasRunning(other, subject.readings->attempt().time - window->span)) {

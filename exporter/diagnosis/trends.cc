@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/diagnosis/alert_table.h"
+#include "exporter/diagnosis/thresholds.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -141,6 +142,8 @@ void Trends::AddOutages(const Verdict& verdict, const etcd::ClusterView& view) {
 
 void Trends::Add(const Verdict& verdict, const etcd::ClusterView& view) {
   if (view.began < newest_) return;
+  // After a long pause in the scrapes, the samples are too old to show a trend.
+  if (!first_observed || view.began - newest_ > 2 * kWindow) first_observed = view.began;
   newest_ = view.began;
   const WallTime now = view.started;
   AddOutages(verdict, view);

@@ -53,6 +53,7 @@ struct Trends {
   std::map<std::uint64_t, SteadyTime> last_maintenance;
   Timeline timeline;
   IncidentLog incidents;
+  std::optional<SteadyTime> first_observed;
 
   // Adds the verdict about a view to the timeline, and forgets what is older than an hour. Ignores
   // a view that began before the last view.

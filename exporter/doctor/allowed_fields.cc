@@ -65,6 +65,7 @@ constexpr auto kQuantitySettings = std::to_array<std::string_view>({"bandwidth_l
                                                                     "max_backups_per_hour",
                                                                     "max_bytes",
                                                                     "max_concurrent",
+                                                                    "message_labels",
                                                                     "merge_after",
                                                                     "monthly",
                                                                     "objective",

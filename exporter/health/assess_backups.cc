@@ -163,6 +163,7 @@ void AddDestinations(Cluster& cluster, const BackupFacts& facts) {
     AddFinding(cluster, Severity::kWarning,
                "copies to " + each.name + " are failing: " + each.state.error,
                "EtcdBackupCopyFailing");
+    cluster.findings.back().destination = each.name;
   }
 }
 
@@ -200,16 +201,18 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
           Remedy("", {"keys restore", {"--incident", deletion->incident}}, " previews the restore");
     }
   }
-  const auto add_holes = [&](const std::string& place, const std::vector<std::string>& holes) {
+  const auto add_holes = [&](const std::string& name, const std::vector<std::string>& holes) {
     if (holes.empty()) return;
+    const std::string place = name.empty() ? "on this host" : "at " + name;
     AddFinding(cluster, Severity::kError,
                "the continuous archive " + place + " has " + Count(holes.size(), "hole") + ": " +
                    holes.front(),
                "EtcdArchiveDamaged");
+    cluster.findings.back().destination = name;
   };
-  if (standing.kept) add_holes("on this host", standing.kept->holes);
+  if (standing.kept) add_holes("", standing.kept->holes);
   for (const auto& [name, copied] : facts.archive->copies) {
-    if (copied.holes) add_holes("at " + name, *copied.holes);
+    if (copied.holes) add_holes(name, *copied.holes);
     if (copied.error.empty()) continue;
     AddFinding(cluster, Severity::kWarning,
                "copies of the continuous archive to " + name + " are failing: " + copied.error,

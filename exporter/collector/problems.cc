@@ -1,0 +1,145 @@
+#include "exporter/collector/problems.h"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "exporter/base/text.h"
+#include "exporter/diagnosis/alert_table.h"
+#include "exporter/diagnosis/cause_table.h"
+#include "exporter/diagnosis/thresholds.h"
+#include "exporter/metrics/labels.h"
+
+namespace warden::collector {
+namespace {
+
+// The first scrapes can arrive before the stored records and the members' metrics are read.
+constexpr Seconds kStartupTime{30};
+// A membership change raises findings for a moment.
+constexpr Seconds kTransientFindingMax{60};
+
+// Findings that have their own alert, but are not part of an incident.
+constexpr auto kStandaloneAlerts = std::to_array<std::string_view>(
+    {"EtcdCheckDisabled", "EtcdDowngradeInProgress", "EtcdEndpointNotMember", "EtcdEvenVoters",
+     "EtcdLearnerRoleConflict", "EtcdLearnerStuck", "EtcdMembersUnexpected", "EtcdVersionSkew"});
+
+metrics::Label OptionalMemberLabel(std::uint64_t id) {
+  return {metrics::kMemberLabel, id == 0 ? "" : FormatId(id)};
+}
+
+metrics::Label BasisLabel(bool needs_history) {
+  return {"basis", needs_history ? "history" : "current"};
+}
+
+Problem ToProblem(const diagnosis::Announcement& announcement) {
+  const diagnosis::AlertKind& kind = *diagnosis::FindAlertKind(announcement.alert);
+  Problem problem{.alert = announcement.alert,
+                  .member_id = announcement.member_id,
+                  .member = kind.names_member ? announcement.member : announcement.suspect,
+                  .address = announcement.address,
+                  .cause = announcement.cause,
+                  .peer = announcement.peer,
+                  .likely_cause = announcement.likely_cause,
+                  .is_confirmed = announcement.is_confirmed,
+                  .needs_history = diagnosis::NeedsHistory(kind)};
+  if (kind.urgency == diagnosis::Urgency::kRises)
+    problem.severity = announcement.is_critical ? "critical" : "warning";
+  return problem;
+}
+
+Problem ToProblem(const Finding& finding, WallTime now) {
+  Problem problem{.alert = finding.alert,
+                  .member_id = finding.member_id,
+                  .member = finding.member,
+                  .is_confirmed = !finding.since || now - *finding.since > kTransientFindingMax};
+  if (finding.alert == "EtcdCheckDisabled") problem.cause = CauseName(finding.cause);
+  return problem;
+}
+
+// A replica must not overrule its own report, or one good scrape would resolve a flapping fault.
+void RenderAvailability(metrics::Page& page, const Subject& subject,
+                        const std::vector<Problem>& problems) {
+  const auto add = [&](std::uint64_t member_id, bool works) {
+    const bool is_reported = std::ranges::any_of(problems, [&](const Problem& each) {
+      if (member_id == 0) return diagnosis::ReportsClusterDown(each.alert);
+      return each.member_id == member_id && diagnosis::ReportsMemberDown(each.alert);
+    });
+    page.Gauge("available",
+               "1 if the member, or without member_id the cluster, served a read and this instance "
+               "does not report it as down.",
+               works && !is_reported ? 1 : 0,
+               {{metrics::kClusterLabel, subject.cluster}, OptionalMemberLabel(member_id)});
+  };
+  add(0, subject.verdict.has_quorum == true);
+  for (const diagnosis::MemberVerdict& member : subject.verdict.members) {
+    if (member.listed) add(member.id, member.works());
+  }
+}
+
+void RenderReadiness(metrics::Page& page, const Subject& subject) {
+  for (const bool needs_history : {false, true}) {
+    const bool is_ready =
+        subject.observed_for >= (needs_history ? diagnosis::kWindow : kStartupTime);
+    page.Gauge("diagnosis_ready",
+               "1 once the cluster has been observed long enough to find the problems of this "
+               "basis.",
+               is_ready ? 1 : 0,
+               {{metrics::kClusterLabel, subject.cluster}, BasisLabel(needs_history)});
+  }
+}
+
+}  // namespace
+
+void RenderProblem(metrics::Page& page, const std::string& cluster, const Problem& problem) {
+  page.Gauge("problem",
+             "A problem that should raise the named alert. The value is the code of its likely "
+             "cause, or 1.",
+             diagnosis::CodeOf(problem.likely_cause),
+             {{metrics::kClusterLabel, cluster},
+              {"alert", problem.alert},
+              {"severity", problem.severity},
+              OptionalMemberLabel(problem.member_id),
+              {"member", problem.member},
+              {"address", problem.address},
+              {"cause", problem.cause},
+              {"peer", problem.peer},
+              {"destination", problem.destination},
+              {"confirmed", problem.is_confirmed ? "true" : "false"},
+              BasisLabel(problem.needs_history)});
+}
+
+void RenderSuppressed(metrics::Page& page, const std::string& cluster,
+                      const diagnosis::AlertNames& alerts) {
+  for (const std::string_view alert : alerts) {
+    page.Gauge("alert_suppressed",
+               "1 while another problem or planned maintenance would explain the named alert.", 1,
+               {{metrics::kClusterLabel, cluster}, {"alert", std::string(alert)}});
+  }
+}
+
+void RenderProblems(metrics::Page& page, const Subject& subject) {
+  const WallTime now = subject.view.started;
+  diagnosis::AlertNames suppressed =
+      diagnosis::ListConsequences(diagnosis::ListRecentAlerts(subject.incidents, now));
+  if (subject.view.maintenance && subject.view.maintenance->IsOpen(now))
+    suppressed.insert({"EtcdEndpointDown", "EtcdMemberNotCovered"});
+
+  std::vector<Problem> problems;
+  for (const diagnosis::Incident& incident : subject.incidents) {
+    for (const diagnosis::Announcement& each : incident.announcements) {
+      if (each.reported_since) problems.push_back(ToProblem(each));
+    }
+  }
+  for (const Finding& finding : subject.verdict.findings) {
+    const bool is_standalone = std::ranges::count(kStandaloneAlerts, finding.alert) > 0;
+    if (is_standalone && !suppressed.contains(finding.alert))
+      problems.push_back(ToProblem(finding, now));
+  }
+
+  for (const Problem& problem : problems) RenderProblem(page, subject.cluster, problem);
+  RenderSuppressed(page, subject.cluster, suppressed);
+  RenderAvailability(page, subject, problems);
+  RenderReadiness(page, subject);
+}
+
+}  // namespace warden::collector

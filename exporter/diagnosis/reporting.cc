@@ -1,0 +1,110 @@
+#include "exporter/diagnosis/reporting.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "exporter/diagnosis/alert_table.h"
+
+namespace warden::diagnosis {
+namespace {
+
+// Checks with a window of five minutes still see a fault for this long after its end.
+constexpr std::chrono::minutes kAftermath{6};
+// The third scrape at a 15 s interval must count as 30 s later, even if it is a little early.
+constexpr Seconds kScrapeJitter{1};
+
+bool IsInAftermath(const LastReport& report, WallTime now) {
+  return std::chrono::abs(now - report.time) < kAftermath;
+}
+
+bool IsCoveredBy(const Announcement& candidate, const Announcement& other) {
+  if (!other.is_confirmed || !other.reported_since) return false;
+  // An alert about a mere risk must not delay the snapshot that an unreachable member triggers.
+  if (candidate.alert == "EtcdMemberUnreachable" &&
+      FindAlertKind(other.alert)->stage == Stage::kRisk) {
+    return false;
+  }
+  return other.Rank() >= candidate.Rank();
+}
+
+bool IsAlreadyKnown(const Announcement& candidate, const Incident& incident, WallTime now) {
+  const auto covers = [&](const Announcement& other) { return IsCoveredBy(candidate, other); };
+  if (std::ranges::any_of(incident.announcements, covers)) return true;
+  // A member that is still down after an outage is no after-effect.
+  if (ReportsMemberDown(candidate.alert)) return false;
+  // An alert that has ended holds back only lower ranks, because the same fault can return.
+  return std::ranges::any_of(incident.last_reports, [&](const auto& each) {
+    return each.second.rank > candidate.Rank() && IsInAftermath(each.second, now);
+  });
+}
+
+bool ShouldReport(const Announcement& announcement, const Incident& incident, WallTime now) {
+  if (!announcement.is_confirmed)
+    return announcement.is_due && !IsAlreadyKnown(announcement, incident, now);
+  // One from before a restart may have been fixed long ago, so its symptom must show again.
+  return announcement.reported_since || !announcement.has_cleared;
+}
+
+}  // namespace
+
+bool ChooseReports(Incident& incident, WallTime now) {
+  bool has_confirmed = false;
+  for (Announcement& each : incident.announcements) {
+    const AlertKind* kind = FindAlertKind(each.alert);
+    if (kind == nullptr || !ShouldReport(each, incident, now)) {
+      each.reported_since.reset();
+      continue;
+    }
+    // The clock may have been set back.
+    each.reported_since = std::min(each.reported_since.value_or(now), now);
+    const Seconds delay = DefaultDelay(*kind, each.is_critical);
+    if (!each.is_confirmed && now - *each.reported_since >= delay - kScrapeJitter) {
+      each.is_confirmed = true;
+      has_confirmed = true;
+    }
+    if (each.is_confirmed) incident.last_reports[kind->name] = {each.Rank(), now};
+  }
+  return has_confirmed;
+}
+
+AlertNames ListRecentAlerts(const std::vector<Incident>& incidents, WallTime now) {
+  AlertNames recent;
+  for (const Incident& incident : incidents) {
+    for (const auto& [alert, report] : incident.last_reports) {
+      if (IsInAftermath(report, now)) recent.insert(alert);
+    }
+  }
+  return recent;
+}
+
+AlertNames ListConsequences(const AlertNames& causes) {
+  const auto has_any = [&](std::initializer_list<std::string_view> alerts) {
+    return std::ranges::any_of(alerts, [&](auto alert) { return causes.contains(alert); });
+  };
+  const bool is_outage = has_any({"EtcdClusterUnreachable", "EtcdQuorumLost", "EtcdWritesStalled"});
+
+  AlertNames explained;
+  if (is_outage || has_any({"EtcdDataLost"}))
+    explained.insert({"EtcdArchiveBehind", "EtcdBackupFailing"});
+  if (is_outage || has_any({"EtcdEndpointWrongCluster", "EtcdSplitView"}))
+    explained.insert({"EtcdEndpointNotMember", "EtcdMemberNotCovered"});
+  if (is_outage ||
+      has_any({"EtcdMemberNotWorking", "EtcdMemberUnreachable", "EtcdMemberRestarting"})) {
+    explained.insert({"EtcdCheckDisabled", "EtcdEndpointDown", "EtcdWardenAuthFailing"});
+  }
+  if (has_any({"EtcdMemberUnstarted", "EtcdSplitView"}))
+    explained.insert({"EtcdEvenVoters", "EtcdLearnerStuck", "EtcdMembersUnexpected"});
+  if (has_any({"EtcdAlarmCorrupt", "EtcdHashMismatch", "EtcdRevisionDivergence", "EtcdSplitView"}))
+    explained.insert({"EtcdArchiveQuarantined", "EtcdBackupFailing", "EtcdBackupQuarantined"});
+  if (has_any({"EtcdAlarmNoSpace", "EtcdDatabaseFilling", "EtcdQuotaCritical", "EtcdQuotaHigh"}))
+    explained.insert("EtcdQuotaProjected");
+  if (has_any({"EtcdBackupMissing", "EtcdBackupUnknown"})) explained.insert("EtcdArchiveBehind");
+  if (has_any({"EtcdBackupStoreLow"})) {
+    explained.insert({"EtcdArchiveBehind", "EtcdArchiveCopyFailing", "EtcdBackupCopyFailing",
+                      "EtcdBackupFailing", "EtcdBackupScheduleLate", "EtcdRestoreDrillFailed",
+                      "EtcdWardenAlertsDropped"});
+  }
+  return explained;
+}
+
+}  // namespace warden::diagnosis
