@@ -95,6 +95,7 @@ clusters:
           age_recipients_file: secrets/recipients.txt
           proof: full                         # verify each copy by reading it back
           retention:
+            scope: cluster                    # count the copies of all hosts together; default: host
             rules:
               - daily: 30
                 monthly: 24

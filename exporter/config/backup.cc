@@ -151,6 +151,9 @@ constexpr Field<BackupConfig> kBackupFields[] = {
     {"retention", false,
      [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
        backup.retention = ReadRetention(reading, node);
+       if (!backup.retention->is_cluster_wide) return;
+       reading.Fail(*node.Find("scope"), "must be host for local backups",
+                    "move it to the retention of a destination");
      }},
     {"disk", false, ReadDisk},
     {"destinations", false, ReadDestinations},

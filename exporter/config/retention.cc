@@ -80,6 +80,15 @@ constexpr Field<RetentionConfig> kRetentionFields[] = {
      [](Reading& reading, const TreeNode& node, RetentionConfig& retention) {
        retention.keep_incidents = ReadNumber(reading, node, 0, kCountMax).value_or(0);
      }},
+    {"scope", false,
+     [](Reading& reading, const TreeNode& node, RetentionConfig& retention) {
+       const auto text = ReadText(reading, node);
+       if (!text) return;
+       retention.is_cluster_wide = *text == "cluster";
+       if (*text != "cluster" && *text != "host") {
+         reading.Fail(node, "must be host or cluster, not " + Quoted(*text));
+       }
+     }},
     {"time_zone", false,
      [](Reading& reading, const TreeNode& node, RetentionConfig& retention) {
        retention.time_zone = ReadTimeZone(reading, node);

@@ -42,7 +42,7 @@ constexpr auto kKnownLabels = std::to_array<std::string_view>(
 constexpr auto kTextSettings = std::to_array<std::string_view>(
     {"action",    "attest",      "ca_file",   "cert_file", "class",    "compression", "cron",
      "directory", "endpoints",   "etcd",      "key_file",  "name",     "proof",       "scheme",
-     "scratch",   "server_name", "time_zone", "urls",      "min_free", "when_full"});
+     "scratch",   "server_name", "time_zone", "urls",      "min_free", "when_full",   "scope"});
 
 constexpr auto kQuantitySettings = std::to_array<std::string_view>({"bandwidth_limit",
                                                                     "compression_level",

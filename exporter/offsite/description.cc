@@ -39,10 +39,12 @@ std::string SignedRecordText(const std::string& name, ParsedJson record) {
 std::string FormatRetention(const config::RetentionConfig& retention) {
   Json rules = Json::array();
   for (const config::RetentionRule& rule : retention.rules) rules.push_back(RuleToJson(rule));
-  return DumpJson({{"rules", std::move(rules)},
-                   {"keep_verified_min", retention.keep_verified_min},
-                   {"keep_quarantined", retention.keep_quarantined},
-                   {"time_zone", retention.time_zone.name()}});
+  Json json = {{"rules", std::move(rules)},
+               {"keep_verified_min", retention.keep_verified_min},
+               {"keep_quarantined", retention.keep_quarantined},
+               {"time_zone", retention.time_zone.name()}};
+  if (retention.is_cluster_wide) json["scope"] = "cluster";
+  return DumpJson(json);
 }
 
 void SavedSettings::ListFields(RecordFields& fields) {

@@ -46,7 +46,8 @@ std::string FormatDestination(const BackupChoices& backups) {
     return saved->is_null() ? text : text + Setting(10, "retention", Json(*saved));
   return text +
          "          retention:\n"
-         "            rules: [{keep_last: 24, daily: 30, monthly: 12}]\n";
+         "            rules: [{keep_last: 24, daily: 30, monthly: 12}]\n"
+         "            scope: cluster        # count the copies of all hosts together\n";
 }
 
 }  // namespace
