@@ -121,7 +121,13 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
   }
   // Without a key file, a missing cluster is reported before the first question.
   if (flags.key_file.empty()) WARDEN_RETURN_IF_ERROR(FindCluster(console, flags, options, stop));
-  if (flags.destination.empty()) {
+  if (flags.destination.empty() && !flags.key_file.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const auto keys,
+                            setup::KeyFile::Read(flags.key_file).WithContext("--key-file"));
+    if (!keys.is_inconsistent) options.destination = keys.destination;
+  }
+  const bool is_from_key_file = options.destination != flags.destination;
+  if (options.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(options.destination, AskForDestination(console, stop));
   }
   if (options.destination == "none") options.destination.clear();
@@ -134,7 +140,15 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
     WARDEN_ASSIGN_OR_RETURN(options.encrypts, AskForEncryption(console, stop));
   }
   if (flags.key_file.empty()) return options;
-  WARDEN_RETURN_IF_ERROR(setup::ReadEarlierSettings(files, options, InTime(stop)));
+  const Status read = setup::ReadEarlierSettings(files, options, InTime(stop));
+  // The file's destination is read without spaces and quotes, so only backups there confirm it.
+  if (is_from_key_file && !options.saved) {
+    const Status unconfirmed(Code::kInvalidArgument, "no backups found at " + options.destination);
+    return (read.ok() ? unconfirmed : read)
+        .WithContext("the destination in " + flags.key_file)
+        .AndRemedy("to specify the destination, add --destination");
+  }
+  WARDEN_RETURN_IF_ERROR(read);
   WARDEN_RETURN_IF_ERROR(FindCluster(console, flags, options, stop));
   return options;
 }
