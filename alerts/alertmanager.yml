@@ -40,6 +40,11 @@ route:
       group_by: [alertname, severity, etcd_cluster, cluster, site, region, datacenter, env]
       group_wait: 10s
       continue: true
+      routes:
+        # One page for a dead daemon, however many clusters it watched.
+        - matchers: ['alertname="EtcdWardenDown"']
+          group_by: [alertname, cluster, site, region, datacenter, env]
+          group_wait: 30s
     - matchers: ['alertname=~"Etcd.+"', 'severity="info"']
       group_by: [etcd_cluster]
       group_wait: 5m

@@ -1,74 +1,70 @@
-// Makes the groups of alerting rules from the alerts of the other files. Change or remove an alert by
-// its name:
+// Assembles the rule groups. Change or remove an alert by its name:
 //   mixin { _alerts+:: { EtcdEvenVoters:: null, EtcdQuorumLost+: { severity: 'page' } } }
 local duration = import 'duration.libsonnet';
 local text = import 'text.libsonnet';
 
 {
-  _alerts+::
-    (import 'membership.libsonnet')(c, w)
-    + (import 'diagnosis.libsonnet')(c, w)
-    + (import 'replication.libsonnet')(c, w)
-    + (import 'storage.libsonnet')(c, w)
-    + (import 'backups.libsonnet')(c, w)
-    + (import 'archive.libsonnet')(c, w)
-    + (import 'drills.libsonnet')(c, w)
-    + (import 'exporter.libsonnet')(c, w)
-    + (import 'native.libsonnet')(c, w),
-
   local c = $._config,
-  local w = (import 'words.libsonnet')(c),
-  local incidents = (import 'incidents.libsonnet')(c, w),
+  local w = (import 'helpers.libsonnet')(c),
+  local problems = (import 'problems.libsonnet')(c, w),
 
-  local runbookOf(name) =
-    if c.runbookURLPattern != c.publicRunbooks then c.runbookURLPattern % name
-    else '{{ with %s | printf "etcdwarden_exporter_page_info{%%s}" | query }}{{ . | first | label "url" }}/docs/%s{{ else }}%s{{ end }}'
-         % [w.siteMatchers, name, c.runbookURLPattern % name],
+  // Each file returns its alerts, and in the hidden field `records` the recording rules by group.
+  local subjects = [
+    import 'diagnosis.libsonnet',
+    import 'membership.libsonnet',
+    import 'storage.libsonnet',
+    import 'backups.libsonnet',
+    import 'archive.libsonnet',
+    import 'drills.libsonnet',
+    import 'exporter.libsonnet',
+    import 'native.libsonnet',
+  ] + (if c.allAlerts then [import 'all-alerts.libsonnet'] else []),
 
-  local annotation(template) =
-    local line = text.line(template);
-    // std.strReplace is native, and much faster than std.findSubstr.
-    local usesSite = std.strReplace(line, '$site', '') != line;
-    if usesSite then '{{ $site := ' + w.siteMatchers + ' }}' + line else line,
+  _alerts+:: std.foldl(function(all, subject) all + subject(c, w, problems), subjects, {}),
 
   local rule(name, alert) = {
+    local wait = duration.scaled(alert['for'], c.timeScale),
+
     alert: name,
     expr: text.content(alert.expr),
-    labels: { severity: alert.severity } + (
-      if std.objectHas(alert, 'backup') && alert.backup then { backup: 'true' } else {}
-    ),
+    [if duration.seconds(alert['for']) > 0 then 'for']: duration.text(wait),
+    labels: { severity: alert.severity, [if std.get(alert, 'backup', false) then 'backup']: 'true' },
     annotations: {
-      summary: annotation(alert.summary),
-      description: annotation(alert.description),
-      runbook_url: runbookOf(name),
+      // The template trims these line breaks, so they only make the rule file readable.
+      local format(template) = std.strReplace(text.line(template), ' {{- ', '\n{{- '),
+      summary: format(alert.summary),
+      description: format(alert.description),
+      runbook_url: c.runbookURLPattern % name,
     },
-  } + (
-    local wait = duration.scaled(alert['for'], c.timeScale);
-    if wait == 0 then {} else { 'for': duration.text(wait) }
-  ),
+  },
 
   local alerts = $._alerts,
   local names = std.objectFields(alerts),
-  local groupNames = std.set([alerts[name].group for name in names]),
-  local isNative(group) = std.startsWith(group, 'etcd-'),
-  local rulesOf(group) = [
-    rule(name, each)
+  // Records come first in the group that needs them, which saves an evaluation interval.
+  local rulesOf(group) = std.get(alerts.records, group, []) + [
+    rule(name, stage)
     for name in names
     if alerts[name].group == group
-    for each in incidents.rulesOf(name, alerts[name])
+    for stage in problems.stagesOf(alerts[name])
   ],
+
+  local first = ['diagnosis', 'etcd-targets'],
+  local groups = first + std.setDiff(std.set([alerts[name].group for name in names]), first),
+  local isNative(group) = std.startsWith(group, 'etcd-'),
 
   // Alerts on etcd's own metrics have a separate file, because many users do not scrape these metrics.
   wardenAlerts:: {
-    groups: [
-      { name: 'etcd-warden-' + group, rules: rulesOf(group) }
-      for group in groupNames
-      if !isNative(group)
-    ],
+    groups: [{ name: 'etcd-warden-' + group, rules: rulesOf(group) } for group in groups if !isNative(group)],
   },
   nativeAlerts:: {
-    groups: [{ name: group, rules: rulesOf(group) } for group in groupNames if isNative(group)],
+    groups: [{ name: group, rules: rulesOf(group) } for group in groups if isNative(group)],
   },
 
   prometheusAlerts+:: { groups+: $.wardenAlerts.groups + $.nativeAlerts.groups },
+  prometheusRules+:: {
+    groups+: [
+      { name: 'etcd-warden-maintenance', rules: (import 'maintenance.libsonnet')(c, w) },
+      { name: 'etcd-warden-deprecated', rules: (import 'deprecated.libsonnet')(w) },
+    ],
+  },
 }

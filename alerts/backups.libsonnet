@@ -1,18 +1,43 @@
 // Alerts about backups and their copies.
-function(c, w)
-  local cluster(metric) = w.max('cluster', 'etcdwarden_' + metric);
-  local newest = cluster('backup_last_success_timestamp_seconds');
-  // The configured objective, or the default.
-  local objective = '(%s or 0 * %s + %d)' % [
-    cluster('backup_objective_seconds'),
-    newest,
-    w.seconds(c.backup.maxAge),
-  ];
-  local destination = w.cluster + ', destination';
-  local copied = 'max by (%s) (etcdwarden_backup_copy_last_success_timestamp_seconds)' % destination;
-  local pending = 'max by (%s) (etcdwarden_backup_copy_pending)' % destination;
+function(c, w, p)
+  local newest = 'etcd_cluster:etcdwarden_backup_timestamp_seconds:max';
+  local copied = 'etcd_cluster_destination:etcdwarden_backup_copy_timestamp_seconds:max';
+  local ageLimit = 'etcd_cluster:etcdwarden_backup_age_limit_seconds:max';
+  local objective = 'etcd_cluster:etcdwarden_backup_objective_seconds:max';
+  local keys = 'etcd_cluster:etcdwarden_backup_resource_keys:sum';
+  local isPending = w.max(w.last('backup_copy_pending')) + ' > 0';
 
   {
+    records+:: {
+      backups: [
+        {
+          record: newest,
+          expr: '# The latest backup of any replica, or 0 if there is none.\n'
+                + w.max(w.last('backup_last_success_timestamp_seconds')),
+        },
+        {
+          record: copied,
+          expr: '# The latest backup at each destination, or 0 if there is none.\n'
+                + w.max(w.last('backup_copy_last_success_timestamp_seconds')),
+        },
+        {
+          record: objective,
+          expr: '# The setting backup.objective, or else %s.\n%s\nor 0 * %s + %d'
+                % [c.backup.maxAge, w.max(w.last('backup_objective_seconds')), newest, w.seconds(c.backup.maxAge)],
+        },
+        {
+          record: ageLimit,
+          expr: '# Without backup.objective, the last scheduled backup must have succeeded.\ntime() - %s\nor %s'
+                % [w.max('%s\nunless %s' % [w.last('backup_due_timestamp_seconds'), w.last('backup_objective_seconds')]), objective],
+        },
+        {
+          record: keys,
+          expr: '# The number of keys in the latest backup.\nmax by (%s) (sum without (resource) (%s))'
+                % [w.cluster, w.last('backup_resource_keys')],
+        },
+      ],
+    },
+
     EtcdBackupMissing: {
       group: 'backups',
       severity: 'warning',
@@ -30,14 +55,7 @@ function(c, w)
       severity: 'critical',
       'for': '5m',
       backup: true,
-      expr: |||
-        %s == 0
-        and on (%s) %s > 0
-      ||| % [
-        newest,
-        w.cluster,
-        w.max('cluster', 'max_over_time(etcdwarden_backup_last_success_timestamp_seconds[%s])' % w.window('1d')),
-      ],
+      expr: '%s == 0\nand max_over_time(%s[%s]) > 0' % [newest, newest, w.window('1d')],
       summary: 'all backups of %s are gone' % w.clusterName,
       description: |||
         Backups existed within the last day, but none are usable now. They were deleted or
@@ -49,10 +67,8 @@ function(c, w)
       group: 'backups',
       severity: 'critical',
       'for': '15m',
-      expr: |||
-        %s
-        unless on (%s) %s
-      ||| % [cluster('backup_in_progress'), w.cluster, newest],
+      // The first metric exists whenever backups are configured.
+      expr: '%s\nunless %s' % [w.max(w.last('backup_in_progress')), newest],
       summary: 'the backup directory of %s cannot be read' % w.clusterName,
       description: |||
         Backup status is unknown, so the other backup alerts for this cluster cannot fire.
@@ -64,21 +80,7 @@ function(c, w)
       severity: 'critical',
       'for': '5m',
       backup: true,
-      // Without an objective, the schedule limits the age.
-      expr: |||
-        time() - (%s > 0)
-        > (
-          %s
-          or time() - %s
-          or 0 * %s + %d
-        )
-      ||| % [
-        newest,
-        cluster('backup_objective_seconds'),
-        cluster('backup_due_timestamp_seconds'),
-        newest,
-        w.seconds(c.backup.maxAge),
-      ],
+      expr: 'time() - (%s > 0)\n> %s' % [newest, ageLimit],
       summary: 'the newest backup of %s is {{ $value | humanizeDuration }} old' % w.clusterName,
       description: |||
         The latest backup is older than the configured objective, or than the schedule allows if
@@ -90,15 +92,11 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '5m',
-      expr: |||
-        %(attempt)s > %(newest)s
-        and on (%(cluster)s) %(running)s == 0
-      ||| % {
-        cluster: w.cluster,
-        attempt: cluster('backup_last_attempt_timestamp_seconds'),
-        newest: newest,
-        running: cluster('backup_in_progress'),
-      },
+      expr: '%s > %s\nand %s == 0' % [
+        w.max(w.last('backup_last_attempt_timestamp_seconds') + w.unlessSuppressed('EtcdBackupFailing')),
+        newest,
+        w.max(w.last('backup_in_progress')),
+      ],
       summary: 'the last backup of %s failed' % w.clusterName,
       description: |||
         The backup started at {{ $value | humanizeTimestamp }} failed or was quarantined. See
@@ -111,7 +109,7 @@ function(c, w)
       severity: 'warning',
       'for': '5m',
       expr: 'time() - %s > %s' % [
-        w.min('cluster', 'etcdwarden_backup_next_run_timestamp_seconds'),
+        w.min(w.last('backup_next_run_timestamp_seconds') + w.unlessSuppressed('EtcdBackupScheduleLate')),
         w.threshold('seconds', w.seconds(c.backup.late)),
       ],
       summary: 'a scheduled backup of %s is {{ $value | humanizeDuration }} late' % w.clusterName,
@@ -124,7 +122,7 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '1h',
-      expr: '%s < %s' % [cluster('backup_verification_level'), w.threshold('level', c.backup.level)],
+      expr: '%s < %s' % [w.max(w.last('backup_verification_level')), w.threshold('level', c.backup.level)],
       summary: 'the newest backup of %s is verified only to level {{ $value }}' % w.clusterName,
       description: |||
         Backups below level %d have not had every page and record verified.
@@ -137,15 +135,15 @@ function(c, w)
       'for': '15m',
       // Compaction and defragmentation also shrink a backup, but it keeps its keys.
       local largest(metric) = 'max_over_time(%s[%s])' % [metric, w.window(c.backup.shrunkWindow)],
-      local keys = 'etcd_cluster:etcdwarden_backup_resource_keys:sum',
       expr: |||
         %(size)s
         < %(largestSize)s * %(share)s
-        unless on (%(cluster)s) %(keys)s >= %(mostKeys)s * %(share)s
+        unless on (%(cluster)s) %(keys)s
+        >= %(mostKeys)s * %(share)s
       ||| % {
         cluster: w.cluster,
-        size: cluster('backup_last_success_size_bytes'),
-        largestSize: w.max('cluster', largest('etcdwarden_backup_last_success_size_bytes')),
+        size: w.max(w.last('backup_last_success_size_bytes')),
+        largestSize: w.max(largest('etcdwarden_backup_last_success_size_bytes')),
         keys: keys,
         mostKeys: largest(keys),
         share: w.threshold('share', c.backup.shrunk),
@@ -160,8 +158,8 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '0s',
-      expr: '%s > 0' % cluster('backup_damaged'),
-      summary: '%s has damaged backups: {{ $value }}' % w.clusterName,
+      expr: p.select('EtcdBackupDamaged'),
+      summary: '%s has damaged backups' % w.clusterName,
       description: |||
         A manifest or snapshot is missing, or the two do not match. Check for disk errors and manual
         changes in the backup directory.
@@ -172,8 +170,8 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '0s',
-      expr: '%s > 0' % cluster('backup_quarantined'),
-      summary: '%s has backups in quarantine: {{ $value }}' % w.clusterName,
+      expr: p.select('EtcdBackupQuarantined'),
+      summary: '%s has backups in quarantine' % w.clusterName,
       description: |||
         Backups are quarantined if members have inconsistent data, the hash does not match the
         cluster, or a drill finds corruption. They do not count as usable backups; the latest are
@@ -186,25 +184,25 @@ function(c, w)
       severity: 'warning',
       'for': '1m',
       // A full disk is reported right away. Low space must last, because drills use some temporarily.
-      expr: |||
+      expr: w.min(|||
         %(free)s and (
           %(full)s == 1
-          or %(recent)s
-          < %(size)s * %(backups)s
+          # Or too few backups fit. The low watermark includes room for 3.
+          or (max_over_time(etcdwarden_backup_store_free_bytes[%(window)s]) - %(low)s)
+          / %(size)s + 3 < %(backups)s
         )
       ||| % {
-        local peak = 'max_over_time(etcdwarden_backup_store_free_bytes[%s])' % w.window('14m'),
-        free: w.min('cluster', 'etcdwarden_backup_store_free_bytes'),
-        full: cluster('backup_store_full'),
-        // The daemon's watermark includes three backups, which the threshold replaces. An older daemon has none.
-        recent: w.min('cluster', '%s - etcdwarden_backup_store_low_bytes + 3 * etcdwarden_backup_last_success_size_bytes or %s' % [peak, peak]),
-        size: cluster('backup_last_success_size_bytes'),
+        free: w.last('backup_store_free_bytes'),
+        full: w.last('backup_store_full'),
+        low: w.last('backup_store_low_bytes'),
+        size: w.last('backup_last_success_size_bytes'),
+        window: w.window('14m'),
         backups: w.threshold('backups', c.backup.free),
-      },
-      summary: 'the backup disk of %s {{ if %s }}is full, with{{ else }}has{{ end }} {{ $value | humanize1024 }}B of free space'
-               % [w.clusterName, w.ask('etcdwarden_backup_store_full{%s} == 1')],
+      }),
+      summary: 'the backup disk of %s has {{ $value | humanize1024 }}B of free space' % w.clusterName,
       description: |||
-        Backups and the archive stop when the disk is full. Add space or shorten retention.
+        The disk is full or nearly full. Backups and the archive stop at `backup.disk.min_free`. Add
+        space or shorten retention.
       |||,
     },
 
@@ -212,7 +210,7 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '30m',
-      expr: 'min by (%s) (etcdwarden_backup_copy_up) == 0' % destination,
+      expr: p.select('EtcdBackupCopyFailing'),
       summary: 'backups of %s cannot be copied to {{ $labels.destination }}' % w.clusterName,
       description: |||
         The last upload failed, or the destination could not be listed. Uploads are retried
@@ -224,10 +222,7 @@ function(c, w)
       group: 'backups',
       severity: 'warning',
       'for': '2h',
-      expr: |||
-        %s == 0
-        and on (%s) %s > 0
-      ||| % [copied, destination, pending],
+      expr: '%s == 0\nand %s' % [copied, isPending],
       summary: 'no backup of %s was ever copied to {{ $labels.destination }}' % w.clusterName,
       description: |||
         Uploads are pending, and the destination has no backups yet.
@@ -238,23 +233,13 @@ function(c, w)
       group: 'backups',
       severity: 'critical',
       'for': '15m',
-      // Compares the destination with the catalogue; EtcdBackupTooOld is about the catalogue. A scheduled
-      // run that finds no change makes no backup, so there is nothing to copy.
+      // A scheduled run that finds no change makes no backup, so there may be nothing to copy.
       expr: |||
-        %(newest)s
-        - on (%(cluster)s) group_right ()
-          (%(copied)s > 0)
-        > on (%(cluster)s) group_left () %(objective)s
-        and on (%(destination)s)
-          %(pending)s > 0
-      ||| % {
-        newest: newest,
-        cluster: w.cluster,
-        destination: destination,
-        objective: objective,
-        copied: copied,
-        pending: pending,
-      },
+        %s
+        - ignoring (destination) group_right () (%s > 0)
+        > ignoring (destination) group_left () %s
+        and %s
+      ||| % [newest, copied, objective, isPending],
       summary: 'the newest copy of %s at {{ $labels.destination }} is too old' % w.clusterName,
       description: |||
         The destination lags the latest local backup by more than the objective. Losing the backup

@@ -2,11 +2,12 @@
 //   (import 'etcd-warden/alerts/mixin.libsonnet') { _config+:: { quota+: { high: 0.7 } } }
 {
   _config+:: {
-    // The labels that identify a cluster. All except etcd_cluster identify its site, and may be absent.
-    // exporter/setup/rule_overrides.cc and the chart's _rules.tpl repeat the default.
+    // The labels that match etcd's own metrics with etcd-warden's. All except etcd_cluster identify a
+    // site, and may be absent. exporter/setup/rule_overrides.cc and the chart's _rules.tpl repeat this
+    // list and the next.
     clusterLabels: ['cluster', 'site', 'region', 'datacenter', 'env', 'etcd_cluster'],
-    // The labels in which replicas of etcd-warden or Prometheus may differ. A healthy reading overrules
-    // an outage only if all other labels are equal, so an unlisted site label cannot hide an outage.
+    // The labels in which replicas of etcd-warden or Prometheus may differ. The rules drop these, unless
+    // they are in clusterLabels, and keep all others.
     replicaLabels: [
       'job',
       'instance',
@@ -19,9 +20,9 @@
       'prometheus_replica',
     ],
 
-    // false: one alert reports each incident, by the limits in the configuration of etcd-warden. The
-    // thresholds below for members, the quota and etcd's own metrics then apply only without the daemon.
-    // true: each rule fires by itself and by these thresholds; inhibit-rules.yml can thin them out.
+    // Deprecated. If true, each rule fires by itself, and inhibit-rules.yml can thin them out. Only then do
+    // quota.high, quota.critical, lag, divergence, sizeSkew and elections apply to alerts. By default, the
+    // `limits` in etcd-warden's configuration do.
     allAlerts: false,
 
     // Selects the scrapes of etcd-warden itself. A target that has served its metrics within the last
@@ -29,10 +30,9 @@
     wardenSelector: 'job=~"warden|warden-clusters|.*etcd[-_]?warden.*"',
     // Selects the scrapes of etcd's own metrics. kube-prometheus-stack calls the job kube-etcd. With
     // the labels of docs/monitoring/monitoring.md, the alerts name the member and the cluster.
-    etcdSelector: 'job=~"etcd|kube-etcd"',
+    etcdSelector: 'job=~"etcd|kube-etcd|warden-members"',
 
-    // Where the runbooks are. %s is replaced by the name of the alert. With the default, alerts link to
-    // the runbooks that etcd-warden serves, as long as Prometheus can scrape it.
+    // Where the runbooks are. %s is replaced by the name of the alert.
     runbookURLPattern: self.publicRunbooks,
     // A placeholder: nothing is published there. deploy/release/stamp reads this line and replaces the
     // address with the repository and tag of the release.
@@ -110,7 +110,7 @@
     scrapeBudget: 0.8,
 
     native: {
-      // The labels that identify a member of a cluster in etcd's own metrics.
+      // Deprecated: the alerts keep all labels of the target.
       memberLabels: ['member_id', 'member', 'instance'],
       fsyncSeconds: { warning: 0.5, critical: 1 },
       commitSeconds: 0.25,

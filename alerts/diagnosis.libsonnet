@@ -1,109 +1,221 @@
-// Alerts on the findings of etcd-warden's diagnosis. docs/monitoring/diagnosis.md lists the causes.
-function(c, w)
-  local findings(alert, labels) =
-    'max by (%s) (etcdwarden_finding{alert="%s"})' % [labels, alert];
-  local peer = '{{ with $labels.peer }} (other member: {{ . }}){{ end }}';
+// The alerts that report incidents. The daemon decides when they fire, so each one says in words
+// what it checks, and names the setting under `clusters[].limits` if there is one.
+function(c, w, p)
+  local name = if c.allAlerts then w.memberName else 'member {{ $labels.member }} ({{ $labels.address }})';
+  local member = name + ' of ' + w.clusterName;
+  local suspect = '{{ with $labels.member }}; check {{ . }}{{ end }}';
+
+  local unreachable = ['no_connection', 'handshake_refused', 'call_hangs', 'peer_certificate_expired'];
+  local stuck = ['apply_stuck', 'disk_slow', 'disk_hangs', 'link_cut'];
+  local wastedSpace = ['no_compaction', 'free_pages'];
+  local tooLong = 'for `limits.member_down_critical` (default 15m)';
+
+  // The daemon reports these faults under another name. The rules remain for overrides and allAlerts.
+  local superseded(name) = {
+    group: 'diagnosis',
+    expr: "# Deprecated: fires only with the mixin's allAlerts. See EtcdMemberNotWorking.\n" + p.select(name),
+  };
 
   {
-    EtcdMemberNotWorking: {
-      group: 'diagnosis',
-      severity: 'critical',
-      'for': '30s',
+    records+:: { diagnosis: p.records },
+
+    EtcdQuorumLost: p.incident('EtcdQuorumLost') {
+      backup: true,
+      headline: '%s has lost its quorum' % w.clusterName,
+      condition: 'Some members respond, but no voting member can serve a linearizable read.',
+      causes: unreachable + stuck,
+    },
+
+    EtcdClusterUnreachable: p.incident('EtcdClusterUnreachable') {
+      // The backup is taken as soon as a member responds again.
+      backup: true,
+      // Replicas can see the same outage differently, if its members stop a few seconds apart.
+      expr+: '\nunless ignoring (alert) ' + p.select('EtcdQuorumLost'),
+      headline: 'no endpoint of %s is responding to etcd-warden' % w.clusterName,
+      condition: 'No member responds to any request.',
+      causes: unreachable,
+    },
+
+    EtcdWritesStalled: p.incident('EtcdWritesStalled') {
+      backup: true,
+      headline: '%s is not committing writes' % w.clusterName,
+      condition: 'Reads succeed, but writes are pending and nothing has been committed for 3 seconds.',
+      onlyCause: 'writes_stall',
+    },
+
+    EtcdMemberNotWorking: p.incident('EtcdMemberNotWorking') {
       // Takes a backup while the cluster still has a quorum.
       backup: true,
-      // The cause is in the summary and not in a label: the cause can become more precise during an
-      // incident, and a new label would page again.
-      expr: |||
-        %(failing)s
-        unless on (%(member)s) %(working)s == 1
-        unless on (%(cluster)s) %(read)s == 0
-      ||| % {
-        failing: findings('EtcdMemberNotWorking', w.member),
-        member: w.member,
-        cluster: w.cluster,
-        working: w.max('member', 'etcdwarden_member_working'),
-        read: w.max('cluster', 'etcdwarden_cluster_quorum_read_success'),
-      },
-      summary: '%s of %s is reachable but cannot serve reads%s' % [w.memberName, w.clusterName, w.causeOfMember],
-      description: |||
-        Requests to this member hang or fail, and it no longer counts towards failure tolerance. Run
-        `etcd-warden status` for the cause.
-      |||,
+      headline: '%s is reachable but cannot serve reads' % member,
+      condition: 'Reads through this member fail or take over 3 seconds, or it refuses new connections.',
+      causes: ['read_fails', 'no_leader', 'no_new_connections', 'replication_stuck'] + stuck + unreachable,
     },
 
-    EtcdWritesStalled: {
-      group: 'diagnosis',
-      severity: 'critical',
-      'for': '30s',
+    EtcdMemberUnreachable: p.incident('EtcdMemberUnreachable') {
       backup: true,
-      expr: findings('EtcdWritesStalled', w.cluster),
-      summary: '%s is not committing writes%s' % [w.clusterName, w.causesOf('EtcdWritesStalled')],
-      description: |||
-        Reads succeed, but pending writes are not being committed. The peer network is probably
-        dropping large packets; check the MTU.
-      |||,
+      headline: '%s is unreachable' % member,
+      condition: 'The member does not respond on any endpoint, while the others have quorum.',
+      escalation: |||
+        The voting member has not responded %s, or another member is failing or in maintenance too.
+      ||| % tooLong,
+      causes: unreachable,
     },
 
-    EtcdDataLost: {
-      group: 'diagnosis',
-      severity: 'critical',
-      'for': '0s',
-      expr: findings('EtcdDataLost', w.cluster),
-      summary: '%s appears to have lost data' % w.clusterName,
-      description: |||
-        The cluster is empty or was rolled back, and etcd-warden has no record of a restore. Run
-        `etcd-warden recover --dry-run`. If the present data is what you want, run `etcd-warden
-        backup adopt`.
-      |||,
+    EtcdMemberUnstarted: p.incident('EtcdMemberUnstarted') {
+      headline: 'member {{ $labels.member_id }} of %s was added and never started' % w.clusterName,
+      condition: 'The member is in the member list, but has never joined.',
+      escalation: 'The voting member has not joined %s, or another member is failing too.' % tooLong,
     },
 
-    EtcdMemberRestarting: {
-      group: 'diagnosis',
-      severity: 'warning',
-      'for': '0s',
+    EtcdMemberRestarting: p.incident('EtcdMemberRestarting') {
       backup: true,
-      expr: findings('EtcdMemberRestarting', w.member),
-      summary: '%s of %s keeps restarting' % [w.memberName, w.clusterName],
-      description: |||
-        Each restart disconnects the member's clients. Check the last log lines before the restart.
+      headline: '%s keeps restarting' % member,
+      condition: 'etcd has restarted `limits.restarts` times (default 4) within 15 minutes.',
+      onlyCause: 'restarts',
+    },
+
+    EtcdMemberAtRisk: p.incident('EtcdMemberAtRisk') {
+      headline: '%s{{ with $labels.peer }} (peer: {{ . }}){{ end }} is at risk' % member,
+      condition: |||
+        The problem in the summary persists. The thresholds are under `limits`: `mean_sync` (default
+        100ms), `watchers` (5000), `leases` (1000) and `descriptors_percent` (80).
+      |||,
+      escalation: |||
+        The problem in the summary persists, and fsyncs take over 1 second on average or calls fail
+        as in EtcdGrpcErrorsHigh.
+      |||,
+      causes: [
+        'disk_slow',
+        'processor_starved',
+        'link_cut',
+        'peer_certificate_expired',
+        'defragmenting',
+        'receiving_snapshot',
+        'lagging',
+        'expensive_requests',
+        'watchers_behind',
+        'watchers_grow',
+        'leases_grow',
+        'memory_low',
+        'descriptors_low',
+        'clock_off',
+        'version_unsafe',
+        'no_compaction',
+      ],
+    },
+
+    EtcdNoFaultTolerance: p.incident('EtcdNoFaultTolerance') {
+      headline: '%s will lose quorum if one more member fails' % w.clusterName,
+      condition: |||
+        Of three or more voting members, just enough are healthy and connected, and no alert about a
+        member explains it.
+      |||,
+      escalation: 'Of three or more voting members, just enough have been healthy and connected %s.' % tooLong,
+    },
+
+    EtcdFrequentLeaderChanges: p.incident('EtcdFrequentLeaderChanges') {
+      headline: '%s has frequent leader elections' % w.clusterName,
+      condition: |||
+        There were `limits.elections` elections (default 4) within 15 minutes, not counting one for
+        each restart or maintenance window.
+      |||,
+      onlyCause: 'elections',
+    },
+
+    EtcdMemberLagging: p.incident('EtcdMemberLagging') {
+      headline: '%s is lagging' % member,
+      condition: 'The member has not applied over `limits.lag_entries` (default 1000) committed entries.',
+    },
+
+    EtcdEndpointWrongCluster: p.incident('EtcdEndpointWrongCluster') {
+      // The endpoint may be a lost member that was started without its data.
+      backup: true,
+      headline: 'an endpoint of %s belongs to another cluster%s' % [w.clusterName, suspect],
+      condition: 'A configured endpoint reports a different cluster ID.',
+    },
+
+    EtcdSplitView: p.incident('EtcdSplitView') {
+      backup: true,
+      headline: 'the members of %s disagree about the member list or the leader' % w.clusterName,
+      condition: |||
+        Members report different member lists or different leaders in one Raft term, or share an ID.
+      |||,
+      causes: ['duplicate_member'],
+    },
+
+    EtcdDataLost: p.incident('EtcdDataLost') {
+      headline: '%s appears to have lost data' % w.clusterName,
+      condition: |||
+        The cluster is empty, was rolled back or has a new ID, and etcd-warden has no record of a
+        restore.
       |||,
     },
 
-    EtcdMemberAtRisk: {
-      group: 'diagnosis',
+    EtcdHashMismatch: p.incident('EtcdHashMismatch') {
+      backup: true,
+      headline: 'the members of %s have different data%s' % [w.clusterName, suspect],
+      condition: 'The last consistency check or backup found different hashes at the same revision.',
+    },
+
+    EtcdRevisionDivergence: p.incident('EtcdRevisionDivergence') {
+      backup: true,
+      headline: '%s is missing revisions' % member,
+      condition: 'The member is over 10,000 revisions behind, but fewer than 100 Raft entries.',
+    },
+
+    EtcdDatabaseSizeSkew: p.incident('EtcdDatabaseSizeSkew') {
+      headline: 'the databases of %s have very different sizes%s' % [w.clusterName, suspect],
+      condition: |||
+        One member uses over 100 MB and 1.5 times as much space as another, and their key counts or
+        compaction revisions differ.
+      |||,
+    },
+
+    EtcdAlarmCorrupt: p.incident('EtcdAlarmCorrupt') {
+      backup: true,
+      headline: '%s has a CORRUPT alarm{{ with $labels.member }} for member {{ . }}{{ end }}' % w.clusterName,
+      condition: 'etcd has detected inconsistent data and raised the alarm.',
+    },
+
+    EtcdAlarmNoSpace: p.incident('EtcdAlarmNoSpace') {
+      backup: true,
+      headline: '%s has a NOSPACE alarm{{ with $labels.member }} on member {{ . }}{{ end }}' % w.clusterName,
+      condition: 'A database has reached its quota, and the alarm stays until it is disarmed.',
+    },
+
+    EtcdQuotaCritical: p.incident('EtcdQuotaCritical') {
+      backup: true,
+      headline: '%s has almost reached its database quota' % member,
+      condition: 'The database file is at `limits.quota_critical_percent` (default 95) of the quota or more.',
+      causes: wastedSpace,
+    },
+
+    EtcdQuotaHigh: p.incident('EtcdQuotaHigh') {
+      headline: '%s is approaching its database quota' % member,
+      condition: 'The database file is at `limits.quota_warning_percent` (default 80) of the quota or more.',
+      causes: wastedSpace,
+    },
+
+    EtcdDatabaseFilling: p.incident('EtcdDatabaseFilling') {
+      headline: '%s will reach its database quota within an hour' % member,
+      condition: 'The database uses over 20% of the quota, and has grown at that pace for the last minutes.',
+      causes: wastedSpace,
+    },
+
+    EtcdMemberNoLeader: superseded('EtcdMemberNoLeader') {
       severity: 'warning',
+      'for': '2m',
+      summary: '%s of %s has no leader' % [w.memberName, w.clusterName],
+      description: 'The member is running, but it is partitioned from its peers or the cluster has lost quorum.',
+    },
+
+    EtcdApplyStalled: superseded('EtcdApplyStalled') {
+      severity: 'critical',
       'for': '5m',
-      // With a very slow disk, a member works in one scrape and fails in the next. Such a failure
-      // must not restart the wait, or neither this alert nor EtcdMemberNotWorking would fire.
-      local labels = w.member + ', cause, peer',
-      expr: |||
-        %(atRisk)s
-        or
-          %(failing)s
-          and max by (%(labels)s) (last_over_time(etcdwarden_finding{alert="EtcdMemberAtRisk"}[%(window)s]))
-      ||| % {
-        atRisk: findings('EtcdMemberAtRisk', labels),
-        failing: findings('EtcdMemberNotWorking', labels),
-        labels: labels,
-        window: w.window('3m'),
-      },
-      summary: '%s of %s is at risk: {{ $labels.cause }}%s' % [w.memberName, w.clusterName, peer],
+      summary: '%s of %s has stopped applying raft entries' % [w.memberName, w.clusterName],
       description: |||
-        The problem persists and could cause the member to fail. Run `etcd-warden
-        status` for details.
-      |||,
-    },
-
-    EtcdCheckDisabled: {
-      group: 'diagnosis',
-      severity: 'info',
-      'for': '30m',
-      expr: findings('EtcdCheckDisabled', w.member + ', cause'),
-      summary: '{{ if $labels.member_id }}%s of {{ end }}%s is not fully checked: {{ $labels.cause }}'
-               % [w.memberName, w.clusterName],
-      description: |||
-        A check is missing its input, so the related alerts cannot fire. Run `etcd-warden doctor` to
-        see what is missing.
+        The member receives Raft entries but does not apply them. Common causes are a hung disk and
+        a deadlock in etcd.
       |||,
     },
   }

@@ -1,16 +1,11 @@
 // Alerts about drills, which rehearse a restore.
-function(c, w)
-  local cluster(metric) = w.max('cluster', 'etcdwarden_drill_' + metric);
-  local interval = 'etcdwarden_drill_interval_seconds';
-  local started = 'etcdwarden_exporter_config_last_reload_success_timestamp_seconds';
-
+function(c, w, p)
   {
     EtcdRestoreDrillFailed: {
       group: 'drills',
       severity: 'warning',
       'for': '0s',
-      // Each replica uses its own backups for drills. One failed drill is enough for the alert.
-      expr: '%s == 0' % w.min('cluster', 'etcdwarden_drill_last_result'),
+      expr: p.select('EtcdRestoreDrillFailed'),
       summary: 'the last restore drill of %s failed' % w.clusterName,
       description: |||
         The test restore did not produce a running etcd that matches the backup. Run `etcd-warden
@@ -22,32 +17,25 @@ function(c, w)
       group: 'drills',
       severity: 'warning',
       'for': '30m',
-      // The last success comes from the receipts, which survive a restart. Without a success, the time
-      // counts from the last reload of the configuration, because this reload may have added the
-      // schedule. The intervals of a cron expression differ, so the longest recent interval counts.
-      // A drill that finds no etcd to start has done all that it can, so it is not overdue.
-      expr: |||
-        time() - (
-          %(filesOnly)s > %(newest)s
-          or %(newest)s > 0
-          or %(started)s
-        )
-        > %(longest)s * %(intervals)s
+      // A drill that finds no etcd to start has done all that it can, so it counts. Without a success,
+      // the time counts from the last reload, which may have added the schedule. The intervals of a
+      // cron expression differ, so the longest recent one counts.
+      expr: w.min(|||
+        (time() - (
+          %(filesOnly)s
+          or %(success)s > 0
+          or 0 * %(interval)s
+          + ignoring (etcd_cluster) group_left () etcdwarden_exporter_config_last_reload_success_timestamp_seconds
+        )) / max_over_time(%(interval)s[%(window)s])
+        and %(scheduled)s
       ||| % {
-        filesOnly: cluster('files_only_timestamp_seconds'),
-        newest: cluster('last_success_timestamp_seconds'),
-        started: w.min(
-          'cluster',
-          '0 * %s + on (%s) group_left () %s' % [interval, w.instance, w.max('instance', started)]
-        ),
-        intervals: w.threshold('intervals', c.drill.intervals),
-        longest: w.max(
-          'cluster',
-          'max_over_time(%s[%s]) and %s' % [interval, w.window(c.drill.window), interval]
-        ),
-      },
-      summary: 'no restore drill of %s has succeeded for {{ $value | humanizeDuration }}'
-               % w.clusterName,
+        filesOnly: w.last('drill_files_only_timestamp_seconds'),
+        success: w.last('drill_last_success_timestamp_seconds'),
+        scheduled: w.last('drill_interval_seconds'),
+        interval: 'etcdwarden_drill_interval_seconds',
+        window: w.window(c.drill.window),
+      }) + ' > ' + w.threshold('intervals', c.drill.intervals),
+      summary: 'no restore drill of %s has succeeded for {{ printf "%%.1f" $value }} intervals' % w.clusterName,
       description: |||
         No drill has succeeded on schedule, so recent backups are untested.
       |||,
@@ -57,13 +45,10 @@ function(c, w)
       group: 'drills',
       severity: 'warning',
       'for': '0s',
-      expr: |||
-        %s
-        > %s
-      ||| % [cluster('last_duration_seconds'), cluster('objective_seconds')],
+      expr: w.max('%s\n> %s' % [w.last('drill_last_duration_seconds'), w.last('drill_objective_seconds')]),
       summary: 'a restore of %s takes {{ $value | humanizeDuration }}' % w.clusterName,
       description: |||
-        The last successful drill exceeded the restore time objective, measured from writing the
+        The last successful drill exceeded `backup.drill.objective`, measured from writing the
         data directory until etcd served a read.
       |||,
     },

@@ -1,37 +1,58 @@
-// Alerts about etcd-warden itself, and about the way from Alertmanager to etcd-warden.
-function(c, w)
-  local down = '(up{%s} or up and on (%s) last_over_time(etcdwarden_up[%s])) == 0'
-               % [c.wardenSelector, w.instance, w.window('1d')];
+// Alerts about etcd-warden itself, and about the path from Alertmanager to its webhook.
+function(c, w, p)
   local instance = 'etcd-warden at {{ $labels.instance }}';
-  local clusters =
-    '{{ range $i, $each := printf "%s" $site $labels.job $labels.instance | query | sortByLabel "etcd_cluster" }}'
-    % ("max by (etcd_cluster) (last_over_time(etcdwarden_up{%%sjob='%%s',instance='%%s'}[%s]))" % w.window('1d'))
-    + '{{ if $i }},{{ else }} for{{ end }} {{ $each.Labels.etcd_cluster }}{{ end }}';
+  local terms = w {
+    down: 'instance:etcdwarden_up:down',
+    unwatched: 'instance:etcdwarden_up:unwatched',
+    maintenance: 'instance:etcdwarden_exporter_maintenance:active',
+    selector: c.wardenSelector,
+    day: w.window('1d'),
+    hours: w.window('6h'),
+    reboot: w.window('5m'),
+  };
 
   {
+    records+:: {
+      exporter: [
+        {
+          record: terms.down,
+          expr: |||
+            # The targets whose scrape fails, once for each cluster that they served, if any.
+            (last_over_time(etcdwarden_up[%(day)s]) or %(down)s) and ignoring (etcd_cluster) up == 0
+            or ignoring (etcd_cluster) up{%(selector)s} == 0
+          ||| % terms,
+        },
+        {
+          record: terms.unwatched,
+          expr: |||
+            # Those that no replica stands in for, outside of planned maintenance.
+            (
+              %(down)s{etcd_cluster!=""}
+              unless ignoring (%(replica)s) etcdwarden_up
+              # A host gets more time to reboot while Prometheus can see a leader directly.
+              unless (last_over_time(etcdwarden_up[%(reboot)s]) and on (%(cluster)s) etcd_server_has_leader == 1)
+              or %(down)s{etcd_cluster=""}
+              unless on (%(site)s) (etcdwarden_up or %(down)s{etcd_cluster!=""})
+            )
+            unless on (%(instance)s) %(maintenance)s
+          ||| % terms,
+        },
+      ],
+    },
+
     EtcdWardenDown: {
       group: 'exporter',
       severity: 'critical',
       'for': '5m',
-      // Fires only if no other replica watches the same clusters. After a day, these are unknown.
-      // A reboot looks like the loss of a site, so the host gets five more minutes only while a member
-      // that Prometheus scrapes directly has a leader.
+      // Many routes group by etcd_cluster, and would send a page for each cluster of a large fleet.
       expr: |||
-        %(down)s
-        and on (%(instance)s) (
-          last_over_time(etcdwarden_up[%(day)s]) unless on (%(cluster)s) (%(watched)s)
-          or up == 0 unless on (%(site)s) (%(watched)s)
-        )
-      ||| % {
-        down: down,
-        site: w.site,
-        instance: w.instance,
-        cluster: w.cluster,
-        day: w.window('1d'),
-        watched: 'etcdwarden_up or last_over_time(etcdwarden_up[%s]) and on (%s) etcd_server_has_leader == 1'
-                 % [w.window('5m'), w.cluster],
-      },
-      summary: 'the state of etcd is unknown%s: %s cannot be scraped' % [clusters, instance],
+        # One alert per cluster. Above 10, they lose the cluster label, so that routes group them.
+        %(unwatched)s
+        unless ignoring (instance, etcd_cluster) %(many)s
+        or group without (etcd_cluster) (%(unwatched)s)
+        and ignoring (instance) %(many)s
+      ||| % terms { many: 'count without (instance, etcd_cluster) (%s) > 10' % terms.unwatched },
+      summary: 'the state of etcd is unknown{{ with $labels.etcd_cluster }} for {{ . }}{{ end }}: %s cannot be scraped' % instance,
       description: |||
         No other instance monitors these clusters. If the host is down, so is any etcd member on it.
         Run `etcd-warden status` on another machine, and see `etcd-warden help EtcdWardenDown`.
@@ -42,7 +63,11 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '5m',
-      expr: down,
+      expr: |||
+        group without (etcd_cluster) (%(down)s)
+        unless ignoring (etcd_cluster) %(unwatched)s
+        unless on (%(instance)s) %(maintenance)s
+      ||| % terms,
       summary: '%s cannot be scraped' % instance,
       description: |||
         Scrape job {{ $labels.job }} is failing for this instance. EtcdWardenDown fires if no other
@@ -54,18 +79,32 @@ function(c, w)
       group: 'exporter',
       severity: 'critical',
       'for': '10m',
-      // A site that stops sending metrics has no `up` series either. vector(1) excludes the series
-      // without site labels, which disappear when you first add such a label.
+      // vector(1) excludes the series without site labels, which disappear when you first add one.
       expr: |||
-        absent(etcdwarden_exporter_build_info)
-        unless on () %(down)s
-        or group by (%(site)s) (last_over_time(etcdwarden_exporter_build_info[%(window)s]))
-        and on () (etcdwarden_exporter_build_info or %(down)s)
-        unless on (%(site)s) (etcdwarden_exporter_build_info or %(down)s or vector(1))
-      ||| % { down: down, site: w.site, window: w.window('6h') },
+        absent(%(present)s)
+        # Or one site of several has stopped sending metrics.
+        or group by (%(site)s) (last_over_time(etcdwarden_exporter_build_info[%(hours)s]))
+        and on () etcdwarden_exporter_build_info
+        unless on (%(site)s) (
+          %(present)s or vector(1)
+        )
+      ||| % terms { present: 'etcdwarden_exporter_build_info or %(down)s or %(maintenance)s' % terms },
       summary: 'Prometheus is not scraping etcd-warden',
       description: |||
-        Prometheus has no etcd-warden target. Only the alerts on native etcd metrics can fire.
+        Prometheus has no etcd-warden target, or none at this site. Only the alerts on native etcd metrics can fire.
+      |||,
+    },
+
+    EtcdWardenOutdated: {
+      group: 'exporter',
+      severity: 'critical',
+      // Leaves time to upgrade the daemon after the rules.
+      'for': '15m',
+      expr: w.max('etcdwarden_up unless on (%s) etcdwarden_diagnosis_ready' % w.cluster, 'etcd_cluster'),
+      summary: 'etcd-warden is older than its alert rules',
+      description: |||
+        No instance exports the diagnosis that these rules select, so an etcd outage would go
+        unreported. Upgrade etcd-warden, or install the rules of the running version.
       |||,
     },
 
@@ -73,20 +112,14 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '15m',
-      // While the scrape of the cluster's etcd-warden fails, EtcdWardenDown fires instead.
+      // Matches by site and cluster, so that relabeling a target raises no alert. Without any
+      // daemon, EtcdWardenAbsent fires instead.
       expr: |||
         %(served)s
-        unless on (%(cluster)s) %(now)s
-        unless on (%(cluster)s) max by (%(cluster)s) (
-          last_over_time(etcdwarden_up[%(window)s]) and on (%(instance)s) %(down)s
-        )
-      ||| % {
-        cluster: w.cluster,
-        instance: w.instance,
-        window: w.window('6h'),
-        served: w.max('cluster', 'last_over_time(etcdwarden_up[%s])' % self.window),
-        down: down,
-        now: w.max('cluster', 'etcdwarden_up'),
+        unless on (%(cluster)s) (etcdwarden_up or %(down)s)
+        and on (%(site)s) etcdwarden_exporter_build_info
+      ||| % terms {
+        served: w.max('last_over_time(etcdwarden_up[%(hours)s])\nunless on (%(instance)s) %(maintenance)s' % terms),
       },
       summary: 'etcd-warden no longer monitors %s' % w.clusterName,
       description: |||
@@ -102,15 +135,12 @@ function(c, w)
       'for': '10m',
       // The member lists of replicas overlap, even if one is out of date.
       local listSizes = 'count without (member_id) (etcdwarden_member_listed)',
-      expr: |||
-        count by (%s) (group by (%s) (etcdwarden_member_listed{etcd_cluster!=""}))
-        >= %s
-        + %s
-      ||| % [w.cluster, w.member, w.max('cluster', listSizes), w.min('cluster', listSizes)],
+      expr: 'count without (member_id) (%s) >= %s + %s'
+            % [w.max('etcdwarden_member_listed{etcd_cluster!=""}'), w.max(listSizes), w.min(listSizes)],
       summary: 'different etcd clusters are named {{ $labels.etcd_cluster }}',
       description: |||
-        The rules treat them as one cluster, so a healthy one can hide problems in another. Add a site
-        label to their scrape jobs.
+        Instances report member lists without a common member. The rules treat them as one cluster, so a
+        healthy one can hide problems in another. Add a label such as `site` to their scrape jobs.
       |||,
     },
 
@@ -118,18 +148,11 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '15m',
-      // A member that does not answer uses the whole time of a scrape, and has its own alerts.
-      expr: |||
-        %(took)s
-        > %(budget)s * %(share)s
-        unless on (%(cluster)s) %(up)s == 0
-      ||| % {
-        cluster: w.cluster,
-        took: w.max('cluster', 'etcdwarden_scrape_duration_seconds'),
-        share: w.threshold('timeout_share', c.scrapeBudget),
-        budget: w.min('cluster', 'etcdwarden_scrape_timeout_seconds'),
-        up: w.min('cluster', 'etcdwarden_endpoint_up'),
-      },
+      // A member that does not respond uses the whole time of a scrape, and has its own alerts.
+      expr: w.max(|||
+        etcdwarden_scrape_duration_seconds > etcdwarden_scrape_timeout_seconds * %s
+        unless ignoring (etcd_endpoint) etcdwarden_endpoint_up == 0
+      ||| % w.threshold('timeout_share', c.scrapeBudget)),
       summary: 'a scrape of %s is close to timing out' % w.clusterName,
       description: |||
         Scrapes are taking {{ $value | humanizeDuration }}. Members that time out are reported as
@@ -141,11 +164,10 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '5m',
-      expr: |||
-        sum by (%s, reason) (
-          rate(etcdwarden_rpc_failures_total{reason=~"unauthenticated|permission_denied"}[%s])
-        ) > 0
-      ||| % [w.endpoint, w.window('5m')],
+      expr: w.sum('rate(etcdwarden_rpc_failures_total{reason=~"unauthenticated|permission_denied"}[%s])%s' % [
+        w.window('5m'),
+        w.unlessSuppressed('EtcdWardenAuthFailing', 'alert, etcd_endpoint, rpc, reason'),
+      ], 'rpc') + ' > 0',
       summary: 'endpoint {{ $labels.etcd_endpoint }} of %s requires valid credentials' % w.clusterName,
       description: |||
         etcd returns {{ $labels.reason }}. Some metrics are missing, and backups may fail.
@@ -156,11 +178,7 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '15m',
-      expr: |||
-        sum by (%s, reason) (
-          rate(etcdwarden_exporter_scrapes_rejected_total[%s])
-        ) > 0
-      ||| % [w.instance, w.window('5m')],
+      expr: 'rate(etcdwarden_exporter_scrapes_rejected_total[%s]) > 0' % w.window('5m'),
       summary: '%s is rejecting scrapes: {{ $labels.reason }}' % instance,
       description: |||
         unknown_cluster: the cluster is not configured. target_not_allowed: the target is not on the
@@ -173,7 +191,7 @@ function(c, w)
       group: 'exporter',
       severity: 'warning',
       'for': '5m',
-      expr: '%s == 0' % w.min('instance', 'etcdwarden_exporter_config_last_reload_successful'),
+      expr: 'etcdwarden_exporter_config_last_reload_successful == 0',
       summary: '%s failed to reload its configuration' % instance,
       description: |||
         etcd-warden is still using the previous configuration, and will not start again until the
@@ -185,21 +203,25 @@ function(c, w)
       group: 'webhook',
       severity: 'warning',
       'for': '5m',
-      // Without a first heartbeat, the time counts from the start of the process. Replicas behind one
-      // address receive heartbeats in turn, so a heartbeat counts for all replicas of a cluster.
+      // Without a first heartbeat, the time counts from the start of the process.
       expr: |||
-        time() - max by (%(instance)s) (
-          etcdwarden_webhook_last_heartbeat_timestamp_seconds > 0
-          or process_start_time_seconds and on (%(instance)s) etcdwarden_webhook_enabled == 1
+        time() - (
+          %(heartbeat)s > 0
+          or process_start_time_seconds and etcdwarden_webhook_enabled
         ) > %(patience)s
-        unless on (%(instance)s) etcdwarden_webhook_enabled == 0
-        unless on (%(instance)s) (
-          etcdwarden_up and on (%(cluster)s) (
-            etcdwarden_up and on (%(instance)s)
-              time() - etcdwarden_webhook_last_heartbeat_timestamp_seconds <= %(patience)s
+        unless etcdwarden_webhook_enabled == 0
+        # Replicas behind one address take turns, so any of them counts.
+        unless ignoring (etcd_cluster) (
+          etcdwarden_up and ignoring (%(replica)s) (
+            etcdwarden_up and ignoring (etcd_cluster)
+            time() - %(heartbeat)s <= %(patience)s
           )
         )
-      ||| % { patience: w.threshold('seconds', w.seconds(c.heartbeat)), instance: w.instance, cluster: w.cluster },
+      ||| % {
+        heartbeat: 'etcdwarden_webhook_last_heartbeat_timestamp_seconds',
+        patience: w.threshold('seconds', w.seconds(c.heartbeat)),
+        replica: w.replica,
+      },
       summary: '%s has received no heartbeat for {{ $value | humanizeDuration }}' % instance,
       description: |||
         The always-firing heartbeat alert is not reaching the webhook from Prometheus and
@@ -211,15 +233,12 @@ function(c, w)
       group: 'webhook',
       severity: 'warning',
       'for': '0s',
-      // increase() misses the first answer with a code, because the series did not exist before.
+      // increase() misses the first response with a code, because the series did not exist before.
       expr: |||
-        sum by (%(instance)s, code) (increase(%(answers)s[%(window)s])) > 0
-        or sum by (%(instance)s, code) (%(answers)s unless %(answers)s offset %(window)s) > 0
-      ||| % {
-        instance: w.instance,
-        answers: 'etcdwarden_webhook_requests_total{code!~"2.."}',
-        window: w.window('15m'),
-      },
+        increase(%(failures)s[%(window)s]) > 0
+        or %(failures)s > 0
+        unless last_over_time(%(failures)s[%(window)s] offset %(window)s)
+      ||| % { failures: 'etcdwarden_webhook_requests_total{code!~"2.."}', window: w.window('15m') },
       summary: '%s is rejecting Alertmanager notifications with HTTP status {{ $labels.code }}' % instance,
       description: |||
         Check the etcd-warden log. 400: invalid payload. 401: wrong token. 404: wrong path. 413:
@@ -232,11 +251,10 @@ function(c, w)
       group: 'webhook',
       severity: 'warning',
       'for': '0s',
-      expr: |||
-        sum by (%s, decision) (
-          increase(etcdwarden_webhook_decisions_total{decision=~"capped|rejected|truncated"}[%s])
-        ) > 0
-      ||| % [w.cluster, w.window('1h')],
+      expr: w.sum('increase(etcdwarden_webhook_decisions_total{decision=~"capped|rejected|truncated"}[%s])%s' % [
+        w.window('1h'),
+        w.unlessSuppressed('EtcdWardenAlertsDropped', 'alert, decision'),
+      ]) + ' > 0',
       // Alerts that Alertmanager cut off have no cluster label.
       summary: 'alerts{{ with $labels.etcd_cluster }} about etcd cluster {{ . }}{{ end }}'
                + ' did not trigger a backup: {{ $labels.decision }}',

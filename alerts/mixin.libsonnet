@@ -2,5 +2,4 @@
 // grafanaDashboards and _config.
 (import 'config.libsonnet')
 + (import 'alerts.libsonnet')
-+ (import 'rules.libsonnet')
 + (import '../dashboards/dashboards.libsonnet')

@@ -1,53 +1,91 @@
-// Alerts on the metrics that etcd itself serves, for example about disks and the network. They have a
-// separate file, for clusters whose members Prometheus scrapes as well. The other files take the members
-// from etcd's member list, so no alert here counts targets.
-function(c, w)
+// Conventional alerts on the metrics that etcd itself serves. They have a separate file, and take
+// over when etcd-warden cannot judge these metrics. No alert here counts targets as members.
+local text = import 'text.libsonnet';
+
+function(c, w, p)
   local n = c.native;
-  local by = std.join(', ', [w.cluster] + n.memberLabels);
+  local watched = 'etcd_cluster:etcdwarden_up:watched';
+  local judged = 'etcd_cluster:etcdwarden_up:judged';
+  local maintenance = 'etcd_cluster_member_id:etcdwarden_maintenance:active';
   // The daemon's `limits` apply instead while it can read the members' metrics.
   local fallback(value) = w.threshold('fallback', value);
+  local unlessJudged = if c.allAlerts then '' else '\nunless on (%s) %s' % [w.cluster, judged];
+  local groupBy(lists, series) = std.join('\nor ', ['group by (%s) (%s)' % [each, series] for each in lists]);
+
+  // An alert that the daemon also raises. Extend it with the `native` expression.
+  local diagnosed(name) = p.incident(name) {
+    expr: (if c.allAlerts then '' else super.expr + '\nor ') + text.content(self.native) + unlessJudged,
+    clusterFlag: '{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}',
+  };
+
   // The job of kube-prometheus-stack has neither the name of the member nor that of the cluster.
   local memberName =
     'member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}';
-  local peerName = w.nameOf('To');
+  local peerName = '{{ with $labels.To }}member {{ . }}{{ else }}a peer{{ end }}';
+  local calls = '{{ or $labels.grpc_method "gRPC" }} calls';
 
   // Selects the metrics of etcd only, because other programs also have process_open_fds.
   local of(metric, matchers='') = '%s{%s}' % [
     metric,
     std.join(', ', std.filter(function(each) each != '', [c.etcdSelector, matchers])),
   ];
-  local rate(metric, window, matchers='') = 'rate(%s[%s])' % [of(metric, matchers), w.window(window)];
-  local p99(histogram, labels=by, matchers='') =
-    'histogram_quantile(0.99, sum by (%s, le) (%s))'
-    % [labels, rate(histogram + '_bucket', '5m', matchers)];
+  local rate(metric, matchers='') = 'rate(%s[%s])' % [of(metric, matchers), w.window('5m')];
+  local p99(histogram, matchers='') = 'histogram_quantile(0.99, %s)' % rate(histogram + '_bucket', matchers);
 
   // Streams live for days and end with an error when a client disconnects, so they are left out.
   local unary = 'grpc_type="unary"';
-  local calls(matchers='') = 'sum by (%s, grpc_service, grpc_method) (%s)'
-                             % [by, rate('grpc_server_handled_total', '5m', matchers)];
-  local failedCalls = calls(
-    unary
-    // Clients with a user name call Authenticate also where authentication is off. Lock and Campaign
-    // fail whenever a waiting client cancels them.
-    + ', grpc_method!~"Authenticate|Lock|Campaign", grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"'
+  local busy = 'instance_grpc_method:etcd_grpc_server_handled:rate5m';
+  local handled(matchers) = 'sum without (grpc_code) (%s)' % rate('grpc_server_handled_total', matchers);
+  // Clients with a user name call Authenticate also where authentication is off. Lock and Campaign
+  // fail whenever a waiting client cancels them.
+  local failed = handled(
+    'grpc_method!~"Authenticate|Lock|Campaign",\n'
+    + '  grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"'
   );
-  local errors(threshold) = |||
-    %(failed)s
-    / %(all)s
-    > %(threshold)s
-    and %(all)s > %(floor)g
-  ||| % { failed: failedCalls, all: calls(unary), threshold: threshold, floor: n.floor };
+  local errors(share) = '%s\n/ (%s > %g) > %s' % [failed, busy, n.floor, fallback(share)];
 
   {
+    records+:: {
+      'etcd-targets': [
+        {
+          record: watched,
+          expr: |||
+            # The clusters that etcd-warden monitors. etcd's own job may lack the site or the cluster label,
+            # so there is also a series without each.
+          ||| + groupBy([w.cluster, 'etcd_cluster', w.site, ''], 'etcdwarden_diagnosis_ready'),
+        },
+        {
+          record: judged,
+          expr: |||
+            # Where etcd-warden's diagnosis replaces the thresholds in this file: it can read all members' metrics,
+            %s
+            # or an incident or maintenance explains them. This also covers jobs without a cluster label.
+            or %s
+          ||| % [
+            groupBy([w.cluster, 'etcd_cluster'], 'etcdwarden_cluster_member_metrics_complete == 1'),
+            groupBy(
+              [w.cluster, 'etcd_cluster', w.site, ''],
+              'max_over_time(etcdwarden_incidents_open[%s]) > 0 or %s' % [w.window('6m'), maintenance]
+            ),
+          ],
+        },
+      ],
+      'etcd-requests': [{ record: busy, expr: '# Calls per second, without streams.\n' + handled(unary) }],
+    },
+
     EtcdNoLeader: {
       group: 'etcd-targets',
       severity: 'critical',
       'for': '1m',
       // While etcd-warden is scraped, it reports this fault with its cause.
       expr: |||
-        max by (%s) (%s) == 0
-        unless on (%s) (%s or %s)
-      ||| % [by, of('etcd_server_has_leader'), w.cluster, w.inAnySite('etcdwarden_up', 'etcd_cluster'), w.inAnySite('group by (%s) (etcdwarden_up)' % w.site, '')],
+        %s == 0
+        unless on (%s) %s
+        unless on (%s) (
+          %s
+          or group by (etcd_cluster, member_id) (%s)
+        )
+      ||| % [of('etcd_server_has_leader'), w.cluster, watched, w.member, maintenance, maintenance],
       summary: '%s has no leader' % memberName,
       description: |||
         The member cannot serve writes or linearizable reads because it is partitioned or quorum is
@@ -60,10 +98,7 @@ function(c, w)
       group: 'etcd-targets',
       severity: 'warning',
       'for': '15m',
-      expr: |||
-        up{%s} == 0
-        and on (%s) %s == 1
-      ||| % [c.etcdSelector, w.member, w.max('member', 'etcdwarden_member_up')],
+      expr: '%s == 0\nand on (%s) etcdwarden_member_working == 1' % [of('up'), w.member],
       summary: '%s is up, but its own metrics cannot be scraped' % memberName,
       description: |||
         The native disk and network alerts cannot fire for this member. Check the scrape job's
@@ -75,21 +110,9 @@ function(c, w)
       group: 'etcd-targets',
       severity: 'info',
       'for': '30m',
-      // Series without the name of a cluster may belong to any cluster, and those without site labels
-      // (which match vector(1)) to any site.
-      expr: |||
-        %(watched)s
-        unless on (%(cluster)s) %(own)s
-        unless on (%(site)s) %(unnamed)s
-        unless on (etcd_cluster) (%(own)s and on (%(site)s) vector(1))
-        unless on () (%(unnamed)s and on (%(site)s) vector(1))
-      ||| % {
-        watched: w.max('cluster', 'etcdwarden_cluster_members'),
-        cluster: w.cluster,
-        site: w.site,
-        own: of('etcd_server_has_leader'),
-        unnamed: of('etcd_server_has_leader', 'etcd_cluster=""'),
-      },
+      // Series without the name of a cluster may belong to any cluster.
+      expr: '%s\nunless on (etcd_cluster) %s\nunless on () %s'
+            % [w.max('etcdwarden_up == 1'), of('etcd_server_has_leader'), of('etcd_server_has_leader', 'etcd_cluster=""')],
       summary: "Prometheus has none of etcd's own metrics for %s" % w.clusterName,
       description: |||
         etcd-native.rules.yml is loaded, but no scrape job provides its metrics. Scrape the members,
@@ -97,23 +120,21 @@ function(c, w)
       |||,
     },
 
-    EtcdWalFsyncSlow: {
+    EtcdWalFsyncSlow: diagnosed('EtcdWalFsyncSlow') {
       group: 'etcd-disk',
-      severity: 'warning',
-      'for': '10m',
-      expr: '%s > %s' % [p99('etcd_disk_wal_fsync_duration_seconds'), fallback(n.fsyncSeconds.warning)],
-      summary: '%s waits {{ $value | humanizeDuration }} for its disk' % memberName,
-      description: |||
-        The 99th percentile of WAL fsync latency should be about 10ms or less. Every write waits for
-        an fsync on a majority of members.
+      native: '%s > %s' % [p99('etcd_disk_wal_fsync_duration_seconds'), fallback(n.fsyncSeconds.warning)],
+      summary: '%s has slow WAL fsyncs' % memberName,
+      condition: |||
+        Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take over 2 seconds.
       |||,
+      onlyCause: 'disk_slow',
     },
 
     EtcdWalFsyncVerySlow: {
       group: 'etcd-disk',
       severity: 'critical',
       'for': '10m',
-      expr: '%s > %s' % [p99('etcd_disk_wal_fsync_duration_seconds'), fallback(n.fsyncSeconds.critical)],
+      expr: '%s > %s' % [p99('etcd_disk_wal_fsync_duration_seconds'), fallback(n.fsyncSeconds.critical)] + unlessJudged,
       summary: '%s waits {{ $value | humanizeDuration }} for its disk' % memberName,
       description: |||
         The 99th percentile of WAL fsync latency is high enough to cause missed heartbeats and
@@ -121,155 +142,99 @@ function(c, w)
       |||,
     },
 
-    EtcdBackendCommitSlow: {
+    EtcdBackendCommitSlow: diagnosed('EtcdBackendCommitSlow') {
       group: 'etcd-disk',
-      severity: 'warning',
-      'for': '10m',
-      expr: '%s > %s' % [p99('etcd_disk_backend_commit_duration_seconds'), fallback(n.commitSeconds)],
-      summary: '%s takes {{ $value | humanizeDuration }} to commit to its database' % memberName,
-      description: |||
-        The 99th percentile of backend commit latency is high, which delays reads and writes.
+      native: '%s > %s' % [p99('etcd_disk_backend_commit_duration_seconds'), fallback(n.commitSeconds)],
+      summary: '%s is slow to commit to its database' % memberName,
+      condition: |||
+        Over 1% of the commits exceed `limits.slow_commit` (default 250ms), or several take over 2
+        seconds.
       |||,
+      onlyCause: 'disk_slow',
     },
 
-    EtcdSlowApplies: {
+    EtcdSlowApplies: diagnosed('EtcdSlowApplies') {
       group: 'etcd-disk',
-      severity: 'warning',
-      'for': '10m',
-      expr: 'sum by (%s) (%s) > %s' % [by, rate('etcd_server_slow_apply_total', '5m'), fallback(n.slowApplies)],
-      summary: '%s handles {{ printf "%%.2f" $value }} slow requests per second' % memberName,
-      description: |||
-        These requests took over 100ms. Common causes are large range reads, a slow disk and CPU
-        starvation.
+      native: '%s > %s' % [rate('etcd_server_slow_apply_total'), fallback(n.slowApplies)],
+      summary: '%s handles requests slowly' % memberName,
+      condition: |||
+        More than `limits.slow_requests_per_minute` (default 6) take over 100ms.
       |||,
+      onlyCause: 'expensive_requests',
     },
 
-    EtcdPeerRoundTripSlow: {
+    EtcdPeerRoundTripSlow: diagnosed('EtcdPeerRoundTripSlow') {
       group: 'etcd-network',
-      severity: 'warning',
-      'for': '10m',
-      // etcd keeps the last round trips to a member that is down.
-      expr: |||
-        %(p99)s > %(seconds)s
-        unless on (%(cluster)s, To)
-          label_replace(%(up)s == 0, "To", "$1", "member_id", "(.+)")
-      ||| % {
-        p99: p99('etcd_network_peer_round_trip_time_seconds', by + ', To'),
-        seconds: fallback(n.roundTripSeconds),
-        cluster: w.cluster,
-        up: w.max('member', 'etcdwarden_member_up'),
-      },
-      summary: 'the round trip from %s to %s takes {{ $value | humanizeDuration }}' % [memberName, peerName],
-      description: |||
-        The 99th percentile of peer latency is high, and late heartbeats trigger elections. For a
-        multi-region cluster, raise the threshold.
+      native: '%s > %s' % [p99('etcd_network_peer_round_trip_time_seconds'), fallback(n.roundTripSeconds)],
+      summary: 'the round trip from %s to %s is slow' % [memberName, peerName],
+      condition: |||
+        Over 1% of the round trips exceed `limits.slow_round_trip` (default 150ms). Raise it for a
+        multi-region cluster.
       |||,
+      onlyCause: 'link_slow',
     },
 
-    EtcdPeerSendFailing: {
+    EtcdPeerSendFailing: diagnosed('EtcdPeerSendFailing') {
       group: 'etcd-network',
-      severity: 'warning',
-      'for': '10m',
-      // Messages to a member that is down are always lost, and EtcdMemberUnreachable fires.
-      expr: |||
-        sum by (%(by)s, To) (%(failures)s) > %(threshold)s
-        unless on (%(cluster)s, To)
-          label_replace(
-            %(up)s == 0 and on (%(cluster)s) %(uncovered)s == 0,
-            "To", "$1", "member_id", "(.+)"
-          )
-        unless on (%(cluster)s, To)
-          label_replace(up{%(selector)s} == 0 unless on (%(cluster)s) etcdwarden_up, "To", "$1", "member_id", "(.+)")
-      ||| % {
-        by: by,
-        selector: c.etcdSelector,
-        cluster: w.cluster,
-        failures: rate('etcd_network_peer_sent_failures_total', '5m'),
-        threshold: fallback(n.peerSendFailures),
-        up: w.max('member', 'etcdwarden_member_up'),
-        uncovered: w.min('cluster', 'etcdwarden_cluster_client_urls_uncovered'),
-      },
+      native: '%s > %s' % [rate('etcd_network_peer_sent_failures_total'), fallback(n.peerSendFailures)],
       summary: '%s is failing to send messages to %s' % [memberName, peerName],
-      description: |||
-        Sends are failing at {{ printf "%.2f" $value }} messages per second. The peer is down, the
-        network is partitioned, or a firewall blocks one direction.
+      condition: |||
+        Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is partitioned,
+        or a firewall blocks one direction.
+      |||,
+      onlyCause: 'link_slow',
+    },
+
+    EtcdGrpcErrors: diagnosed('EtcdGrpcErrors') {
+      group: 'etcd-requests',
+      native: errors(n.errors.warning),
+      summary: '%s are failing on %s' % [calls, memberName],
+      condition: |||
+        Over `limits.failed_calls_percent` (default 1) of the calls to one method fail.
       |||,
     },
 
-    EtcdGrpcErrors: {
+    EtcdGrpcErrorsHigh: diagnosed('EtcdGrpcErrorsHigh') {
       group: 'etcd-requests',
-      severity: 'warning',
-      'for': '10m',
-      expr: errors(fallback(n.errors.warning)),
-      summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls are failing on %s' % memberName,
-      description: |||
-        Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss and a full
-        database. Streams and methods below %g calls per second are excluded.
-      ||| % n.floor,
+      native: errors(n.errors.critical),
+      summary: 'many %s are failing on %s' % [calls, memberName],
+      condition: |||
+        Over five times `limits.failed_calls_percent` (default 1) of the calls to one method fail.
+      |||,
     },
 
-    EtcdGrpcErrorsHigh: {
+    EtcdGrpcSlow: diagnosed('EtcdGrpcSlow') {
       group: 'etcd-requests',
-      severity: 'critical',
-      'for': '5m',
-      expr: errors(fallback(n.errors.critical)),
-      summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls are failing on %s' % memberName,
-      description: |||
-        Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss and a full
-        database. Streams and methods below %g calls per second are excluded.
-      ||| % n.floor,
-    },
-
-    EtcdGrpcSlow: {
-      group: 'etcd-requests',
-      severity: 'warning',
-      'for': '10m',
       // Defragmentation, hashing and the wait for a lock always take long.
-      expr: |||
-        %(p99)s > %(seconds)s
-        and %(all)s > %(floor)g
-      ||| % {
-        p99: p99(
-          'grpc_server_handling_seconds',
-          by + ', grpc_service, grpc_method',
-          unary + ', grpc_method!~"Defragment|Hash|HashKV|Compact|Status|Lock|Campaign"'
-        ),
-        seconds: fallback(n.requestSeconds),
-        all: calls(unary),
-        floor: n.floor,
-      },
-      summary: '{{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} at %s' % memberName,
-      description: |||
-        The 99th percentile of request latency is high. etcd reports it only with
-        --metrics=extensive.
-      |||,
-    },
-
-    EtcdProposalsFailing: {
-      group: 'etcd-requests',
-      severity: 'warning',
-      'for': '5m',
-      expr: 'sum by (%s) (increase(%s[%s])) > %s' % [
-        by,
-        of('etcd_server_proposals_failed_total'),
-        w.window('5m'),
-        fallback(n.failedProposals),
+      native: '%s > %s\nand %s > %g' % [
+        p99('grpc_server_handling_seconds', 'grpc_method!~"Defragment|Hash|HashKV|Compact|Status|Lock|Campaign"'),
+        fallback(n.requestSeconds),
+        busy,
+        n.floor,
       ],
-      summary: '{{ printf "%%.0f" $value }} writes failed at %s within 5 minutes' % memberName,
-      description: |||
-        Raft proposals failed because the cluster had no leader, had no quorum or timed out.
+      summary: '%s are slow on %s' % [calls, memberName],
+      condition: |||
+        Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd reports this
+        only with --metrics=extensive.
+      |||,
+      onlyCause: 'expensive_requests',
+    },
+
+    EtcdProposalsFailing: diagnosed('EtcdProposalsFailing') {
+      group: 'etcd-requests',
+      native: 'increase(%s[%s]) > %s' % [of('etcd_server_proposals_failed_total'), w.window('5m'), fallback(n.failedProposals)],
+      summary: 'writes are failing on %s' % memberName,
+      condition: |||
+        Over 5 Raft proposals in five minutes have timed out or found no leader.
       |||,
     },
 
-    EtcdProposalsPending: {
+    EtcdProposalsPending: diagnosed('EtcdProposalsPending') {
       group: 'etcd-requests',
-      severity: 'warning',
-      'for': '5m',
-      expr: 'max by (%s) (%s) > %s' % [by, of('etcd_server_proposals_pending'), fallback(n.pendingProposals)],
-      summary: '{{ $value }} writes are pending on %s' % memberName,
-      description: |||
-        Writes are arriving faster than the cluster can commit them. Check disk latency, network
-        latency and client write rates.
+      native: '%s > %s' % [of('etcd_server_proposals_pending'), fallback(n.pendingProposals)],
+      summary: 'writes are queuing up on %s' % memberName,
+      condition: |||
+        Over 100 writes are pending, because they arrive faster than the cluster can commit them.
       |||,
     },
 
@@ -277,10 +242,7 @@ function(c, w)
       group: 'etcd-process',
       severity: 'warning',
       'for': '15m',
-      expr: |||
-        max by (%s) (%s / %s)
-        > %s
-      ||| % [by, of('process_open_fds'), of('process_max_fds'), fallback(n.files)],
+      expr: '%s / %s > %s' % [of('process_open_fds'), of('process_max_fds'), fallback(n.files)] + unlessJudged,
       summary: '%s has {{ $value | humanizePercentage }} of its file descriptors in use' % memberName,
       description: |||
         At the limit, etcd cannot accept connections or open files. Raise the limit, or find the

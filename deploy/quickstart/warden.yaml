@@ -12,6 +12,6 @@ clusters:
       retention: {rules: [{keep_last: 24}]}
       # A restore is rehearsed at the start and then every five minutes; a day is usual.
       drill: {every: 5m, objective: 5m}
-scrape: {timeout: 10s, timeout_offset: 500ms}
+scrape: {timeout: 10s, timeout_offset: 500ms, message_labels: false}
 # Without rules of its own: the built-in ones do what alerts/ asks for.
 webhook: {bearer_token_file: etcd-warden.token}

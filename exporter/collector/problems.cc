@@ -7,7 +7,6 @@
 #include "exporter/base/text.h"
 #include "exporter/diagnosis/alert_table.h"
 #include "exporter/diagnosis/cause_table.h"
-#include "exporter/diagnosis/thresholds.h"
 #include "exporter/metrics/labels.h"
 
 namespace warden::collector {
@@ -15,6 +14,8 @@ namespace {
 
 // The first scrapes can arrive before the stored records and the members' metrics are read.
 constexpr Seconds kStartupTime{30};
+// Trends need five minutes of samples, and a sample can take half a minute.
+constexpr Seconds kHistoryTime{360};
 // A membership change raises findings for a moment.
 constexpr Seconds kTransientFindingMax{60};
 
@@ -78,8 +79,7 @@ void RenderAvailability(metrics::Page& page, const Subject& subject,
 
 void RenderReadiness(metrics::Page& page, const Subject& subject) {
   for (const bool needs_history : {false, true}) {
-    const bool is_ready =
-        subject.observed_for >= (needs_history ? diagnosis::kWindow : kStartupTime);
+    const bool is_ready = subject.observed_for >= (needs_history ? kHistoryTime : kStartupTime);
     page.Gauge("diagnosis_ready",
                "1 once the cluster has been observed long enough to find the problems of this "
                "basis.",

@@ -1,7 +1,9 @@
 #include "exporter/setup/alert_rules.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string_view>
 
 #include "exporter/base/json.h"
@@ -25,27 +27,43 @@ RuleStrings ReadRuleStrings(const config::TreeNode& rule, std::string_view key) 
   return strings;
 }
 
-std::string FormatRuleStrings(std::string_view key, const RuleStrings& strings) {
-  if (strings.empty()) return "";
-  std::string text = fmt::format("        {}:\n", key);
-  for (const auto& [name, value] : strings) {
-    // A JSON string is also a quoted YAML string.
-    text += fmt::format("          {}: {}\n", name, DumpJson(Json(value)));
-  }
+// A literal block is easier to read, but cannot hold every text.
+bool FitsLiteralBlock(const std::string& text) {
+  const auto is_plain = [](char each) { return each == '\n' || absl::ascii_isprint(each); };
+  return text == absl::StripAsciiWhitespace(text) && std::ranges::all_of(text, is_plain);
+}
+
+std::string FormatRuleField(std::size_t indent, std::string_view key, const std::string& value) {
+  const std::string margin(indent, ' ');
+  const bool needs_escapes = value.find_first_of("\n\"") != std::string::npos;
+  // A JSON string is also a quoted YAML string.
+  if (!needs_escapes || !FitsLiteralBlock(value))
+    return fmt::format("{}{}: {}\n", margin, key, DumpJson(Json(value)));
+  std::string text = fmt::format("{}{}: |-\n", margin, key);
+  for (const std::string_view line : Split(value, '\n'))
+    text += fmt::format("{}  {}\n", margin, line);
   return text;
 }
 
 std::string FormatRule(const PrometheusRule& rule) {
-  std::string text = rule.alert.empty() ? fmt::format("      - record: {}\n", rule.record)
-                                        : fmt::format("      - alert: {}\n", rule.alert);
-  text += "        expr: |-\n";
-  for (const std::string_view line : Split(rule.expr, '\n')) {
-    text += fmt::format("          {}\n", line);
-  }
-  if (!rule.pending_for.empty()) text += fmt::format("        for: {}\n", rule.pending_for);
-  text += FormatRuleStrings("labels", rule.labels);
-  text += FormatRuleStrings("annotations", rule.annotations);
+  const std::string expr =
+      FormatRuleField(4, "expr", std::string(absl::StripAsciiWhitespace(rule.expr)));
+  if (rule.alert.empty()) return fmt::format("  - record: {}\n{}", rule.record, expr);
+
+  std::string text = fmt::format("  - alert: {}\n{}", rule.alert, expr);
+  if (!rule.pending_for.empty()) text += fmt::format("    for: {}\n", rule.pending_for);
+  std::vector<std::string> labels;
+  for (const auto& [name, value] : rule.labels)
+    labels.push_back(fmt::format("{}: {}", name, DumpJson(Json(value))));
+  text += fmt::format("    labels: {{{}}}\n    annotations:\n", Join(labels, ", "));
+  for (const auto& [name, value] : rule.annotations) text += FormatRuleField(6, name, value);
   return text;
+}
+
+// These fire while the daemon cannot serve its runbooks.
+bool FiresWithoutDaemon(std::string_view alert) {
+  return alert == "EtcdWardenDown" || alert == "EtcdWardenInstanceDown" ||
+         alert == "EtcdWardenAbsent" || alert == "EtcdNoLeader";
 }
 
 }  // namespace
@@ -76,12 +94,27 @@ Result<PrometheusRules> LoadBuiltInRules() {
   return rules;
 }
 
+std::string LinkRuleFileTo(const std::string& name, const std::string& daemon_url) {
+  const std::string file(manual::FindPage(name)->file());
+  std::vector<std::string> lines;
+  std::string_view alert;
+  for (const std::string_view line : Split(file, '\n')) {
+    constexpr std::string_view kAlert = "  - alert: ";
+    constexpr std::string_view kLink = "      runbook_url: ";
+    if (line.starts_with(kAlert)) alert = line.substr(kAlert.size());
+    const bool is_replaced = line.starts_with(kLink) && !FiresWithoutDaemon(alert);
+    lines.push_back(is_replaced ? fmt::format("{}{}/docs/{}", kLink, daemon_url, alert)
+                                : std::string(line));
+  }
+  return Join(lines, "\n");
+}
+
 std::string FormatRules(const PrometheusRules& rules) {
   std::string text = "# Generated file. Change your overrides instead of editing it.\n";
   text += rules.empty() ? "groups: []\n" : "groups:\n";
   std::string_view group;
   for (const PrometheusRule& rule : rules) {
-    if (rule.group != group) text += fmt::format("  - name: {}\n    rules:\n", rule.group);
+    if (rule.group != group) text += fmt::format("- name: {}\n  rules:\n", rule.group);
     group = rule.group;
     text += FormatRule(rule);
   }

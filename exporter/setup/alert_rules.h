@@ -31,6 +31,9 @@ std::vector<std::string> RuleFileNames();
 
 Result<PrometheusRules> LoadBuiltInRules();
 
+// Returns a built-in rule file whose runbook links point to the daemon, which works offline.
+std::string LinkRuleFileTo(const std::string& name, const std::string& daemon_url);
+
 // Returns the content of a rule file.
 std::string FormatRules(const PrometheusRules& rules);
 

@@ -85,6 +85,7 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
       "        when_full: thin           # give up old backups rather than stop\n"
       "      drill: {every: 24h}         # test a restore with a real etcd\n";
   if (!backups.remote.empty()) text += FormatDestination(backups);
+  text += "scrape:\n  message_labels: false           # no sentences as label values\n";
   return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
 }
 

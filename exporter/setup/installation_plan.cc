@@ -5,7 +5,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/doctor/setup.h"
 #include "exporter/machine/backup_disk.h"
-#include "exporter/manual/pages.h"
+#include "exporter/setup/alert_rules.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
 #include "exporter/setup/installation.h"
@@ -38,9 +38,9 @@ Status PlanMonitoring(const InitOptions& options, Installation& plan) {
   cluster.member_metrics.proxy = true;
   plan.files.push_back(
       {directory / "prometheus.yml", doctor::PrometheusSnippet(daemon.served, {cluster})});
-  for (const char* name : {"etcd-warden.rules.yml", "etcd-native.rules.yml"}) {
-    plan.files.push_back({directory / name, std::string(manual::FindPage(name)->file())});
-  }
+  for (const std::string& name : RuleFileNames())
+    plan.files.push_back(
+        {directory / name, LinkRuleFileTo(name, "http://" + daemon.served.address)});
   plan.files.push_back({directory / "alertmanager.yml",
                         doctor::AlertmanagerSnippet(daemon.served, {options.cluster})});
   return {};

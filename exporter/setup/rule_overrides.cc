@@ -21,25 +21,24 @@ using config::TreeNode;
 // The generated expressions mark each adjustable number: "> 14 # threshold: days".
 constexpr std::string_view kThresholdMarker = " # threshold: ";
 
-// The rules match firing alerts with metrics on these labels, so a fixed value would break them.
+// These labels tell the alerts of one rule apart, so a fixed value would make them collide.
 constexpr auto kReservedRuleLabels = std::to_array<std::string_view>(
     {"address", "alert", "alertname", "alertstate", "cause", "destination", "etcd_cluster",
      "etcd_endpoint", "instance", "job", "member", "member_id", "peer", "severity", "use"});
 
-// Must match clusterLabels in alerts/config.libsonnet.
+// These two must match clusterLabels and replicaLabels in alerts/config.libsonnet.
 std::vector<std::string> DefaultSiteLabels() {
   return {"cluster", "site", "region", "datacenter", "env"};
 }
 
-// The template call that limits an annotation's queries to the alert's site.
-std::string FormatSiteMatchers(const std::vector<std::string>& labels) {
-  std::string matchers;
-  std::string values;
-  for (const std::string& label : labels) {
-    matchers += fmt::format("{}=%q,", label);
-    values += fmt::format(" $labels.{}", label);
-  }
-  return fmt::format(R"(printf "{}"{})", matchers, values);
+std::vector<std::string> DefaultReplicaLabels() {
+  return {"job",     "instance",          "pod", "node", "host", "hostname", "zone",
+          "replica", "prometheus_replica"};
+}
+
+// It applied only without a daemon's diagnosis, which the quota rules now require.
+bool IsDeprecatedThreshold(const PrometheusRule& rule, std::string_view name) {
+  return name == "fallback" && (rule.alert == "EtcdQuotaHigh" || rule.alert == "EtcdQuotaCritical");
 }
 
 // Sets the threshold `name`, and returns the names of all thresholds in `expr`.
@@ -65,9 +64,13 @@ class RuleEditor {
   RuleEditor(PrometheusRules& rules, config::Reading& reading) : rules_(rules), reading_(reading) {}
 
   void Apply(const TreeNode& root) {
-    if (!CheckKeys(root, {"site_labels", "labels", "alerts"})) return;
+    if (!CheckKeys(root, {"site_labels", "replica_labels", "labels", "runbook_url", "alerts"}))
+      return;
     if (const TreeNode* sites = root.Find("site_labels")) SetSiteLabels(*sites);
-    for (const auto& [name, value] : ReadLabels(root)) {
+    if (const TreeNode* url = root.Find("runbook_url")) SetRunbookUrl(*url);
+    const RuleStrings labels = ReadLabels(root);
+    SetReplicaLabels(root.Find("replica_labels"), labels);
+    for (const auto& [name, value] : labels) {
       for (PrometheusRule& rule : rules_) {
         if (!rule.alert.empty()) rule.labels[name] = value;
       }
@@ -129,27 +132,61 @@ class RuleEditor {
     return annotations;
   }
 
-  void SetSiteLabels(const TreeNode& node) {
-    if (!config::IsEmptyList(node) && !config::Expect(reading_, node, config::Kind::kList)) return;
+  std::vector<std::string> ReadLabelNames(const TreeNode& node) {
+    if (config::IsEmptyList(node) || !config::Expect(reading_, node, config::Kind::kList))
+      return {};
     std::vector<std::string> labels;
     for (const TreeNode& label : node.children) {
       CheckLabelName(label, label.text);
       labels.push_back(label.text);
     }
+    return labels;
+  }
+
+  void SetSiteLabels(const TreeNode& node) {
+    std::vector<std::string> labels = ReadLabelNames(node);
     const std::string old_list = Join(site_labels_, ", ");
     const std::string new_list = Join(labels, ", ");
     const RuleStrings edits = {{old_list + ", ", labels.empty() ? "" : new_list + ", "},
-                               {old_list + ")", new_list + ")"},
-                               {FormatSiteMatchers(site_labels_), FormatSiteMatchers(labels)}};
-    for (PrometheusRule& rule : rules_) {
-      absl::StrReplaceAll(edits, &rule.expr);
-      for (auto& annotation : rule.annotations) absl::StrReplaceAll(edits, &annotation.second);
-    }
+                               {old_list + ")", new_list + ")"}};
+    for (PrometheusRule& rule : rules_) absl::StrReplaceAll(edits, &rule.expr);
     site_labels_ = std::move(labels);
+  }
+
+  void SetReplicaLabels(const TreeNode* more, const RuleStrings& fixed) {
+    std::vector<std::string> labels = DefaultReplicaLabels();
+    std::erase_if(labels,
+                  [&](const auto& each) { return std::ranges::count(site_labels_, each) > 0; });
+    const auto add = [&](const std::string& label) {
+      if (std::ranges::count(labels, label) == 0) labels.push_back(label);
+    };
+    if (more != nullptr) {
+      for (const std::string& label : ReadLabelNames(*more)) {
+        if (std::ranges::count(site_labels_, label) > 0)
+          reading_.Fail(*more, label + " is a site label", "set site_labels to a list without it");
+        add(label);
+      }
+    }
+    // Prometheus fails a rule whose alerts differ only in a label that it overwrites.
+    for (const auto& label : fixed) add(label.first);
+    const RuleStrings edit = {{Join(DefaultReplicaLabels(), ", "), Join(labels, ", ")}};
+    for (PrometheusRule& rule : rules_) absl::StrReplaceAll(edit, &rule.expr);
+  }
+
+  void SetRunbookUrl(const TreeNode& node) {
+    if (node.text.find("%s") == std::string::npos || node.text.find("{{") != std::string::npos) {
+      return reading_.Fail(node, "must be a plain URL with %s in place of the alert's name",
+                           "for example, https://wiki.example.com/etcd/%s");
+    }
+    for (PrometheusRule& rule : rules_) {
+      if (rule.alert.empty()) continue;
+      rule.annotations["runbook_url"] = absl::StrReplaceAll(node.text, {{"%s", rule.alert}});
+    }
   }
 
   void SetThresholds(const TreeNode& node, PrometheusRule& rule) {
     for (const TreeNode& threshold : Entries(node, "thresholds")) {
+      if (IsDeprecatedThreshold(rule, threshold.key)) continue;
       const double value = ParseNumber<double>(threshold.text).value_or(-1);
       const auto names = SetThreshold(rule.expr, threshold.key, fmt::format("{}", value));
       if (!names.contains(threshold.key)) {
@@ -165,24 +202,15 @@ class RuleEditor {
     }
   }
 
-  void SetSeverity(const TreeNode& node, PrometheusRule& rule) {
-    const std::optional<std::string> severity = config::ReadName(reading_, node);
-    if (!severity) return;
-    // Some expressions look this rule up in ALERTS. The matchers swap places so that the override
-    // for the alert's other rule cannot match them again.
-    const RuleStrings edit = {
-        {fmt::format(R"(alertname="{}", severity="{}")", rule.alert, rule.labels["severity"]),
-         fmt::format(R"(severity="{}", alertname="{}")", *severity, rule.alert)}};
-    for (PrometheusRule& each : rules_) absl::StrReplaceAll(edit, &each.expr);
-    rule.labels["severity"] = *severity;
-  }
-
   // `for` and `severity` apply to the last of `stages`, and labels and annotations to all of them.
   void EditStages(const TreeNode& node, std::span<PrometheusRule> stages) {
     if (const TreeNode* wait = node.Find("for")) {
       if (config::ReadDuration(reading_, *wait)) stages.back().pending_for = wait->text;
     }
-    if (const TreeNode* severity = node.Find("severity")) SetSeverity(*severity, stages.back());
+    if (const TreeNode* severity = node.Find("severity")) {
+      if (auto name = config::ReadName(reading_, *severity))
+        stages.back().labels["severity"] = *name;
+    }
     const RuleStrings labels = ReadLabels(node);
     const RuleStrings annotations = ReadAnnotations(node);
     for (PrometheusRule& rule : stages) {
@@ -230,9 +258,8 @@ class RuleEditor {
       rules_.erase(first, end);
     } else if (escalates && first->labels["severity"] == initial.labels["severity"]) {
       // Only the severity tells the two stages apart, so one rule now has to cover both.
-      const std::string selector = fmt::format(R"(alert="{}")", node.key);
-      const RuleStrings edit = {{selector + R"(, severity="warning")", selector}};
-      absl::StrReplaceAll(edit, &initial.expr);
+      absl::StrReplaceAll({{R"(, severity="warning")", ""}}, &initial.expr);
+      initial.expr = fmt::format("max without (severity) ({})", initial.expr);
       rules_.erase(first);
     }
   }

@@ -36,8 +36,8 @@ Status CheckCanSpare(const Look& look, const etcd::Member& member,
             fmt::format("stopping {} means downtime, because the cluster has only {}", member.name,
                         Count(static_cast<std::uint64_t>(voters), "voting member")),
             fmt::format("take a backup, and silence the alerts in Alertmanager with `amtool "
-                        "silence add 'alertname=~Etcd.*' --duration={} --comment=maintenance`, "
-                        "which covers all etcd clusters that it serves",
+                        "silence add etcd_cluster=NAME --duration={} --comment=maintenance`, "
+                        "where NAME is the cluster's name in the configuration",
                         FormatDuration(request.duration)),
             kMeansDowntime};
   }

@@ -2,40 +2,45 @@
 #include "exporter/diagnosis/alert_table.h"
 
 #include <gtest/gtest.h>
-#include <yaml-cpp/yaml.h>
 
-#include <map>
-#include <set>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
 #include <string>
+
+#include "exporter/base/json.h"
+#include "exporter/diagnosis/cause_table.h"
 
 namespace warden::diagnosis {
 namespace {
 
-using SeveritiesByAlert = std::map<std::string, std::set<std::string>>;
-
-void AddRulesOfIncidents(const std::string& file, SeveritiesByAlert& severities) {
-  const YAML::Node rules = YAML::LoadFile(std::string(WARDEN_SOURCE_DIR) + "/alerts/" + file);
-  for (const auto& group : rules["groups"]) {
-    for (const auto& rule : group["rules"]) {
-      const auto name = rule["alert"].as<std::string>("");
-      const std::string selector = "etcdwarden_incident_alert{alert=\"" + name + "\"";
-      if (rule["expr"].as<std::string>().find(selector) == std::string::npos) continue;
-      severities[name].insert(rule["labels"]["severity"].as<std::string>());
-    }
-  }
+Json DescribeAlert(const AlertKind& kind) {
+  const auto delay = [&](bool is_critical) {
+    return std::to_string(DefaultDelay(kind, is_critical).count()) + "s";
+  };
+  Json alert = {{"severity", kind.urgency == Urgency::kCritical ? "critical" : "warning"},
+                {"delay", delay(false)},
+                {"effect", kind.effect},
+                {"first_step", FormatFirstStep({.alert = std::string(kind.name)}, "CLUSTER")}};
+  if (kind.urgency == Urgency::kRises) alert["escalated_delay"] = delay(true);
+  return alert;
 }
 
-TEST(AlertTable, HasTheAlertsAndSeveritiesOfTheRules) {
-  SeveritiesByAlert in_rules;
-  AddRulesOfIncidents("etcd-warden.rules.yml", in_rules);
-  AddRulesOfIncidents("etcd-native.rules.yml", in_rules);
-  SeveritiesByAlert in_table;
-  for (const AlertKind& kind : AlertTable()) {
-    std::set<std::string>& severities = in_table[std::string(kind.name)];
-    if (kind.urgency != Urgency::kCritical) severities.insert("warning");
-    if (kind.urgency != Urgency::kWarning) severities.insert("critical");
+TEST(AlertTable, IsWhatTheRulesAreGeneratedFrom) {
+  Json tables = {{"comment", "Generated from exporter/diagnosis; see README.md."}};
+  for (const AlertKind& kind : AlertTable())
+    tables["alerts"][std::string(kind.name)] = DescribeAlert(kind);
+  for (const CauseEntry& each : CauseTable()) {
+    tables["causes"][std::string(CauseName(each.cause))] = {
+        {"code", each.code}, {"words", each.words}, {"first_step", each.first_step}};
   }
-  EXPECT_EQ(in_table, in_rules);
+  const std::string text = tables.dump(2) + "\n";
+
+  const char* path = WARDEN_SOURCE_DIR "/alerts/diagnosis.json";
+  if (std::getenv("WARDEN_UPDATE_GOLDEN") != nullptr) std::ofstream(path) << text;
+  std::ifstream file(path);
+  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), text)
+      << "Run this test with WARDEN_UPDATE_GOLDEN=1, and then alerts/generate.";
 }
 
 TEST(FormatFirstStep, SelectsTheClusterOnce) {

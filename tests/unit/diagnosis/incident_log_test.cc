@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/diagnosis/reporting.h"
 #include "tests/unit/support/incident.h"
 #include "tests/unit/support/transcript.h"
 
@@ -188,6 +189,38 @@ TEST_F(IncidentLogTest, ANewProcessContinuesAnOpenIncident) {
   EXPECT_EQ(DueAlerts(), "EtcdMemberUnreachable");
   Pass(10 * kMinute);
   EXPECT_EQ(All()[0].worst.severity, Severity::kError) << "the 15 minutes did not start over";
+}
+
+TEST_F(IncidentLogTest, ARestartReportsAConfirmedProblemOnlyIfItRemains) {
+  Stop(2);
+  Pass(5 * kMinute);
+  const auto stored = ReadRecord<diagnosis::Incident>(ParsedJson(WriteRecord(All().at(0))));
+  ASSERT_TRUE(stored.ok());
+  for (const bool is_repaired : {false, true}) {
+    if (is_repaired) StartAll();
+    history = {};
+    history.incidents.Restore({*stored}, view.started);
+    Pass(kReading);
+    const Announcement& alert = All().at(0).announcements.at(0);
+    EXPECT_TRUE(alert.is_confirmed);
+    EXPECT_EQ(alert.reported_since.has_value(), !is_repaired);
+  }
+}
+
+TEST_F(IncidentLogTest, OnlyAConfirmedOutageExplainsAFailedBackup) {
+  const auto is_explained = [&] {
+    return ListConsequences(ListRecentAlerts(All(), view.started)).contains("EtcdBackupFailing");
+  };
+  for (const std::size_t member : {0U, 1U, 2U}) Stop(member);
+  Pass(kReading);
+  EXPECT_FALSE(is_explained());
+  Pass(kMinute);
+  EXPECT_TRUE(is_explained());
+  StartAll();
+  Pass(5 * kMinute);
+  EXPECT_TRUE(is_explained());
+  Pass(2 * kMinute);
+  EXPECT_FALSE(is_explained());
 }
 
 }  // namespace

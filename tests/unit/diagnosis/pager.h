@@ -1,16 +1,16 @@
-// A model of the incident rules, with their shipped `for` times: which alerts reach people, and
-// when. alerts/tests checks the rules themselves.
+// What Prometheus does with the reported problems, given the shipped `for` times: which alerts
+// reach people, and when. alerts/tests checks the rules themselves.
 #pragma once
 
 #include <yaml-cpp/yaml.h>
 
-#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/incident_log.h"
 
 namespace warden::testing {
@@ -25,15 +25,9 @@ class Pager {
   void Evaluate(const diagnosis::IncidentLog& log, WallTime now) {
     std::map<std::string, State> next;
     for (const diagnosis::Incident& incident : log.incidents()) {
-      int firing_rank = 0;
       for (const diagnosis::Announcement& each : incident.announcements) {
-        const auto known = states_.find(LabelsOf(each));
-        if (known != states_.end() && known->second.is_firing)
-          firing_rank = std::max(firing_rank, each.Rank());
-      }
-      for (const diagnosis::Announcement& each : incident.announcements) {
+        if (!each.reported_since) continue;
         State state = states_.try_emplace(LabelsOf(each), State{.since = now}).first->second;
-        if (!state.is_firing && (!each.is_due || each.Rank() <= firing_rank)) continue;
         if (!state.is_firing && now - state.since >= WaitOf(each)) {
           state.is_firing = true;
           sent_.push_back({each, now});
@@ -53,6 +47,14 @@ class Pager {
     for (const Notification& each : sent_) names.push_back(RuleOf(each.alert));
     return Join(names, ", ");
   }
+  // False if the rule's summary depends on the cause, but lacks this one.
+  static bool HasWordsFor(const diagnosis::Announcement& alert) {
+    const auto summary = FindRule(alert)["annotations"]["summary"].as<std::string>();
+    const int code = diagnosis::CodeOf(alert.likely_cause);
+    return code == diagnosis::kUnspecificCauseCode ||
+           summary.find("eq $value") == std::string::npos ||
+           summary.find("eq $value " + std::to_string(code) + ".0") != std::string::npos;
+  }
 
  private:
   struct State {
@@ -67,8 +69,8 @@ class Pager {
     return Join({RuleOf(alert), alert.member, alert.cause, alert.peer}, " ");
   }
 
-  static std::map<std::string, Milliseconds> LoadWaits() {
-    std::map<std::string, Milliseconds> waits;
+  static std::map<std::string, YAML::Node> LoadRules() {
+    std::map<std::string, YAML::Node> all;
     for (const char* file : {"/alerts/etcd-warden.rules.yml", "/alerts/etcd-native.rules.yml"}) {
       const YAML::Node rules = YAML::LoadFile(std::string(WARDEN_SOURCE_DIR) + file);
       for (const auto& group : rules["groups"]) {
@@ -76,16 +78,18 @@ class Pager {
           if (!rule["alert"]) continue;
           const std::string name =
               rule["alert"].as<std::string>() + " " + rule["labels"]["severity"].as<std::string>();
-          waits[name] =
-              rule["for"] ? *ParseDuration(rule["for"].as<std::string>()) : Milliseconds();
+          all.emplace(name, rule);
         }
       }
     }
-    return waits;
+    return all;
+  }
+  static const YAML::Node& FindRule(const diagnosis::Announcement& alert) {
+    static const std::map<std::string, YAML::Node> rules = LoadRules();
+    return rules.at(RuleOf(alert));
   }
   static Milliseconds WaitOf(const diagnosis::Announcement& alert) {
-    static const std::map<std::string, Milliseconds> waits = LoadWaits();
-    return waits.at(RuleOf(alert));
+    return *ParseDuration(FindRule(alert)["for"].as<std::string>("0s"));
   }
 
   std::map<std::string, State> states_;  // of the pending and firing alerts

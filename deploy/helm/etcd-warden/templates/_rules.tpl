@@ -1,7 +1,8 @@
-{{- /* Applies prometheusRule.siteLabels and .alerts, with the same edits as exporter/setup/rule_overrides.cc. */}}
+{{- /* Applies prometheusRule.siteLabels, .replicaLabels and .alerts, with the same edits as exporter/setup/rule_overrides.cc. */}}
 
-{{- /* Must match clusterLabels in alerts/config.libsonnet. */}}
+{{- /* Must match clusterLabels and replicaLabels in alerts/config.libsonnet. */}}
 {{- define "etcd-warden.defaultSiteLabels" }}cluster, site, region, datacenter, env{{ end }}
+{{- define "etcd-warden.defaultReplicaLabels" }}job, instance, pod, node, host, hostname, zone, replica, prometheus_replica{{ end }}
 
 {{- /* The labels for every alert, as YAML. */}}
 {{- define "etcd-warden.alertLabels" }}
@@ -20,33 +21,32 @@
 {{- join ", " $sites }}
 {{- end }}
 
-{{- /* The template call that limits an annotation's queries to the alert's site. */}}
-{{- define "etcd-warden.siteMatchers" }}
-{{- $sites := splitList ", " . | compact -}}
-printf "{{ range $sites }}{{ . }}=%q,{{ end }}"{{ range $sites }} $labels.{{ . }}{{ end }}
+{{- /* Includes the fixed labels: Prometheus fails a rule whose alerts differ only in a label that it overwrites. */}}
+{{- define "etcd-warden.replicaLabels" }}
+{{- $labels := include "etcd-warden.defaultReplicaLabels" . | splitList ", " }}
+{{- $more := default list .Values.prometheusRule.replicaLabels }}
+{{- range include "etcd-warden.siteLabels" . | splitList ", " }}
+  {{- if has . $more }}{{ fail (printf "prometheusRule.replicaLabels: %s is a site label; remove it from prometheusRule.siteLabels" .) }}{{ end }}
+  {{- $labels = without $labels . }}
+{{- end }}
+{{- concat $labels $more (include "etcd-warden.alertLabels" . | fromYaml | keys | sortAlpha) | uniq | join ", " }}
 {{- end }}
 
-{{- /* (list $ path): the chart's file with the configured site labels. */}}
+{{- /* (list $ path): the chart's file with the configured site and replica labels. */}}
 {{- define "etcd-warden.withSiteLabels" }}
 {{- $root := first . }}
 {{- $old := include "etcd-warden.defaultSiteLabels" $root }}
 {{- $new := include "etcd-warden.siteLabels" $root }}
 {{- $text := $root.Files.Get (last .) }}
 {{- if not $new }}{{ $text = replace (print $old ", ") "" $text }}{{ end }}
-{{- $text | replace $old $new | replace (include "etcd-warden.siteMatchers" $old) (include "etcd-warden.siteMatchers" $new) }}
+{{- $text | replace $old $new | replace (include "etcd-warden.defaultReplicaLabels" $root) (include "etcd-warden.replicaLabels" $root) }}
 {{- end }}
 
 {{- /* Edits .stages in place. `for` and `severity` apply to the last one, labels and annotations to all. */}}
 {{- define "etcd-warden.editStages" }}
 {{- $rule := last .stages }}
 {{- if hasKey .settings "for" }}{{ $_ := set $rule "for" (toString .settings.for) }}{{ end }}
-{{- with .settings.severity }}
-  {{- /* The matchers swap places so that the override for the other stage cannot match them again. */}}
-  {{- $old := printf "alertname=%q, severity=%q" $rule.alert $rule.labels.severity }}
-  {{- $new := printf "severity=%q, alertname=%q" . $rule.alert }}
-  {{- range $.rules }}{{ $_ := set . "expr" (replace $old $new .expr) }}{{ end }}
-  {{- $_ := set $rule.labels "severity" . }}
-{{- end }}
+{{- with .settings.severity }}{{ $_ := set $rule.labels "severity" . }}{{ end }}
 {{- range $name, $value := .settings.labels }}
   {{- if has $name $.sites }}
     {{- fail (printf "prometheusRule.alerts.%s.labels.%s is a site label; remove it from prometheusRule.siteLabels" $rule.alert $name) }}
@@ -67,11 +67,12 @@ printf "{{ range $sites }}{{ . }}=%q,{{ end }}"{{ range $sites }} $labels.{{ . }
 {{- if not $stages }}{{ fail (print $path ": unknown alert; `etcd-warden help runbooks` lists the alerts") }}{{ end }}
 {{- $escalates := gt (len $stages) 1 }}
 {{- $initial := last $stages }}
-{{- include "etcd-warden.editStages" (dict "rules" .rules "sites" .sites "stages" $stages "settings" .settings) }}
+{{- include "etcd-warden.editStages" (dict "sites" .sites "stages" $stages "settings" .settings) }}
 
 {{- range $name, $value := .settings.thresholds }}
   {{- $pattern := printf "(?m)\\S+( # threshold: %s)$" (regexQuoteMeta $name) }}
-  {{- if not (regexMatch $pattern $initial.expr) }}
+  {{- $deprecated := and (eq $name "fallback") (has $.name (list "EtcdQuotaHigh" "EtcdQuotaCritical")) }}
+  {{- if not (or $deprecated (regexMatch $pattern $initial.expr)) }}
     {{- $known := regexFindAll "# threshold: \\w+" $initial.expr -1 | uniq | join ", " | replace "# threshold: " "" }}
     {{- fail (printf "%s.thresholds.%s: unknown threshold; this alert has %s. Member, quota and latency thresholds are under clusters[].limits in the etcd-warden configuration" $path $name (default "none" $known)) }}
   {{- end }}
@@ -80,15 +81,14 @@ printf "{{ range $sites }}{{ . }}=%q,{{ end }}"{{ range $sites }} $labels.{{ . }
 
 {{- with .settings.escalated }}
   {{- if not $escalates }}{{ fail (print $path ".escalated: this alert has only one severity; move its keys up one level") }}{{ end }}
-  {{- include "etcd-warden.editStages" (dict "rules" $.rules "sites" $.sites "stages" (initial $stages) "settings" .) }}
+  {{- include "etcd-warden.editStages" (dict "sites" $.sites "stages" (initial $stages) "settings" .) }}
 {{- end }}
 
 {{- if not (dig "enabled" true .settings) }}
   {{- range $stages }}{{ $_ := set . "removed" true }}{{ end }}
 {{- else if and $escalates (eq (first $stages).labels.severity $initial.labels.severity) }}
   {{- /* Only the severity tells the two stages apart, so one rule now has to cover both. */}}
-  {{- $selector := printf "alert=%q" .name }}
-  {{- $_ := set $initial "expr" (replace (print $selector ", severity=\"warning\"") $selector $initial.expr) }}
+  {{- $_ := set $initial "expr" ($initial.expr | replace ", severity=\"warning\"" "" | printf "max without (severity) (%s)") }}
   {{- $_ := set (first $stages) "removed" true }}
 {{- end }}
 {{- end }}

@@ -8,6 +8,9 @@
 {{- range $groups }}{{ $all = concat $all .rules }}{{ end }}
 {{- range $all }}
 {{- if .alert }}{{ $_ := set . "labels" (merge (dict) $labels .labels) }}{{ end }}
+{{- if and .alert $.Values.prometheusRule.runbookURL }}
+{{- $_ := set .annotations "runbook_url" (replace "%s" .alert $.Values.prometheusRule.runbookURL) }}
+{{- end }}
 {{- end }}
 {{- range $name, $settings := .Values.prometheusRule.alerts }}
 {{- include "etcd-warden.editAlert" (dict "rules" $all "sites" $sites "name" $name "settings" $settings) }}

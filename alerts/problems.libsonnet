@@ -1,0 +1,95 @@
+// Turns the problems that the daemon exports into alerts. diagnosis.json is a copy of its tables in
+// exporter/diagnosis, so an alert gives the same first step as `etcd-warden status`.
+local table = import 'diagnosis.json';
+local text = import 'text.libsonnet';
+
+function(c, w)
+  local merged = 'etcd_cluster:etcdwarden_problem:max';
+  local down = 'etcd_cluster:etcdwarden_problem:down';
+  local outages = ['EtcdClusterUnreachable', 'EtcdQuorumLost', 'EtcdMemberNotWorking', 'EtcdMemberUnreachable'];
+  local select(name, more='') = '%s{alert="%s"%s}' % [if std.member(outages, name) then down else merged, name, more];
+  local unlessAvailable =
+    '\nunless ignoring (%s,\n  alert, severity, member, address\n) etcdwarden_available == 1' % w.replica;
+
+  // A template that picks one text by the code of the cause.
+  local byCause(causes, format, otherwise) =
+    local branch(index, cause) =
+      '\n{{- %s eq $value %d.0 }}%s' % [if index == 0 then 'if' else 'else if', cause.code, format(cause)];
+    if causes == [] then otherwise
+    else std.join('', std.mapWithIndex(branch, causes))
+         + (if otherwise == '' then '' else '\n{{- else }}' + otherwise) + '\n{{- end }}';
+
+  {
+    select:: select,
+    outages:: outages,
+    unlessAvailable:: unlessAvailable,
+
+    // Extend the result with `headline` and `condition`, and optionally the fields above `expr`.
+    incident(name):: {
+      local entry = table.alerts[name],
+      local causes = if c.allAlerts then [] else [table.causes[each] for each in self.causes],
+      local step(source) = ' %s.' % std.strReplace(source.first_step, ' --cluster CLUSTER', self.clusterFlag),
+
+      group: 'diagnosis',
+      severity: entry.severity,
+      'for': entry.delay,
+      escalatesFor: std.get(entry, 'escalated_delay'),
+      clusterFlag: ' --cluster {{ $labels.etcd_cluster }}',
+      causes: [],
+      // For an alert with a single cause, which the headline states.
+      onlyCause: null,
+
+      // The rule of an alert that escalates takes one severity, or else both.
+      expr:
+        if self.escalatesFor == null then select(name)
+        else if self.stage == null then 'max without (severity) (%s)' % select(name)
+        else select(name, ', severity="%s"' % self.stage),
+      stage: null,
+      summary: self.headline + byCause(causes, function(cause) ': ' + cause.words, ''),
+      description: '%s%s First step:%s' % [
+        // With allAlerts, the mixin's thresholds apply instead of those in the text.
+        if c.allAlerts then '' else text.content(self.condition) + ' ',
+        entry.effect,
+        byCause(
+          [cause for cause in causes if cause.first_step != ''],
+          step,
+          step(if self.onlyCause == null then entry else table.causes[self.onlyCause])
+        ),
+      ],
+    },
+
+    // Overrides expect the escalated rule first.
+    stagesOf(alert)::
+      if std.get(alert, 'escalatesFor') == null || alert.severity != 'warning' then [alert]
+      else [
+        alert { stage: 'critical', severity: 'critical', 'for': alert.escalatesFor, condition: alert.escalation },
+        alert { stage: 'warning' },
+      ],
+
+    records:: [
+      {
+        record: merged,
+        expr: |||
+          # The problems that any replica reports. The value is the code of the likely cause.
+          # etcd-warden leaves out what a worse problem or planned maintenance explains.
+          %(current)s
+          # A restart resolves nothing: confirmed problems stay until a replica can judge them again.
+          or %(merged)s and %(unjudged)s
+        ||| % {
+          merged: merged,
+          current: w.max('etcdwarden_problem', 'confirmed, basis'),
+          unjudged: w.max(|||
+            last_over_time(etcdwarden_problem{confirmed="true"}[%s])
+            unless ignoring (%s,
+              alert, severity, member_id, member, address, cause, peer, destination, confirmed
+            ) etcdwarden_diagnosis_ready == 1
+          ||| % [w.window('10m'), w.replica], 'confirmed, basis'),
+        },
+      },
+      {
+        record: down,
+        expr: '# A member or cluster is down only if no replica can read from it.\n%s{alert=~"%s"}'
+              % [merged, std.join('|', outages)] + unlessAvailable,
+      },
+    ],
+  }
