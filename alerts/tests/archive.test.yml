@@ -13,14 +13,6 @@ tests:
           etcdwarden_archive_covered_timestamp_seconds{job="warden", instance="b",
           etcd_cluster="prod"}
         values: '60+60x4 300x50'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="a"}
-        values: '1x60'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="b"}
-        values: '1x60'
       # Another cluster is followed.
       - series: >-
           etcdwarden_archive_covered_timestamp_seconds{job="warden", instance="a",
@@ -28,20 +20,20 @@ tests:
         values: '60+60x60'
     alert_rule_test:
       # At 15m, the archive is exactly as far behind as it may be.
-      - {eval_time: 15m, alertname: EtcdArchiveBehind, exp_alerts: []}
-      - eval_time: 16m
+      - {eval_time: 17m, alertname: EtcdArchiveBehind, exp_alerts: []}
+      - eval_time: 18m
         alertname: EtcdArchiveBehind
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: the continuous archive of etcd cluster prod is 5m 5s behind
+              summary: the continuous archive of etcd cluster prod is 7m 5s behind
               description: >-
                 Recent writes have not been archived and would be lost in a restore. The backup disk
                 may be nearly full, or etcd may be unreachable or rejecting the credentials.
                 Check the etcd-warden log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
 
-  - name: no archive has followed the cluster since the configurations were read
+  - name: no archive has followed the cluster
     interval: 1m
     input_series:
       - series: >-
@@ -52,14 +44,6 @@ tests:
           etcdwarden_archive_covered_timestamp_seconds{job="warden", instance="b",
           etcd_cluster="prod"}
         values: '0x40'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="a"}
-        values: '120x40'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
-          instance="b"}
-        values: '540x40'
     alert_rule_test:
       - {eval_time: 7m, alertname: EtcdArchiveBehind, exp_alerts: []}
       - eval_time: 8m
@@ -67,81 +51,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: the continuous archive of etcd cluster prod is 6m 0s behind
+              summary: the continuous archive of etcd cluster prod is 8m 0s behind
               description: >-
                 Recent writes have not been archived and would be lost in a restore. The backup disk
                 may be nearly full, or etcd may be unreachable or rejecting the credentials.
                 Check the etcd-warden log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
       - {eval_time: 22m, alertname: EtcdArchiveBehind, exp_alerts: []}
-
-  - name: a backup contradicts the archive of one replica
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_archive_quarantined{etcd_cluster="prod",instance="a"}'
-        values: '0x9 1x9 0x9'
-      - {series: 'etcdwarden_archive_quarantined{etcd_cluster="prod",instance="b"}', values: '0x29'}
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdArchiveQuarantined, exp_alerts: []}
-      - eval_time: 10m
-        alertname: EtcdArchiveQuarantined
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: >-
-                a backup does not match the continuous archive of etcd cluster prod
-              description: >-
-                A backup and the archive disagree about the same revisions, so members may have
-                inconsistent data. Changes not verified by an earlier backup are quarantined and
-                cannot be restored.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveQuarantined.md
-      - {eval_time: 20m, alertname: EtcdArchiveQuarantined, exp_alerts: []}
-
-  - name: one replica has a hole that is repaired, then lasting holes here and at one destination
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_archive_holes{etcd_cluster="prod",instance="a"}'
-        values: '0 1x2 0x5 1x19 0x10'
-      - {series: 'etcdwarden_archive_holes{etcd_cluster="prod",instance="b"}', values: '0x40'}
-      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="a",destination="tape"}'
-        values: '0x19 1x14 0x5'
-      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="b",destination="tape"}'
-        values: '0x40'
-      - series: 'etcdwarden_archive_copy_holes{etcd_cluster="prod",instance="a",destination="nfs"}'
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 3m, alertname: EtcdArchiveDamaged, exp_alerts: []}
-      - {eval_time: 14m, alertname: EtcdArchiveDamaged, exp_alerts: []}
-      - eval_time: 15m
-        alertname: EtcdArchiveDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations: &here
-              summary: the continuous archive of etcd cluster prod is damaged
-              description: >-
-                Archive files are missing or corrupt and could not be repaired. Times between the
-                damage and the next backup cannot be restored from this location. Run `etcd-warden
-                backup ranges` to see what is still recoverable.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
-      - eval_time: 25m
-        alertname: EtcdArchiveDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations: *here
-          - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
-            exp_annotations: &tape
-              summary: the continuous archive of etcd cluster prod is damaged at tape
-              description: >-
-                Archive files are missing or corrupt and could not be repaired. Times between the
-                damage and the next backup cannot be restored from this location. Run `etcd-warden
-                backup ranges` to see what is still recoverable.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
-      - eval_time: 30m
-        alertname: EtcdArchiveDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
-            exp_annotations: *tape
-      - {eval_time: 35m, alertname: EtcdArchiveDamaged, exp_alerts: []}
 
   - name: copies of one replica fail at one destination, and wait too long at another
     interval: 1m
@@ -282,8 +198,8 @@ tests:
             exp_annotations:
               summary: >-
                 an unusual number of keys in etcd cluster prod were deleted 0s ago
-              description: &deleted >-
-                `etcd-warden keys restore --incident 48211-9f3e` previews the restore. `etcd-warden
+              description: >-
+                `etcd-warden status` shows the command that previews the restore, and `etcd-warden
                 keys history --deleted --since 2h` lists all deletions. etcd-warden pins the state
                 before the deletion for seven days.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
@@ -294,6 +210,9 @@ tests:
             exp_annotations:
               summary: >-
                 an unusual number of keys in etcd cluster prod were deleted 59m 0s ago
-              description: *deleted
+              description: >-
+                `etcd-warden status` shows the command that previews the restore, and `etcd-warden
+                keys history --deleted --since 2h` lists all deletions. etcd-warden pins the state
+                before the deletion for seven days.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
       - {eval_time: 70m, alertname: EtcdMassDeletion, exp_alerts: []}

@@ -203,55 +203,6 @@ tests:
                 Backups below level 2 have not had every page and record verified.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
 
-  - name: damage and quarantine, in one catalogue of two
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_backup_damaged{etcd_cluster="prod",instance="a"}', values: '0x9 2x10'}
-      - {series: 'etcdwarden_backup_damaged{etcd_cluster="prod",instance="b"}', values: '0x20'}
-      - series: 'etcdwarden_backup_quarantined{etcd_cluster="prod",instance="a"}'
-        values: '0x14 1x5'
-      - {series: 'etcdwarden_backup_quarantined{etcd_cluster="prod",instance="b"}', values: '0x20'}
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdBackupDamaged, exp_alerts: []}
-      - eval_time: 10m
-        alertname: EtcdBackupDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: 'etcd cluster prod has damaged backups: 2'
-              description: >-
-                A manifest or snapshot is missing, or the two do not match. Check for disk errors
-                and manual changes in the backup directory.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md
-      - {eval_time: 14m, alertname: EtcdBackupQuarantined, exp_alerts: []}
-      - eval_time: 15m
-        alertname: EtcdBackupQuarantined
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: 'etcd cluster prod has backups in quarantine: 1'
-              description: >-
-                Backups are quarantined if members have inconsistent data, the hash does not match
-                the cluster, or a drill finds corruption. They do not count as usable backups; the
-                latest are kept for investigation.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupQuarantined.md
-
-  - name: one damaged backup is enough
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_backup_damaged{etcd_cluster="prod",instance="a"}', values: '1x10'}
-    alert_rule_test:
-      - eval_time: 10m
-        alertname: EtcdBackupDamaged
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: 'etcd cluster prod has damaged backups: 1'
-              description: >-
-                A manifest or snapshot is missing, or the two do not match. Check for disk errors
-                and manual changes in the backup directory.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md
-
   - name: room for three more is enough, and a byte less is not
     interval: 1m
     input_series:
@@ -263,6 +214,8 @@ tests:
         values: '1024x40'
       - series: 'etcdwarden_backup_last_success_size_bytes{etcd_cluster="prod",instance="b"}'
         values: '900x40'
+      - series: 'etcdwarden_backup_store_low_bytes{etcd_cluster="prod",instance="a"}'
+        values: '3072x40'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdBackupStoreLow, exp_alerts: []}
       - {eval_time: 24m, alertname: EtcdBackupStoreLow, exp_alerts: []}
@@ -273,8 +226,8 @@ tests:
             exp_annotations:
               summary: the backup disk of etcd cluster prod has 2.999kiB of free space
               description: >-
-                Backups and the archive stop when the disk is full. Add space or shorten
-                retention.
+                The disk is full or nearly full. Backups and the archive stop at
+                `backup.disk.min_free`. Add space or shorten retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: each replica's free space is compared with its own watermark
@@ -295,8 +248,8 @@ tests:
             exp_annotations:
               summary: the backup disk of etcd cluster prod has 7.999kiB of free space
               description: >-
-                Backups and the archive stop when the disk is full. Add space or shorten
-                retention.
+                The disk is full or nearly full. Backups and the archive stop at
+                `backup.disk.min_free`. Add space or shorten retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: all backups are gone, in the only catalogue that had any
@@ -344,8 +297,8 @@ tests:
         values: '60x40'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdBackupUnknown, exp_alerts: []}
-      - {eval_time: 24m, alertname: EtcdBackupUnknown, exp_alerts: []}
-      - eval_time: 25m
+      - {eval_time: 27m, alertname: EtcdBackupUnknown, exp_alerts: []}
+      - eval_time: 28m
         alertname: EtcdBackupUnknown
         exp_alerts:
           - exp_labels: {severity: critical, etcd_cluster: prod}

@@ -18,6 +18,18 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="ca",
           instance="a", etcd_endpoint="https://10.0.0.11:2379"}
         values: '99999999x90'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x90'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="b", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x90'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="ca", instance="a",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x90'
     alert_rule_test:
       - {eval_time: 0m, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - {eval_time: 10m, alertname: EtcdCertificateExpiring, exp_alerts: []}
@@ -49,6 +61,14 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="client",
           instance="b", etcd_endpoint="https://10.0.0.11:2379"}
         values: '99999999x60'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="client", instance="a",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x60'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="client", instance="b",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x60'
     alert_rule_test:
       - {eval_time: 0m, alertname: EtcdCertificateExpiringSoon, exp_alerts: []}
       - {eval_time: 2m, alertname: EtcdCertificateExpiringSoon, exp_alerts: []}
@@ -75,6 +95,10 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="client",
           instance="a", etcd_endpoint="https://10.0.0.11:2379"}
         values: '0x60'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="client", instance="a",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x60'
     alert_rule_test:
       - eval_time: 15m
         alertname: EtcdCertificateExpiringSoon
@@ -99,6 +123,10 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="client",
           instance="a", etcd_endpoint="https://10.0.0.11:2379"}
         values: '86400x1 99999999x90'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="client", instance="a",
+          etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x1 31536000x90'
     alert_rule_test:
       - {eval_time: 1m, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - {eval_time: 6m, alertname: EtcdCertificateExpiring, exp_alerts: []}

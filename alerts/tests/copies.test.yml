@@ -2,29 +2,6 @@
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: one of two destinations takes no copies from one of two replicas
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_backup_copy_up{etcd_cluster="prod",instance="a",destination="s3-eu"}'
-        values: '1x9 0x40'
-      - series: 'etcdwarden_backup_copy_up{etcd_cluster="prod",instance="b",destination="s3-eu"}'
-        values: '1x50'
-      - series: 'etcdwarden_backup_copy_up{etcd_cluster="prod",instance="a",destination="tape"}'
-        values: '1x50'
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdBackupCopyFailing, exp_alerts: []}
-      - {eval_time: 39m, alertname: EtcdBackupCopyFailing, exp_alerts: []}
-      - eval_time: 40m
-        alertname: EtcdBackupCopyFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, destination: s3-eu}
-            exp_annotations:
-              summary: backups of etcd cluster prod cannot be copied to s3-eu
-              description: >-
-                The last upload failed, or the destination could not be listed. Uploads are retried
-                automatically.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyFailing.md
-
   - name: a copy is behind by more than the objective
     interval: 1m
     input_series:

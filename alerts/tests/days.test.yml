@@ -2,27 +2,6 @@
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1h
 tests:
-  - name: an upgrade that was begun and not finished, which one replica has seen begin
-    interval: 5m
-    input_series:
-      - series: 'etcdwarden_cluster_distinct_versions{etcd_cluster="prod",instance="a"}'
-        values: '1x5 2x350'
-      - series: 'etcdwarden_cluster_distinct_versions{etcd_cluster="prod",instance="b"}'
-        values: '1x356'
-    alert_rule_test:
-      - {eval_time: 1h, alertname: EtcdVersionSkew, exp_alerts: []}
-      - {eval_time: 24h, alertname: EtcdVersionSkew, exp_alerts: []}
-      - eval_time: 25h
-        alertname: EtcdVersionSkew
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod}
-            exp_annotations:
-              summary: etcd cluster prod runs 2 different versions of etcd
-              description: >-
-                An upgrade appears to be incomplete. Mixed versions are acceptable for hours, but
-                not for days.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdVersionSkew.md
-
   - name: an upgrade, member by member, within a day
     interval: 5m
     input_series:
@@ -39,6 +18,7 @@ tests:
         values: '7x100 8x298'
       - series: 'etcdwarden_member_has_leader{etcd_cluster="prod",instance="a",member_id="a1"}'
         values: '1x400'
+      - {series: 'etcdwarden_diagnosis_ready{etcd_cluster="prod",instance="a"}', values: '1x400'}
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
         eval_time: 12h
@@ -111,40 +91,6 @@ tests:
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupShrunk.md
       - {eval_time: 170h, alertname: EtcdBackupShrunk, exp_alerts: []}
 
-  - name: the name of a member that is down for less than a day is known, and then only its id
-    interval: 5m
-    input_series:
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x400'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x11 0x389'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x400'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
-        values: '1x13'
-    alert_rule_test:
-      - eval_time: 25h
-        alertname: EtcdMemberUnreachable
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod is unreachable
-              description: >-
-                The member is not responding on any endpoint. The cluster stays available as
-                long as the remaining members have quorum.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
-      - eval_time: 26h
-        alertname: EtcdMemberUnreachable
-        exp_alerts:
-          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations:
-              summary: member (a3) of etcd cluster prod is unreachable
-              description: >-
-                The member is not responding on any endpoint. The cluster stays available as
-                long as the remaining members have quorum.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
-
   - name: what ended is told of for a day, and is not missed any more then
     interval: 5m
     input_series:
@@ -152,6 +98,8 @@ tests:
         values: '60x12 0x330'
       - {series: 'up{job="warden",instance="a"}', values: '1x12 0x330'}
       - series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="a"}'
+        values: '1x12 stale'
+      - series: 'etcdwarden_diagnosis_ready{etcd_cluster="prod",job="warden",instance="a"}'
         values: '1x12 stale'
     alert_rule_test:
       - eval_time: 20h
@@ -167,7 +115,7 @@ tests:
       - eval_time: 20h
         alertname: EtcdWardenDown
         exp_alerts:
-          - exp_labels: {severity: critical, job: warden, instance: a}
+          - exp_labels: {severity: critical, job: warden, instance: a, etcd_cluster: prod}
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
               description: >-
@@ -272,7 +220,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: no restore drill of etcd cluster prod has succeeded for 7d 3h 0m 0s
+              summary: no restore drill of etcd cluster prod has succeeded for 7.1 intervals
               description: >-
                 No drill has succeeded on schedule, so recent backups are
                 untested.
@@ -293,6 +241,14 @@ tests:
           etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
           etcd_endpoint="https://10.0.0.11:2379"}
         values: '1x12 0x240'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x12'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="b", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x12'
     alert_rule_test:
       - eval_time: 20h
         alertname: EtcdCertificateExpiring

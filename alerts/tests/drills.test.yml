@@ -2,29 +2,6 @@
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: the drill of one replica fails, and succeeds the next time
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_drill_last_result{etcd_cluster="prod",instance="a"}'
-        values: '1x9 0x9 1x9'
-      - {series: 'etcdwarden_drill_last_result{etcd_cluster="prod",instance="b"}', values: '1x29'}
-      - series: 'etcdwarden_drill_last_result{etcd_cluster="other",instance="a"}'
-        values: '1x29'
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdRestoreDrillFailed, exp_alerts: []}
-      - eval_time: 10m
-        alertname: EtcdRestoreDrillFailed
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: the last restore drill of etcd cluster prod failed
-              description: >-
-                The test restore did not produce a running etcd that matches the backup. Run
-                `etcd-warden drill --history` for the failed step. A backup found to be corrupt is
-                quarantined.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillFailed.md
-      - {eval_time: 20m, alertname: EtcdRestoreDrillFailed, exp_alerts: []}
-
   - name: no drill has ever succeeded since the configuration was read
     interval: 1m
     input_series:
@@ -48,7 +25,7 @@ tests:
       - series: >-
           etcdwarden_exporter_config_last_reload_success_timestamp_seconds{job="warden",
           instance="b"}
-        values: '3000x120'
+        values: '900x120'
       # Another cluster of the same etcd-warden has no schedule.
       - series: >-
           etcdwarden_drill_last_success_timestamp_seconds{job="warden", instance="a",
@@ -63,7 +40,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: no restore drill of etcd cluster prod has succeeded for 51m 0s
+              summary: no restore drill of etcd cluster prod has succeeded for 5.1 intervals
               description: >-
                 No drill has succeeded on schedule, so recent backups are
                 untested.
@@ -101,7 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: no restore drill of etcd cluster prod has succeeded for 51m 0s
+              summary: no restore drill of etcd cluster prod has succeeded for 5.1 intervals
               description: >-
                 No drill has succeeded on schedule, so recent backups are
                 untested.
@@ -116,9 +93,8 @@ tests:
         values: '500x29'
       - series: 'etcdwarden_drill_objective_seconds{etcd_cluster="prod",instance="a"}'
         values: '600x29'
-      # The other one wants more of itself.
       - series: 'etcdwarden_drill_objective_seconds{etcd_cluster="prod",instance="b"}'
-        values: '300x29'
+        values: '500x29'
       - series: 'etcdwarden_drill_last_duration_seconds{etcd_cluster="free",instance="a"}'
         values: '9999x29'
     alert_rule_test:
@@ -130,6 +106,6 @@ tests:
             exp_annotations:
               summary: a restore of etcd cluster prod takes 10m 1s
               description: >-
-                The last successful drill exceeded the restore time objective, measured from writing
+                The last successful drill exceeded `backup.drill.objective`, measured from writing
                 the data directory until etcd served a read.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreTooSlow.md

@@ -1,92 +1,7 @@
-# Endpoints that lead to the wrong place, or to none.
+# Endpoints that do not respond, and members without one.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: an endpoint of another cluster, which one replica has in its configuration
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="a"}'
-        values: '1x9 2x30'
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="b"}'
-        values: '1x40'
-      - series: 'etcdwarden_cluster_endpoints_unknown{etcd_cluster="prod",instance="a"}'
-        values: '0x9 1x30'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x40'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '1x40'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="a", member="m1",
-          etcd_endpoint="https://10.0.0.11:2379", cluster_id="ef37", member_id="a1"}
-        values: '1x40'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="a", member="",
-          etcd_endpoint="https://10.0.0.14:2379", cluster_id="cdf8", member_id="a4"}
-        values: '1x40'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="b", member="",
-          etcd_endpoint="https://10.0.0.14:2379", cluster_id="cdf8", member_id="a4"}
-        values: '1x40'
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdEndpointWrongCluster, exp_alerts: []}
-      - {eval_time: 11m, alertname: EtcdEndpointWrongCluster, exp_alerts: []}
-      - eval_time: 12m
-        alertname: EtcdEndpointWrongCluster
-        exp_alerts:
-          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod}
-            exp_annotations:
-              summary: an endpoint of etcd cluster prod belongs to another cluster
-              description: >-
-                The configured endpoints report different cluster IDs. Either the address of an
-                endpoint is wrong, or a member was started without its data and formed a new
-                cluster. Endpoints outside the member list: https://10.0.0.14:2379 (cluster cdf8)
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
-      - {eval_time: 40m, alertname: EtcdEndpointNotMember, exp_alerts: []}
-
-  - name: an endpoint of another cluster, and nothing known of it
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="a"}'
-        values: '2x10'
-    alert_rule_test:
-      - eval_time: 10m
-        alertname: EtcdEndpointWrongCluster
-        exp_alerts:
-          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod}
-            exp_annotations:
-              summary: an endpoint of etcd cluster prod belongs to another cluster
-              description: >-
-                The configured endpoints report different cluster IDs. Either the address of an
-                endpoint is wrong, or a member was started without its data and formed a new
-                cluster.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
-
-  - name: an endpoint of a member that was removed
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="a"}'
-        values: '1x40'
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="b"}'
-        values: '1x40'
-      - series: 'etcdwarden_cluster_endpoints_unknown{etcd_cluster="prod",instance="a"}'
-        values: '0x9 1x30'
-      - series: 'etcdwarden_cluster_endpoints_unknown{etcd_cluster="prod",instance="b"}'
-        values: '0x40'
-    alert_rule_test:
-      - {eval_time: 9m, alertname: EtcdEndpointNotMember, exp_alerts: []}
-      - {eval_time: 19m, alertname: EtcdEndpointNotMember, exp_alerts: []}
-      - eval_time: 20m
-        alertname: EtcdEndpointNotMember
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: the server at an endpoint of etcd cluster prod is not a member
-              description: >-
-                The server responds but is not in the member list. A removed member is still
-                running, or the endpoint address is wrong.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointNotMember.md
-      - {eval_time: 40m, alertname: EtcdEndpointWrongCluster, exp_alerts: []}
-
   - name: an outdated address, while every member is reached by another
     interval: 1m
     input_series:
@@ -127,5 +42,108 @@ tests:
               summary: >-
                 endpoint https://10.0.0.14:2379 of etcd cluster prod is not responding
               description: >-
-                All members are reachable on other endpoints, so this address may be obsolete.
+                Unless a member is down, this address is probably obsolete.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointDown.md
+
+  - name: the endpoint of a member that is down is not a second matter
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '1x40'}
+      - series: >-
+          etcdwarden_endpoint_up{etcd_cluster="prod", instance="a",
+          etcd_endpoint="https://10.0.0.13:2379"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_alert_suppressed{etcd_cluster="prod", instance="a", alert="EtcdEndpointDown"}
+        values: '1x40'
+    alert_rule_test:
+      - {eval_time: 40m, alertname: EtcdEndpointDown, exp_alerts: []}
+
+  - name: what the other replica covers is no blind spot, and hides no failure
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a1"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a2"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '0x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a1"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a2"}'
+        values: '0x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a3"}'
+        values: '0x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a1"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a2"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '0x40'
+      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
+        values: '3x40'
+      # The replica has missed that a voter was added.
+      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="b",role="voter"}'
+        values: '2x40'
+      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
+        values: '0x40'
+      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="b"}'
+        values: '1x40'
+    alert_rule_test:
+      - {eval_time: 40m, alertname: EtcdMemberNotCovered, exp_alerts: []}
+
+  - name: a member without an endpoint is a blind spot, and nothing worse
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a1"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a2"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
+        values: '1x40'
+      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '0x40'
+      - series: 'etcdwarden_member_started{etcd_cluster="prod",instance="a",member_id="a3"}'
+        values: '1x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a1"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a2"}
+        values: '0x40'
+      - series: >-
+          etcdwarden_member_listed_as_learner{etcd_cluster="prod", instance="a", member_id="a3"}
+        values: '0x40'
+      - series: 'etcdwarden_cluster_members{etcd_cluster="prod",instance="a",role="voter"}'
+        values: '3x40'
+      - series: 'etcdwarden_cluster_failure_tolerance{etcd_cluster="prod",instance="a"}'
+        values: '0x40'
+      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
+        values: '1x40'
+      - series: 'etcdwarden_cluster_quorum_read_success{etcd_cluster="prod",instance="a"}'
+        values: '1x40'
+    alert_rule_test:
+      - {eval_time: 14m, alertname: EtcdMemberNotCovered, exp_alerts: []}
+      - eval_time: 15m
+        alertname: EtcdMemberNotCovered
+        exp_alerts:
+          - exp_labels: {severity: warning, etcd_cluster: prod}
+            exp_annotations:
+              summary: 'etcd cluster prod has members without an endpoint: 1'
+              description: >-
+                These members are not monitored, so failure tolerance is unknown. Add their client
+                URLs to `endpoints`, or set `discover: true`.
+              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotCovered.md

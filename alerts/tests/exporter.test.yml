@@ -1,7 +1,6 @@
 # etcd-warden itself: down, absent, slow, refused.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
-group_eval_order: [etcd-warden-records, etcd-warden-membership]
 tests:
   - name: the only etcd-warden goes down, and nothing is said about the clusters
     interval: 1m
@@ -31,7 +30,7 @@ tests:
       - eval_time: 15m
         alertname: EtcdWardenDown
         exp_alerts:
-          - exp_labels: {severity: critical, job: warden, instance: a}
+          - exp_labels: {severity: critical, job: warden, instance: a, etcd_cluster: prod}
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
               description: >-
@@ -65,8 +64,8 @@ tests:
               summary: >-
                 Prometheus is not scraping etcd-warden
               description: >-
-                Prometheus has no etcd-warden target. Only the alerts on native etcd metrics can
-                fire.
+                Prometheus has no etcd-warden target, or none at this site. Only the alerts on
+                native etcd metrics can fire.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAbsent.md
       - {eval_time: 40m, alertname: EtcdWardenDown, exp_alerts: []}
 

@@ -1,7 +1,6 @@
 # What takes hours, in steps of five minutes.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
-group_eval_order: [etcd-warden-records, etcd-warden-storage]
 tests:
   - name: half of the largest backup is not too small, and a byte less is
     interval: 5m
@@ -85,9 +84,9 @@ tests:
       - eval_time: 130m
         alertname: EtcdDefragmentationRecommended
         exp_alerts:
-          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod has 1001B of free pages in its database
+              summary: member m3 of etcd cluster prod has 1001B of free pages in its database
               description: >-
                 Free pages count against the quota until you defragment. A member is unavailable
                 during defragmentation, so do one at a time, leader last.
@@ -108,13 +107,19 @@ tests:
         values: '5000x30'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '10000x30'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a1", member="m1"}
+        values: '1x200'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - eval_time: 150m
         alertname: EtcdDefragmentationRecommended
         exp_alerts:
-          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations:
-              summary: member (a3) of etcd cluster prod has 1010B of free pages in its database
+              summary: member m3 of etcd cluster prod has 1010B of free pages in its database
               description: >-
                 Free pages count against the quota until you defragment. A member is unavailable
                 during defragmentation, so do one at a time, leader last.
@@ -134,7 +139,10 @@ tests:
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '10000x30'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="b",member_id="a3"}'
-        values: '1000x30'
+        values: '10000x30'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - {eval_time: 150m, alertname: EtcdDefragmentationRecommended, exp_alerts: []}
 
@@ -153,13 +161,16 @@ tests:
         values: '12000x30'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="b",member_id="a3"}'
         values: '12000x30'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - eval_time: 150m
         alertname: EtcdDefragmentationRecommended
         exp_alerts:
-          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: info, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations:
-              summary: member (a3) of etcd cluster prod has 1.758kiB of free pages in its database
+              summary: member m3 of etcd cluster prod has 1.758kiB of free pages in its database
               description: >-
                 Free pages count against the quota until you defragment. A member is unavailable
                 during defragmentation, so do one at a time, leader last.
@@ -224,6 +235,7 @@ tests:
       - {series: 'etcdwarden_up{etcd_cluster="stays",job="warden",instance="a"}', values: '1x100'}
       # Another target of ours that is down, which watched nothing of it.
       - {series: 'up{job="warden",instance="c"}', values: '0x100'}
+      - {series: 'etcdwarden_exporter_build_info{job="warden",instance="z"}', values: '1x500'}
     alert_rule_test:
       - {eval_time: 25m, alertname: EtcdClusterNotWatched, exp_alerts: []}
       - {eval_time: 40m, alertname: EtcdClusterNotWatched, exp_alerts: []}
@@ -252,6 +264,7 @@ tests:
       - {series: 'up{job="warden-clusters",instance="prod"}', values: '1x5 0x80'}
       - series: 'etcdwarden_up{etcd_cluster="prod",job="warden-clusters",instance="prod"}'
         values: '1x5 stale'
+      - {series: 'etcdwarden_exporter_build_info{job="warden",instance="z"}', values: '1x500'}
     alert_rule_test:
       - {eval_time: 4h, alertname: EtcdClusterNotWatched, exp_alerts: []}
       - {eval_time: 6h, alertname: EtcdClusterNotWatched, exp_alerts: []}

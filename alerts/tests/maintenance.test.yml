@@ -3,10 +3,10 @@ rule_files: [../etcd-warden.rules.yml, ../etcd-native.rules.yml]
 evaluation_interval: 1m
 # promtool may evaluate a group that is not listed before the records.
 group_eval_order: [
-  etcd-warden-records, etcd-warden-diagnosis, etcd-warden-membership, etcd-warden-replication,
-  etcd-warden-storage, etcd-warden-certificates, etcd-warden-backups, etcd-warden-archive,
-  etcd-warden-drills, etcd-warden-exporter, etcd-warden-webhook, etcd-targets, etcd-disk,
-  etcd-network, etcd-process, etcd-requests]
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook,
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
   - name: a reboot of the daemon's host notifies nobody until it overruns
     interval: 1m
@@ -226,13 +226,13 @@ tests:
           instance="a"}
         values: '1 stale _x4 1x9'
     promql_expr_test:
-      - {expr: *firing, eval_time: 8m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: []}
       - expr: *firing
-        eval_time: 9m
+        eval_time: 8m
         exp_samples:
           - {labels: '{alertname="EtcdArchiveBehind"}', value: 1}
 
-  - name: a longer one is a warning first, if a directly scraped member has a leader
+  - name: a longer one pages later, if a directly scraped member has a leader
     interval: 1m
     input_series:
       - series: 'etcdwarden_up{etcd_cluster="prod", job="warden", instance="a"}'
@@ -243,12 +243,10 @@ tests:
     promql_expr_test:
       - expr: *firing
         eval_time: 9m
-        exp_samples:
-          - {labels: '{alertname="EtcdWardenInstanceDown"}', value: 1}
+        exp_samples: []
       - expr: *firing
         eval_time: 11m
         exp_samples:
-          - {labels: '{alertname="EtcdWardenInstanceDown"}', value: 1}
           - {labels: '{alertname="EtcdWardenDown"}', value: 1}
 
   - name: the loss of a healthy site pages after five minutes

@@ -2,6 +2,9 @@
 # exactly on the threshold: all that is above the last bound counts as that.
 rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 1m
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
   - name: fsync takes half a second for twenty minutes
     interval: 1m
@@ -37,17 +40,18 @@ tests:
       - eval_time: 20m
         alertname: EtcdWalFsyncSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: &EtcdWalFsyncSlow
-              summary: member m1 of etcd cluster prod waits 509.4ms for its disk
+              summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                The 99th percentile of WAL fsync latency should be about 10ms or less. Every write
-                waits for an fsync on a majority of members.
+                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
+                over 2 seconds. The cluster is available, but requests may be slow. First step:
+                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
       - eval_time: 33m
         alertname: EtcdWalFsyncSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: *EtcdWalFsyncSlow
       - {eval_time: 35m, alertname: EtcdWalFsyncSlow, exp_alerts: []}
       - {eval_time: 30m, alertname: EtcdWalFsyncVerySlow, exp_alerts: []}
@@ -83,12 +87,13 @@ tests:
       - eval_time: 60m
         alertname: EtcdWalFsyncSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations:
-              summary: member m1 of etcd cluster prod waits 768ms for its disk
+              summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                The 99th percentile of WAL fsync latency should be about 10ms or less. Every write
-                waits for an fsync on a majority of members.
+                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
+                over 2 seconds. The cluster is available, but requests may be slow. First step:
+                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
 
   - name: fsync takes a second for twenty minutes
@@ -121,7 +126,7 @@ tests:
       - eval_time: 20m
         alertname: EtcdWalFsyncVerySlow
         exp_alerts:
-          - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: &EtcdWalFsyncVerySlow
               summary: member m1 of etcd cluster prod waits 1.019s for its disk
               description: >-
@@ -131,25 +136,27 @@ tests:
       - eval_time: 33m
         alertname: EtcdWalFsyncVerySlow
         exp_alerts:
-          - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: *EtcdWalFsyncVerySlow
       - {eval_time: 35m, alertname: EtcdWalFsyncVerySlow, exp_alerts: []}
       - eval_time: 30m
         alertname: EtcdWalFsyncSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations:
-              summary: member m1 of etcd cluster prod waits 1.019s for its disk
+              summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                The 99th percentile of WAL fsync latency should be about 10ms or less. Every write
-                waits for an fsync on a majority of members.
+                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
+                over 2 seconds. The cluster is available, but requests may be slow. First step:
+                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a2, member: m2}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a2, member: m2, job: etcd}
             exp_annotations:
-              summary: member m2 of etcd cluster prod waits 1s for its disk
+              summary: member m2 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                The 99th percentile of WAL fsync latency should be about 10ms or less. Every write
-                waits for an fsync on a majority of members.
+                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
+                over 2 seconds. The cluster is available, but requests may be slow. First step:
+                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
 
   - name: commits take a quarter of a second for twenty minutes
@@ -182,17 +189,18 @@ tests:
       - eval_time: 20m
         alertname: EtcdBackendCommitSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: &EtcdBackendCommitSlow
-              summary: member m1 of etcd cluster prod takes 254.7ms to commit to its database
+              summary: member m1 of etcd cluster prod is slow to commit to its database
               description: >-
-                The 99th percentile of backend commit latency is high, which delays reads and
-                writes.
+                Over 1% of the commits exceed `limits.slow_commit` (default 250ms), or several take
+                over 2 seconds. The cluster is available, but requests may be slow. First step:
+                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
       - eval_time: 33m
         alertname: EtcdBackendCommitSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: *EtcdBackendCommitSlow
       - {eval_time: 35m, alertname: EtcdBackendCommitSlow, exp_alerts: []}
 
@@ -251,17 +259,18 @@ tests:
       - eval_time: 24m
         alertname: EtcdSlowApplies
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: &EtcdSlowApplies
               summary: >-
-                member m1 of etcd cluster prod handles 0.10 slow requests per second
+                member m1 of etcd cluster prod handles requests slowly
               description: >-
-                These requests took over 100ms. Common causes are large range reads, a slow disk and
-                CPU starvation.
+                More than `limits.slow_requests_per_minute` (default 6) take over 100ms. The cluster
+                is available, but requests may be slow. First step: search the member's log for
+                "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
       - eval_time: 30m
         alertname: EtcdSlowApplies
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: *EtcdSlowApplies
       - {eval_time: 31m, alertname: EtcdSlowApplies, exp_alerts: []}

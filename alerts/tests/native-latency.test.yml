@@ -1,6 +1,9 @@
 # What etcd's own metrics say of slow requests, and of proposals.
 rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 1m
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
   - name: calls that take half a second, and at the other member more
     interval: 1m
@@ -51,11 +54,14 @@ tests:
               member: m2
               grpc_method: Range
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: &EtcdGrpcSlow
-              summary: Range calls take 509.4ms at member m2 of etcd cluster prod
+              summary: Range calls are slow on member m2 of etcd cluster prod
               description: >-
-                The 99th percentile of request latency is high. etcd reports it only with
-                --metrics=extensive.
+                Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd
+                reports this only with --metrics=extensive. The cluster is available, but requests
+                may be slow. First step: search the member's log for "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
       - eval_time: 33m
         alertname: EtcdGrpcSlow
@@ -67,6 +73,8 @@ tests:
               member: m2
               grpc_method: Range
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: *EtcdGrpcSlow
       - {eval_time: 35m, alertname: EtcdGrpcSlow, exp_alerts: []}
 
@@ -112,11 +120,14 @@ tests:
               member: m2
               grpc_method: Range
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations:
-              summary: Range calls take 4.096s at member m2 of etcd cluster prod
+              summary: Range calls are slow on member m2 of etcd cluster prod
               description: >-
-                The 99th percentile of request latency is high. etcd reports it only with
-                --metrics=extensive.
+                Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd
+                reports this only with --metrics=extensive. The cluster is available, but requests
+                may be slow. First step: search the member's log for "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
 
   - name: what is slow by nature, and streams
@@ -233,16 +244,17 @@ tests:
       - eval_time: 19m
         alertname: EtcdProposalsFailing
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: &EtcdProposalsFailing
-              summary: 6 writes failed at member m1 of etcd cluster prod within 5 minutes
+              summary: writes are failing on member m1 of etcd cluster prod
               description: >-
-                Raft proposals failed because the cluster had no leader, had no quorum or timed out.
+                Over 5 Raft proposals in five minutes have timed out or found no leader. Some client
+                requests are failing. First step: run `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
       - eval_time: 50m
         alertname: EtcdProposalsFailing
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations: *EtcdProposalsFailing
       - {eval_time: 51m, alertname: EtcdProposalsFailing, exp_alerts: []}
 
@@ -264,11 +276,12 @@ tests:
       - eval_time: 15m
         alertname: EtcdProposalsPending
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations:
               summary: >-
-                101 writes are pending on member m1 of etcd cluster prod
+                writes are queuing up on member m1 of etcd cluster prod
               description: >-
-                Writes are arriving faster than the cluster can commit them. Check disk latency,
-                network latency and client write rates.
+                Over 100 writes are pending, because they arrive faster than the cluster can commit
+                them. The cluster is available, but requests may be slow. First step: run
+                `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md

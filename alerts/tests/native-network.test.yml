@@ -2,6 +2,9 @@
 # percentile exactly on the threshold: all that is above the last bound counts as that.
 rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 1m
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
   - name: a peer that is far away, and one just near enough
     interval: 1m
@@ -26,42 +29,28 @@ tests:
           etcd_network_peer_round_trip_time_seconds_bucket{job="etcd", etcd_cluster="prod",
           member_id="a1", member="m1", To="a3", le="+Inf"}
         values: '0+2x60'
-      # It is up, as one of two replicas sees it, and the other one is down.
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '1x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a2"}'
-        values: '0x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a4"}'
-        values: '0x60'
-      - series: >-
-          etcd_network_peer_round_trip_time_seconds_bucket{job="etcd", etcd_cluster="prod",
-          member_id="a1", member="m1", To="a4", le="0.8192"}
-        values: '0x60'
-      - series: >-
-          etcd_network_peer_round_trip_time_seconds_bucket{job="etcd", etcd_cluster="prod",
-          member_id="a1", member="m1", To="a4", le="+Inf"}
-        values: '0+2x60'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdPeerRoundTripSlow, exp_alerts: []}
       - {eval_time: 19m, alertname: EtcdPeerRoundTripSlow, exp_alerts: []}
       - eval_time: 20m
         alertname: EtcdPeerRoundTripSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2, job: etcd}
             exp_annotations: &EtcdPeerRoundTripSlow
-              summary: the round trip from member m1 of etcd cluster prod to member (a2) takes 151.5ms
+              summary: the round trip from member m1 of etcd cluster prod to member a2 is slow
               description: >-
-                The 99th percentile of peer latency is high, and late heartbeats trigger elections.
-                For a multi-region cluster, raise the threshold.
+                Over 1% of the round trips exceed `limits.slow_round_trip` (default 150ms). Raise it
+                for a multi-region cluster. The cluster is available, but requests may be slow.
+                First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
       - eval_time: 33m
         alertname: EtcdPeerRoundTripSlow
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2, job: etcd}
             exp_annotations: *EtcdPeerRoundTripSlow
       - {eval_time: 35m, alertname: EtcdPeerRoundTripSlow, exp_alerts: []}
 
-  - name: a peer that is up, as one of two replicas sees it, and gets nothing
+  - name: a peer that is up and gets nothing
     interval: 1m
     input_series:
       - series: >-
@@ -72,31 +61,24 @@ tests:
           etcd_network_peer_sent_failures_total{job="etcd", etcd_cluster="prod", member_id="a1",
           member="m1", To="a3"}
         values: '0+6x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '1x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a2"}'
-        values: '0x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1x60'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x60'
     alert_rule_test:
       - {eval_time: 23m, alertname: EtcdPeerSendFailing, exp_alerts: []}
       - eval_time: 24m
         alertname: EtcdPeerSendFailing
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2, job: etcd}
             exp_annotations: &EtcdPeerSendFailing
               summary: >-
-                member m1 of etcd cluster prod is failing to send messages to member (a2)
+                member m1 of etcd cluster prod is failing to send messages to member a2
               description: >-
-                Sends are failing at 0.10 messages per second. The peer is down, the network is
-                partitioned, or a firewall blocks one direction.
+                Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is
+                partitioned, or a firewall blocks one direction. The cluster is available, but
+                requests may be slow. First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
       - eval_time: 30m
         alertname: EtcdPeerSendFailing
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2, job: etcd}
             exp_annotations: *EtcdPeerSendFailing
       - {eval_time: 31m, alertname: EtcdPeerSendFailing, exp_alerts: []}
 
@@ -111,30 +93,19 @@ tests:
           etcd_network_peer_sent_failures_total{job="etcd", etcd_cluster="clone", member="c1",
           member_id="a1", To="a2"}
         values: '0+60x60'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '0x60'
-      - series: >-
-          etcdwarden_member_up{etcd_cluster="clone", job="warden", instance="a", member_id="a2"}
-        values: '1x60'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '0x60'
-      # The other replica has fewer endpoints.
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="b"}'
-        values: '1x60'
-      - series: >-
-          etcdwarden_cluster_client_urls_uncovered{etcd_cluster="clone", job="warden", instance="a"}
-        values: '0x60'
+      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod",instance="a"}', values: '1x60'}
     alert_rule_test:
       - eval_time: 60m
         alertname: EtcdPeerSendFailing
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: clone, member_id: a1, member: c1, To: a2}
+          - exp_labels: {severity: warning, etcd_cluster: clone, member_id: a1, member: c1, To: a2, job: etcd}
             exp_annotations:
               summary: >-
-                member c1 of etcd cluster clone is failing to send messages to member (a2)
+                member c1 of etcd cluster clone is failing to send messages to member a2
               description: >-
-                Sends are failing at 1.00 messages per second. The peer is down, the network is
-                partitioned, or a firewall blocks one direction.
+                Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is
+                partitioned, or a firewall blocks one direction. The cluster is available, but
+                requests may be slow. First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
 
   - name: four fifths of the files are not too many, and one more is
@@ -156,7 +127,7 @@ tests:
       - eval_time: 25m
         alertname: EtcdFilesHigh
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, job: etcd}
             exp_annotations:
               summary: member m1 of etcd cluster prod has 80.1% of its file descriptors in use
               description: >-
@@ -170,11 +141,11 @@ tests:
       - series: 'up{job="etcd",etcd_cluster="prod",member_id="a1",member="m1"}'
         values: '1x9 0x40'
       - {series: 'up{job="etcd",etcd_cluster="prod",member_id="a2",member="m2"}', values: '1x50'}
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
+      - series: 'etcdwarden_member_working{etcd_cluster="prod",instance="a",member_id="a1"}'
         values: '1x50'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="b",member_id="a1"}'
+      - series: 'etcdwarden_member_working{etcd_cluster="prod",instance="b",member_id="a1"}'
         values: '0x50'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
+      - series: 'etcdwarden_member_working{etcd_cluster="prod",instance="a",member_id="a2"}'
         values: '1x50'
     alert_rule_test:
       - {eval_time: 9m, alertname: EtcdMetricsDown, exp_alerts: []}
@@ -199,35 +170,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="etcd",etcd_cluster="prod",member_id="a1",member="m1"}', values: '0x50'}
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a1"}'
+      - series: 'etcdwarden_member_working{etcd_cluster="prod",instance="a",member_id="a1"}'
         values: '0x50'
       - series: 'up{job="node",instance="c:9100",etcd_cluster="prod",member_id="a2"}'
         values: '0x50'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
+      - series: 'etcdwarden_member_working{etcd_cluster="prod",instance="a",member_id="a2"}'
         values: '1x50'
     alert_rule_test:
       - {eval_time: 50m, alertname: EtcdMetricsDown, exp_alerts: []}
-
-  - name: a peer of which nobody knows whether it is up, since it has no endpoint
-    interval: 1m
-    input_series:
-      - series: >-
-          etcd_network_peer_sent_failures_total{job="etcd", etcd_cluster="prod", member_id="a1",
-          member="m1", To="a2"}
-        values: '0+60x20'
-      - series: 'etcdwarden_member_up{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '0x20'
-      - series: 'etcdwarden_cluster_client_urls_uncovered{etcd_cluster="prod",instance="a"}'
-        values: '1x20'
-    alert_rule_test:
-      - eval_time: 20m
-        alertname: EtcdPeerSendFailing
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1, To: a2}
-            exp_annotations:
-              summary: >-
-                member m1 of etcd cluster prod is failing to send messages to member (a2)
-              description: >-
-                Sends are failing at 1.00 messages per second. The peer is down, the network is
-                partitioned, or a firewall blocks one direction.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md

@@ -1,6 +1,9 @@
 # What etcd's own metrics say of requests that fail.
 rule_files: [../etcd-native.rules.yml]
 evaluation_interval: 1m
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
   - name: one call of a hundred may fail, and at the other member a few more do
     interval: 1m
@@ -41,12 +44,14 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: &EtcdGrpcErrors
               summary: >-
-                1.01% of the Put calls are failing on member m2 of etcd cluster prod
+                Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss
-                and a full database. Streams and methods below 0.5 calls per second are excluded.
+                Over `limits.failed_calls_percent` (default 1) of the calls to one method fail. Some
+                client requests are failing. First step: run `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 33m
         alertname: EtcdGrpcErrors
@@ -58,6 +63,8 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: *EtcdGrpcErrors
       - {eval_time: 35m, alertname: EtcdGrpcErrors, exp_alerts: []}
       - {eval_time: 30m, alertname: EtcdGrpcErrorsHigh, exp_alerts: []}
@@ -95,12 +102,15 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: &EtcdGrpcErrorsHigh
               summary: >-
-                5.05% of the Put calls are failing on member m2 of etcd cluster prod
+                many Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss
-                and a full database. Streams and methods below 0.5 calls per second are excluded.
+                Over five times `limits.failed_calls_percent` (default 1) of the calls to one method
+                fail. Some client requests are failing. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
       - eval_time: 33m
         alertname: EtcdGrpcErrorsHigh
@@ -112,6 +122,8 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations: *EtcdGrpcErrorsHigh
       - {eval_time: 35m, alertname: EtcdGrpcErrorsHigh, exp_alerts: []}
 
@@ -175,12 +187,14 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations:
               summary: >-
-                100% of the Put calls are failing on member m2 of etcd cluster prod
+                Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss
-                and a full database. Streams and methods below 0.5 calls per second are excluded.
+                Over `limits.failed_calls_percent` (default 1) of the calls to one method fail. Some
+                client requests are failing. First step: run `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 60m
         alertname: EtcdGrpcErrorsHigh
@@ -192,12 +206,15 @@ tests:
               member: m2
               grpc_method: Put
               grpc_service: etcdserverpb.KV
+              grpc_type: unary
+              job: etcd
             exp_annotations:
               summary: >-
-                100% of the Put calls are failing on member m2 of etcd cluster prod
+                many Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Clients are seeing errors or timeouts. Common causes are a hung disk, quorum loss
-                and a full database. Streams and methods below 0.5 calls per second are excluded.
+                Over five times `limits.failed_calls_percent` (default 1) of the calls to one method
+                fail. Some client requests are failing. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
 
   - name: a restart sets the counters to nothing

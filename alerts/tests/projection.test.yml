@@ -2,7 +2,6 @@
 # Above 80% of the quota, EtcdQuotaHigh fires and suppresses the forecast for the whole cluster.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
-group_eval_order: [etcd-warden-records, etcd-warden-storage]
 tests:
   - name: a database that grows, and will not be full within a day
     interval: 5m
@@ -46,9 +45,9 @@ tests:
       - eval_time: 4h40m
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod will reach its database quota within 1d
+              summary: member m3 of etcd cluster prod will reach its database quota within 1d
               description: >-
                 This forecast is based on the growth rate over the last 6h.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
@@ -74,33 +73,42 @@ tests:
         values: '10000+4000x120'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '1000000x120'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a1", member="m1"}
+        values: '1x200'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a2", member="m2"}
+        values: '1x200'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - eval_time: 6h
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
             exp_annotations: &EtcdQuotaProjected2
-              summary: member (a1) of etcd cluster prod will reach its database quota within 1d
+              summary: member m1 of etcd cluster prod will reach its database quota within 1d
               description: >-
                 This forecast is based on the growth rate over the last 6h.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: &EtcdQuotaProjected3
-              summary: member (a3) of etcd cluster prod will reach its database quota within 1d
+              summary: member m3 of etcd cluster prod will reach its database quota within 1d
               description: >-
                 This forecast is based on the growth rate over the last 6h.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
       - eval_time: 6h45m
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1, member: m1}
             exp_annotations: *EtcdQuotaProjected2
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: *EtcdQuotaProjected3
       - eval_time: 7h35m
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: *EtcdQuotaProjected3
 
   - name: a compaction ends the growth of before
@@ -112,11 +120,14 @@ tests:
         values: '300000+6000x72 100000x40'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '1000000x120'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - eval_time: 6h
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: *EtcdQuotaProjected3
       - {eval_time: 6h10m, alertname: EtcdQuotaProjected, exp_alerts: []}
       - {eval_time: 7h10m, alertname: EtcdQuotaProjected, exp_alerts: []}
@@ -134,29 +145,17 @@ tests:
         values: '_x46 66000x11'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '100000x51'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - {eval_time: 2h55m, alertname: EtcdQuotaProjected, exp_alerts: []}
       - {eval_time: 3h55m, alertname: EtcdQuotaProjected, exp_alerts: []}
       - eval_time: 4h
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: *EtcdQuotaProjected3
-
-  - name: the same growth raises no forecast while EtcdQuotaHigh is firing
-    interval: 5m
-    input_series:
-      - series: 'etcdwarden_member_db_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '81000x51'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '60000+150x51'
-      - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '100000x51'
-    promql_expr_test:
-      - expr: count by (alertname, alertstate) (ALERTS{alertname=~"EtcdQuota.+"})
-        eval_time: 4h
-        exp_samples:
-          - {labels: '{alertname="EtcdQuotaHigh", alertstate="firing"}', value: 1}
 
   - name: growth that began after six hours, by what it is of the last six
     interval: 5m
@@ -167,13 +166,16 @@ tests:
         values: '690000x72 691000+1000x77'
       - series: 'etcdwarden_member_quota_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
         values: '1000000x150'
+      - series: >-
+          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
+        values: '1x200'
     alert_rule_test:
       - {eval_time: 10h, alertname: EtcdQuotaProjected, exp_alerts: []}
       - {eval_time: 11h40m, alertname: EtcdQuotaProjected, exp_alerts: []}
       - eval_time: 11h50m
         alertname: EtcdQuotaProjected
         exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
+          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: *EtcdQuotaProjected3
 
   - name: a single bulk load is not growth
@@ -182,6 +184,7 @@ tests:
       - {series: 'etcdwarden_member_db_bytes{member_id="a3"}', values: '790000x60'}
       - {series: 'etcdwarden_member_db_in_use_bytes{member_id="a3"}', values: '1000x36 790000x24'}
       - {series: 'etcdwarden_member_quota_bytes{member_id="a3"}', values: '1000000x60'}
+      - {series: 'etcdwarden_member_info{member_id="a3",member="m3"}', values: '1x200'}
     promql_expr_test:
       - expr: last_over_time(ALERTS{alertname="EtcdQuotaProjected", alertstate="firing"}[2h])
         eval_time: 4h15m

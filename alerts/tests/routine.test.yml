@@ -3,78 +3,11 @@ rule_files: [../etcd-warden.rules.yml, ../etcd-native.rules.yml]
 evaluation_interval: 1m
 # promtool may evaluate a group that is not listed before the records.
 group_eval_order: [
-  etcd-warden-records, etcd-warden-diagnosis, etcd-warden-membership, etcd-warden-replication,
-  etcd-warden-storage, etcd-warden-certificates, etcd-warden-backups, etcd-warden-archive,
-  etcd-warden-drills, etcd-warden-exporter, etcd-warden-webhook, etcd-targets, etcd-disk,
-  etcd-network, etcd-process, etcd-requests]
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook,
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
-  - name: a member that is down is a warning until the daemon escalates it
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod"}', values: '1x30'}
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", incident="1",
-          alert="EtcdMemberUnreachable", severity="warning", due="true", member_id="a3"}
-        values: '2x17 stale'
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", incident="1",
-          alert="EtcdMemberUnreachable", severity="critical", due="true", member_id="a3"}
-        values: '_x15 5x2 stale'
-    promql_expr_test:
-      - expr: &firing >-
-          count by (alertname, severity) (ALERTS{alertstate="firing",
-          alertname!~"Watchdog|.*Absent"})
-        eval_time: 1m
-        exp_samples: []
-      - expr: *firing
-        eval_time: 2m
-        exp_samples:
-          - {labels: '{alertname="EtcdMemberUnreachable", severity="warning"}', value: 1}
-      - expr: *firing
-        eval_time: 15m
-        exp_samples:
-          - {labels: '{alertname="EtcdMemberUnreachable", severity="warning"}', value: 1}
-      - expr: *firing
-        eval_time: 16m
-        exp_samples:
-          - {labels: '{alertname="EtcdMemberUnreachable", severity="warning"}', value: 1}
-          - {labels: '{alertname="EtcdMemberUnreachable", severity="critical"}', value: 1}
-      - {expr: *firing, eval_time: 18m, exp_samples: []}
-
-  - name: a good scrape does not restart the timer of a flapping fault
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod"}', values: '1x30'}
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", incident="1", alert="EtcdQuorumLost",
-          severity="critical", due="true"}
-        values: '6x9'
-      - {series: 'etcdwarden_cluster_quorum_read_success{etcd_cluster="prod"}', values: '0 1 0 1'}
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 1m
-        exp_samples:
-          - {labels: '{alertname="EtcdQuorumLost", severity="critical"}', value: 1}
-
-  - name: a critical risk does not delay the backup for an unreachable member
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod"}', values: '1x30'}
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", incident="1", alert="EtcdMemberAtRisk",
-          severity="critical", due="true", member_id="a3"}
-        values: '4x9'
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", incident="1",
-          alert="EtcdMemberUnreachable", severity="warning", due="true", member_id="a3"}
-        values: '_x6 2x9'
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 8m
-        exp_samples:
-          - {labels: '{alertname="EtcdMemberAtRisk", severity="critical"}', value: 1}
-          - {labels: '{alertname="EtcdMemberUnreachable", severity="warning"}', value: 1}
-
   - name: a one-day certificate warns once, below 20% of its lifetime
     interval: 1m
     input_series:
@@ -88,7 +21,7 @@ tests:
       - series: 'etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf"}'
         values: '86400x12'
     promql_expr_test:
-      - {expr: *firing, eval_time: 10m, exp_samples: []}
+      - {expr: &firing "count by (alertname, severity) (ALERTS{alertstate=\"firing\", alertname!~\"Watchdog|.*Absent\"})", eval_time: 10m, exp_samples: []}
       - expr: *firing
         eval_time: 11m
         exp_samples:
@@ -115,23 +48,22 @@ tests:
       - expr: *firing
         eval_time: 12m
         exp_samples:
+          - {labels: '{alertname="EtcdCertificateExpiring", severity="warning"}', value: 1}
           - {labels: '{alertname="EtcdCertificateExpiringSoon", severity="critical"}', value: 1}
 
   - name: a full backup disk is one alert
     interval: 1m
     input_series:
-      - series: 'etcdwarden_backup_store_full{etcd_cluster="prod", job="warden", instance="a"}'
-        values: '1x20'
+      - {series: 'etcdwarden_backup_store_full{etcd_cluster="prod"}', values: '1x20'}
       - {series: 'etcdwarden_backup_store_free_bytes{etcd_cluster="prod"}', values: '0x20'}
       - series: 'etcdwarden_archive_covered_timestamp_seconds{etcd_cluster="prod"}'
         values: '1x20'
       - series: 'etcdwarden_backup_next_run_timestamp_seconds{etcd_cluster="prod"}'
         values: '1x20'
-      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="prod"}'
-        values: '0x20'
-      - {series: 'etcdwarden_drill_last_result{etcd_cluster="prod"}', values: '0x20'}
-      - series: 'etcdwarden_webhook_requests_total{job="warden", instance="a", code="503"}'
-        values: '0+1x20'
+      - series: 'etcdwarden_alert_suppressed{etcd_cluster="prod", alert="EtcdArchiveBehind"}'
+        values: '1x20'
+      - series: 'etcdwarden_alert_suppressed{etcd_cluster="prod", alert="EtcdBackupScheduleLate"}'
+        values: '1x20'
     promql_expr_test:
       - expr: *firing
         eval_time: 17m
@@ -143,9 +75,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: the backup disk of etcd cluster prod is full, with 0B of free space
+              summary: the backup disk of etcd cluster prod has 0B of free space
               description: >-
-                Backups and the archive stop when the disk is full. Add space or shorten retention.
+                The disk is full or nearly full. Backups and the archive stop at
+                `backup.disk.min_free`. Add space or shorten retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: a smaller backup matters only if it has also lost keys

@@ -3,111 +3,11 @@ rule_files: [../etcd-warden.rules.yml, ../etcd-native.rules.yml]
 evaluation_interval: 1m
 # promtool may evaluate a group that is not listed before the records.
 group_eval_order: [
-  etcd-warden-records, etcd-warden-diagnosis, etcd-warden-membership, etcd-warden-replication,
-  etcd-warden-storage, etcd-warden-certificates, etcd-warden-backups, etcd-warden-archive,
-  etcd-warden-drills, etcd-warden-exporter, etcd-warden-webhook, etcd-targets, etcd-disk,
-  etcd-network, etcd-process, etcd-requests]
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook,
+  etcd-targets, etcd-disk, etcd-network, etcd-process, etcd-requests]
 tests:
-  - name: a healthy site does not hide an outage, and the annotations come from the right site
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod", cluster="eu"}', values: '0x9'}
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod", cluster="eu"}', values: '1x9'}
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", cluster="eu", incident="1",
-          alert="EtcdClusterUnreachable", severity="critical", due="true", summary="eu is down",
-          effect="Writes fail.", first_step="start it"}
-        values: '6x9'
-      - {series: 'etcdwarden_up{etcd_cluster="prod", cluster="us"}', values: '1x9'}
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod", cluster="us"}', values: '0x9'}
-      - {series: 'etcdwarden_exporter_page_info{cluster="us", url="http://us"}', values: '1x9'}
-      - {series: 'etcdwarden_exporter_page_info{cluster="eu", url="http://eu"}', values: '1x9'}
-    promql_expr_test:
-      - expr: &firing >-
-          count by (alertname, cluster, region) (ALERTS{alertstate="firing", alertname!="Watchdog"})
-        eval_time: 1m
-        exp_samples:
-          - {labels: '{alertname="EtcdClusterUnreachable", cluster="eu"}', value: 1}
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: EtcdClusterUnreachable
-        exp_alerts:
-          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, cluster: eu}
-            exp_annotations:
-              summary: 'etcd cluster prod: eu is down'
-              description: 'Writes fail. First step: start it. Status page: http://eu/?cluster=prod'
-              runbook_url: http://eu/docs/EtcdClusterUnreachable
-
-  - name: an unknown site label does not hide an outage either
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod", shop="1"}', values: '0x9'}
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod", shop="1"}', values: '1x9'}
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", shop="1", incident="1",
-          alert="EtcdClusterUnreachable", severity="critical", due="true"}
-        values: '6x9'
-      - {series: 'etcdwarden_up{etcd_cluster="prod", shop="2"}', values: '1x9'}
-      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod", shop="2"}', values: '0x9'}
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 1m
-        exp_samples:
-          - {labels: '{alertname="EtcdClusterUnreachable"}', value: 1}
-
-  - name: a replica that reaches the cluster overrules one that does not
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_up{etcd_cluster="prod", region="eu", instance="a", pod="a"}'
-        values: '0x9'
-      - series: 'etcdwarden_incidents_open{etcd_cluster="prod", region="eu", instance="a", pod="a"}'
-        values: '1x9'
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", region="eu", instance="a", pod="a",
-          incident="1", alert="EtcdClusterUnreachable", severity="critical", due="true"}
-        values: '6x9'
-      - series: 'etcdwarden_up{etcd_cluster="prod", region="eu", instance="b", pod="b"}'
-        values: '1x9'
-      - series: 'etcdwarden_incidents_open{etcd_cluster="prod", region="eu", instance="b", pod="b"}'
-        values: '0x9'
-    promql_expr_test:
-      - {expr: *firing, eval_time: 3m, exp_samples: []}
-
-  - name: an HA pair raises one alert
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod", prometheus_replica="0"}', values: '0x9'}
-      - series: 'etcdwarden_incidents_open{etcd_cluster="prod", prometheus_replica="0"}'
-        values: '1x9'
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", prometheus_replica="0", incident="1",
-          alert="EtcdClusterUnreachable", severity="critical", due="true"}
-        values: '6x9'
-      - series: >-
-          etcdwarden_archive_covered_timestamp_seconds{etcd_cluster="prod", prometheus_replica="0"}
-        values: '0x9'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{prometheus_replica="0"}
-        values: '0x9'
-      - {series: 'etcdwarden_up{etcd_cluster="prod", prometheus_replica="1"}', values: '0x9'}
-      - series: 'etcdwarden_incidents_open{etcd_cluster="prod", prometheus_replica="1"}'
-        values: '1x9'
-      - series: >-
-          etcdwarden_incident_alert{etcd_cluster="prod", prometheus_replica="1", incident="1",
-          alert="EtcdClusterUnreachable", severity="critical", due="true"}
-        values: '6x9'
-      - series: >-
-          etcdwarden_archive_covered_timestamp_seconds{etcd_cluster="prod", prometheus_replica="1"}
-        values: '0x9'
-      - series: >-
-          etcdwarden_exporter_config_last_reload_success_timestamp_seconds{prometheus_replica="1"}
-        values: '0x9'
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 3m
-        exp_samples:
-          - {labels: '{alertname="EtcdClusterUnreachable"}', value: 1}
-
   - name: a recent backup at one site does not cover another
     interval: 1m
     input_series:
@@ -120,7 +20,8 @@ tests:
       - series: 'etcdwarden_backup_objective_seconds{etcd_cluster="prod", region="us"}'
         values: '30x9'
     promql_expr_test:
-      - expr: *firing
+      - expr: &firing >-
+          count by (alertname, cluster, region) (ALERTS{alertstate="firing", alertname!="Watchdog"})
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="EtcdBackupTooOld", region="eu"}', value: 1}
@@ -139,6 +40,12 @@ tests:
         values: '1x9'
       - {series: 'up{job="warden", instance="a", region="us"}', values: '1x9'}
       - {series: 'etcd_server_has_leader{job="etcd", region="eu"}', values: '0x9'}
+      - series: >-
+          etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a", region="eu"}
+        values: '1 stale'
+      - series: >-
+          etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a", region="us"}
+        values: '1x9'
     promql_expr_test:
       - expr: *firing
         eval_time: 2m
@@ -161,6 +68,12 @@ tests:
       - series: 'etcdwarden_exporter_build_info{job="warden", instance="a", region="us"}'
         values: '1x20'
       - {series: 'up{job="warden", instance="a", region="us"}', values: '1x20'}
+      - series: >-
+          etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a", region="eu"}
+        values: '1 stale'
+      - series: >-
+          etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a", region="us"}
+        values: '1x20'
     promql_expr_test:
       - {expr: *firing, eval_time: 10m, exp_samples: []}
       - expr: *firing
@@ -181,6 +94,11 @@ tests:
         values: '_ 1x20'
       - {series: 'up{job="warden", instance="a", region="eu"}', values: '_ 1x20'}
       - {series: 'etcd_server_has_leader{etcd_cluster="prod", job="etcd"}', values: '0x20'}
+      - series: 'etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a"}'
+        values: '1 stale'
+      - series: >-
+          etcdwarden_diagnosis_ready{etcd_cluster="prod", job="warden", instance="a", region="eu"}
+        values: '_ 1x20'
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: []}
 
@@ -217,6 +135,7 @@ tests:
             exp_annotations:
               summary: different etcd clusters are named prod
               description: >-
-                The rules treat them as one cluster, so a healthy one can hide problems in another.
-                Add a site label to their scrape jobs.
+                Instances report member lists without a common member. The rules treat them as one
+                cluster, so a healthy one can hide problems in another. Add a label such as `site`
+                to their scrape jobs.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterNameConflict.md

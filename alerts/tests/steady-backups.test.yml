@@ -1,11 +1,6 @@
 # Backups and drills: long-lasting states, evaluated every five minutes.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
-group_eval_order:
-  - etcd-warden-records
-  - etcd-warden-membership
-  - etcd-warden-backups
-  - etcd-warden-drills
 tests:
   - name: an objective counts more than the schedule
     interval: 1m

@@ -1,10 +1,6 @@
 # etcd-warden itself: long-lasting states, evaluated every five minutes.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
-group_eval_order:
-  - etcd-warden-records
-  - etcd-warden-membership
-  - etcd-warden-exporter
 tests:
   - name: other exporters are no matter of ours
     interval: 1m
@@ -25,6 +21,7 @@ tests:
       - series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="a"}'
         values: '1x29 stale'
       - {series: 'etcdwarden_up{etcd_cluster="prod",job="warden",instance="b"}', values: '0x60'}
+      - {series: 'etcdwarden_exporter_build_info{job="warden",instance="z"}', values: '1x500'}
     alert_rule_test:
       - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
 
@@ -35,12 +32,13 @@ tests:
       - {series: 'up{job="warden",instance="a"}', values: '1x90'}
       - series: 'etcdwarden_up{etcd_cluster="prod",job="warden-clusters",instance="prod"}'
         values: '1x29 stale'
+      - {series: 'etcdwarden_exporter_build_info{job="warden",instance="z"}', values: '1x500'}
     alert_rule_test:
       - {eval_time: 60m, alertname: EtcdClusterNotWatched, exp_alerts: []}
       - eval_time: 60m
         alertname: EtcdWardenDown
         exp_alerts:
-          - exp_labels: {severity: critical, job: warden-clusters, instance: prod}
+          - exp_labels: {severity: critical, job: warden-clusters, instance: prod, etcd_cluster: prod}
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at prod cannot be scraped'
               description: >-

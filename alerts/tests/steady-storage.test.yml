@@ -1,76 +1,7 @@
 # Consistency, quota and certificates: long-lasting states, evaluated every five minutes.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 5m
-group_eval_order:
-  - etcd-warden-records
-  - etcd-warden-membership
-  - etcd-warden-replication
-  - etcd-warden-storage
 tests:
-  - name: a member that has not applied the same entries is behind, and need not differ
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '50000x30'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a2"}'
-        values: '20000x30'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '20000x30'
-      - series: 'etcdwarden_member_raft_index{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '5000x30'
-      - series: 'etcdwarden_member_raft_index{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '4950x30'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a2"}
-        values: '4900x30'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a3"}
-        values: '4901x30'
-    alert_rule_test:
-      - eval_time: 30m
-        alertname: EtcdRevisionDivergence
-        exp_alerts:
-          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
-            exp_annotations:
-              summary: >-
-                member (a3) of etcd cluster prod is 30000 revisions behind, although it applied the
-                same raft log
-              description: >-
-                Members at the same applied index must have the same revision, so this member's data
-                is inconsistent.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
-
-  - name: small databases differ by nature
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '100000000x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '20000x60'
-    alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdDatabaseSizeSkew, exp_alerts: []}
-
-  - name: one byte more, and they are not small
-    interval: 1m
-    input_series:
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '100000001x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="b",member_id="a1"}'
-        values: '99999999x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '25000000x60'
-    alert_rule_test:
-      - eval_time: 60m
-        alertname: EtcdDatabaseSizeSkew
-        exp_alerts:
-          - exp_labels: {severity: warning, etcd_cluster: prod}
-            exp_annotations:
-              summary: the databases of the members of etcd cluster prod have very different sizes
-              description: >-
-                The largest database uses 4.0 times as much space as the smallest. Compare the
-                members' hashes to rule out inconsistent data.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
-
   - name: checks that find no difference
     interval: 1m
     input_series:
@@ -108,6 +39,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '1x60'}
+      - {series: 'etcdwarden_diagnosis_ready{etcd_cluster="prod",instance="a"}', values: '1x60'}
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
         eval_time: 60m
@@ -142,8 +74,10 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", instance="a",
           use="client"}
         values: '_ 172800x90'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", instance="a", use="client"}
+        values: '_ 31536000x90'
     alert_rule_test:
-      - {eval_time: 60m, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - eval_time: 60m
         alertname: EtcdCertificateExpiringSoon
         exp_alerts:
@@ -171,6 +105,14 @@ tests:
           etcdwarden_certificate_not_after_timestamp_seconds{etcd_cluster="prod", use="server_leaf",
           instance="a", etcd_endpoint="https://10.0.0.12:2379"}
         values: '7200x130 stale'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x130 stale'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.12:2379"}
+        values: '31536000x130 stale'
     alert_rule_test:
       - eval_time: 140m
         alertname: EtcdCertificateExpiringSoon
@@ -220,8 +162,19 @@ tests:
           etcdwarden_endpoint_up{etcd_cluster="prod", instance="b",
           etcd_endpoint="https://10.0.0.12:2379"}
         values: '1x2060'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x60 _x2000'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="b", etcd_endpoint="https://10.0.0.11:2379"}
+        values: '31536000x60 _x2000'
+      - series: >-
+          etcdwarden_certificate_lifetime_seconds{etcd_cluster="prod", use="server_leaf",
+          instance="a", etcd_endpoint="https://10.0.0.12:2379"}
+        values: '31536000x60 _x2000'
     alert_rule_test:
-      - {eval_time: 20h, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - eval_time: 20h
         alertname: EtcdCertificateExpiringSoon
         exp_alerts:

@@ -337,3 +337,13 @@ tests:
                 the request could not be processed. truncated: Alertmanager omitted alerts from the
                 notification.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAlertsDropped.md
+
+  - name: a failed scrape makes no old error new, and ends no suppression
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_webhook_requests_total{code="401"}', values: '1x19 stale 1x30'}
+      - {series: 'etcdwarden_webhook_decisions_total{decision="rejected"}', values: '0+1x19 stale'}
+      - {series: 'etcdwarden_alert_suppressed{alert="EtcdWardenAlertsDropped"}', values: '1x19 stale'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: EtcdWardenAlertsDropped, exp_alerts: []}
+      - {eval_time: 35m, alertname: EtcdWardenWebhookRejecting, exp_alerts: []}

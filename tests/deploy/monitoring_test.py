@@ -70,7 +70,7 @@ class Jobs(unittest.TestCase):
         for name, job in (("default", "warden"), ("monitored", "warden-prod")):
             objects = rendered(values(name), "prometheusRule.enabled=true")
             groups = rule_object(objects)["spec"]["groups"]
-            [rule] = [r for g in groups for r in g["rules"] if r.get("alert") == "EtcdWardenDown"]
+            [rule] = [r for g in groups for r in g["rules"] if 'up{job=~"warden' in r["expr"]]
             selector = re.search(r'up\{job=~"(.*?)"', rule["expr"])[1]
             for each in {job, f"{job}-clusters", *jobs(objects)}:
                 self.assertIsNotNone(re.fullmatch(selector, each), each)
@@ -145,7 +145,7 @@ class Rules(unittest.TestCase):
         for rule in expected:
             rule["expr"] = rule["expr"].replace(
                 "warden|warden-clusters", "warden-prod|warden-prod-clusters"
-            )
+            ).replace("prometheus_replica", "prometheus_replica, namespace, team")
             if "alert" in rule:
                 rule["labels"] |= {"namespace": NAMESPACE, "team": "platform"}
         self.assertEqual(expected, rules)

@@ -19,13 +19,14 @@ ALERTS = {
     "EtcdMemberUnreachable": {"severity": "critical", "escalated": {"severity": "page"}},
     "EtcdMemberUnstarted": {"severity": "critical", "for": "1m"},
     "EtcdQuorumLost": {"severity": "page"},
+    "EtcdQuotaHigh": {"thresholds": {"fallback": 0.7}},
     "Watchdog": {"enabled": False},
 }
 
 
-def incident(tenant, alert, severity, due="true"):
-    labels = f'tenant="{tenant}", alert="{alert}", severity="{severity}", due="{due}"'
-    return f'etcdwarden_incident_alert{{etcd_cluster="prod", incident="1", {labels}}}'
+def problem(tenant, alert, severity=""):
+    labels = f'tenant="{tenant}", alert="{alert}", severity="{severity}"'
+    return f'etcdwarden_problem{{etcd_cluster="prod", {labels}}}'
 
 
 class RuleOverrides(unittest.TestCase):
@@ -55,9 +56,10 @@ class RuleOverrides(unittest.TestCase):
                 rule["expr"] = rule["expr"].rstrip()
             self.assertEqual(group, other)
 
-    def assert_firing(self, sites, series, firing):
+    def assert_firing(self, sites, series, firing, **more):
         rules = self.directory / "rules.yml"
-        rules.write_text(self.output(self.generate({"site_labels": sites, "alerts": ALERTS})))
+        overrides = {"site_labels": sites, "alerts": ALERTS} | more
+        rules.write_text(self.output(self.generate(overrides)))
         check = {
             "expr": 'count by (tenant, alertname, severity) (ALERTS{alertstate="firing"})',
             "eval_time": "7m",
@@ -79,11 +81,18 @@ class RuleOverrides(unittest.TestCase):
             self.assertTrue(written.stat().st_mode & stat.S_IROTH)
 
     def test_the_chart_and_the_command_agree(self):
-        labels = {"team": "platform"}
-        for sites in (["tenant", "region"], []):
+        labels, url = {"team": "platform"}, "https://wiki.example.com/%s"
+        for sites in (["tenant", "zone"], []):
             with self.subTest(sites):
-                command = self.generate({"site_labels": sites, "labels": labels, "alerts": ALERTS})
-                chart = self.render_chart(siteLabels=sites, alertLabels=labels, alerts=ALERTS)
+                shared = {"labels": labels, "replica_labels": ["rack"], "runbook_url": url}
+                command = self.generate({"site_labels": sites, "alerts": ALERTS} | shared)
+                chart = self.render_chart(
+                    siteLabels=sites,
+                    replicaLabels=["rack"],
+                    alertLabels=labels,
+                    runbookURL=url,
+                    alerts=ALERTS,
+                )
                 spec = one(load_all(self.output(chart)), "PrometheusRule")["spec"]
                 self.assert_same_rules(load(self.output(command)), spec)
                 self.output(run("promtool", "check", "rules", self.write("rules.yml", spec)))
@@ -92,7 +101,7 @@ class RuleOverrides(unittest.TestCase):
         chart = self.output(self.render_chart(alertLabels={"datacenter": "x"}))
         for group in one(load_all(chart), "PrometheusRule")["spec"]["groups"]:
             for rule in group["rules"]:
-                self.assertNotIn("datacenter", rule["expr"])
+                self.assertNotRegex(rule["expr"], r"(on|by) \([^)]*datacenter")
 
     def test_both_reject_mistakes(self):
         for alerts in (
@@ -111,16 +120,15 @@ class RuleOverrides(unittest.TestCase):
                 self.assertNotEqual(0, chart.returncode)
                 self.assertRegex(chart.stderr, "prometheusRule.alerts|propertyName")
 
-    def test_edited_rules_still_escalate_and_suppress(self):
+    def test_edited_rules_still_escalate(self):
         day = 86400
         series = {
-            incident("a", "EtcdMemberUnreachable", "warning"): "2x9",
-            incident("a", "EtcdMemberUnreachable", "critical"): "_x4 5x5",
-            # The renamed alert continues when it is no longer due, and suppresses a lower rank.
-            incident("b", "EtcdQuorumLost", "critical"): "6x2 stale",
-            incident("b", "EtcdQuorumLost", "critical", due="false"): "_x3 6x6",
-            incident("b", "EtcdMemberUnreachable", "warning"): "_x3 2x6",
-            incident("c", "EtcdMemberUnstarted", "critical"): "5x9",
+            problem("a", "EtcdMemberUnreachable", "warning"): "2x9",
+            problem("a", "EtcdMemberUnreachable", "critical"): "_x4 2x5",
+            problem("b", "EtcdQuorumLost"): "2x9",
+            # Both stages have the same severity now, so they are one alert.
+            problem("c", "EtcdMemberUnstarted", "warning"): "1x9",
+            problem("c", "EtcdMemberUnstarted", "critical"): "1x9",
             'etcdwarden_certificate_not_after_timestamp_seconds{tenant="d"}': f"{29 * day}x9",
             'etcdwarden_certificate_lifetime_seconds{tenant="d"}': f"{60 * day}x9",
         }
@@ -134,13 +142,19 @@ class RuleOverrides(unittest.TestCase):
         self.assert_firing(["tenant"], series, firing)
 
     def test_a_replica_label_can_identify_sites(self):
-        outage = incident("a", "EtcdClusterUnreachable", "critical")
+        outage = problem("a", "EtcdClusterUnreachable")
         series = {
             outage.replace("{", '{zone="1", '): "6x9",
-            'etcdwarden_up{etcd_cluster="prod", tenant="a", zone="2"}': "1x9",
+            'etcdwarden_available{etcd_cluster="prod", tenant="a", zone="2"}': "1x9",
         }
         firing = ['{tenant="a", alertname="EtcdClusterUnreachable", severity="critical"}']
         self.assert_firing(["tenant", "zone"], series, firing)
+
+    def test_replicas_can_differ_in_more_labels_and_in_fixed_ones(self):
+        outage = problem("a", "EtcdQuorumLost")
+        series = {outage.replace("{", f'{{rack="{n}", team="{n}", '): "2x9" for n in range(3)}
+        firing = ['{tenant="a", alertname="EtcdQuorumLost", severity="page"}']
+        self.assert_firing([], series, firing, replica_labels=["rack"], labels={"team": "sre"})
 
 
 if __name__ == "__main__":

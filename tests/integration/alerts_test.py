@@ -57,8 +57,7 @@ class Trouble(LabTest):
 
         wait_until(lambda: "EtcdAlarmNoSpace" in find_alerts(), PATIENCE, "the alert arrives")
         alerts = find_alerts()
-        query = 'etcdwarden_incident_alert{alert="EtcdAlarmNoSpace"}'
-        step = self.estate.prometheus.query(query)[0].labels["first_step"]
+        step = "etcd-warden defragment --dry-run --cluster staging"
         self.assertIn(step, alerts["EtcdAlarmNoSpace"]["description"])
         self.assertEqual(set(), {"EtcdQuotaCritical", "EtcdQuotaHigh"} & alerts.keys())
 

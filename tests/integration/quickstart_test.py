@@ -54,7 +54,7 @@ class Quickstart(LabTest):
             self.assertEqual(len(shipped), len(copied), name)
             changed += [pair for pair in zip(shipped, copied) if pair[0] != pair[1]]
         # The alert has one rule for each severity.
-        waits = [(f"        for: {wait}", "        for: 10s") for wait in ("1m", "2m")]
+        waits = [(f"    for: {wait}", "    for: 10s") for wait in ("1m", "2m")]
         self.assertEqual(waits, changed)
         used = (state / "alertmanager.yml").read_text()
         as_shipped = used.replace(f"127.0.0.1:{12379 + shift}/", "127.0.0.1:12379/")

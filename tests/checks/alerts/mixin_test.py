@@ -2,6 +2,7 @@
 """The mixin as others use it, and the command that writes the shipped files from it."""
 
 import json
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -63,12 +64,12 @@ class Mixin(Scratch):
 
     def test_thresholds_and_alerts_can_be_changed_and_alerts_left_out(self) -> None:
         rules = self.rules(
-            "{ _config+:: { quota+: { high: 0.7 }, watchdog: false },"
+            "{ _config+:: { certificate+: { warningDays: 30 }, watchdog: false },"
             " _alerts+:: { EtcdMemberUnreachable+: { 'for': '10m', severity: 'critical' },"
             " EtcdEvenVoters:: null, EtcdGrpcSlow:: null, EtcdFilesHigh+: { 'for': '1h' } } }"
         )
-        self.assertIn("> 0.7", rules["EtcdQuotaHigh"]["expr"])
-        self.assertIn("> 0.95", rules["EtcdQuotaCritical"]["expr"])
+        self.assertIn("* 30 #", rules["EtcdCertificateExpiring"]["expr"])
+        self.assertIn("* 2 #", rules["EtcdCertificateExpiringSoon"]["expr"])
         self.assertNotIn("Watchdog", rules)
         self.assertEqual("10m", rules["EtcdMemberUnreachable"]["for"])
         self.assertEqual("critical", rules["EtcdMemberUnreachable"]["labels"]["severity"])
@@ -78,12 +79,9 @@ class Mixin(Scratch):
         self.assertIn("EtcdQuorumLost", rules)
 
     def test_clusters_can_be_told_apart_by_more_labels(self) -> None:
-        rules = self.rules("{ _config+:: { clusterLabels: ['region', 'etcd_cluster'] } }")
-        for alert in ("EtcdQuorumLost", "EtcdBackupTooOld", "EtcdMemberLagging", "EtcdFilesHigh"):
-            self.assertIn("(region, etcd_cluster", rules[alert]["expr"], alert)
-        summary = rules["EtcdMemberUnreachable"]["annotations"]["summary"]
-        self.assertIn('printf "region=%q," $labels.region', summary)
-        self.assertIn("$site $labels.etcd_cluster", summary)
+        rules = self.rules("{ _config+:: { clusterLabels: ['zone', 'etcd_cluster'] } }")
+        self.assertIn("on (zone, etcd_cluster)", rules["EtcdFilesHigh"]["expr"])
+        self.assertNotIn("zone", rules["EtcdBackupFailing"]["expr"], "zones must not be merged")
 
     def test_everything_waits_as_long_as_it_is_told(self) -> None:
         hurried = self.rules("{ _config+:: { timeScale: 1 / 60 } }")
@@ -99,7 +97,7 @@ class Generate(Scratch):
 
     def test_writes_all_of_them_elsewhere_with_another_configuration(self) -> None:
         config = self.directory / "config.libsonnet"
-        config.write_text('{"quota": {"high": 0.5}, "runbookURLPattern": "https://wiki/%s"}')
+        config.write_text("{allAlerts: true, quota: {high: 0.5}, runbookURLPattern: 'https://wiki/%s'}")
         done = run(GENERATE, "--output", self.directory / "out", "--config", config)
         self.assertEqual(0, done.returncode, done.stderr)
         names = {path.name for path in (self.directory / "out").iterdir()}
@@ -108,9 +106,18 @@ class Generate(Scratch):
             names,
         )
         rules = (self.directory / "out" / "etcd-warden.rules.yml").read_text()
-        self.assertIn("> 0.5 #", rules)
-        self.assertIn("> 0.95 #", rules)
+        self.assertIn("ratio > 0.5\n", rules)
+        self.assertIn("ratio > 0.95\n", rules)
         self.assertIn("runbook_url: https://wiki/EtcdQuotaHigh", rules)
+
+    def test_with_all_alerts_each_rule_fires_by_its_own_threshold(self) -> None:
+        config = self.directory / "config.json"
+        config.write_text('{"allAlerts": true}')
+        done = run(GENERATE, "--output", self.directory, "--config", config)
+        self.assertEqual(0, done.returncode, done.stderr)
+        tests = shutil.copytree(ROOT / "alerts/tests/all-alerts", self.directory / "tests")
+        done = run("promtool", "test", "rules", *sorted(tests.iterdir()))
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_the_operators_object_holds_the_same_groups(self) -> None:
         groups = []
@@ -124,7 +131,7 @@ class Generate(Scratch):
         broken = self.directory / "broken.libsonnet"
         broken.write_text("{ quota+: { high: ")
         wrong = self.directory / "wrong.libsonnet"
-        wrong.write_text("{ elections+: { window: '15' } }")
+        wrong.write_text("{ drill+: { window: '15' } }")
         out = self.directory / "out"
         cases = [
             (["--output", out, "--config", self.directory / "none"], 1, "No such file"),

@@ -4,10 +4,10 @@
 `mixin_test.py` is about the mixin they are made from, `mutants` the whole of the campaign here.
 """
 
-import json
 import os
 import random
 import re
+import statistics
 import subprocess
 import tempfile
 import unittest
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from equivalent import REASONS, reason_why_nothing_changes
-from mutations import RULE_FILES, SITE_LABELS, Suite, failures, load
+from mutations import RULE_FILES, SITE_LABELS, Suite, failures, is_selector, load
 
 ROOT = Path(__file__).resolve().parents[3]
 ALERTS = ROOT / "alerts"
@@ -70,7 +70,7 @@ def metrics_in(expression: str) -> set[str]:
 
 def known_metrics() -> set[str]:
     """Those of sample pages, of what etcd itself serves, and of the rules; histograms by parts."""
-    known = {"up", "ALERTS"} | {rule["record"] for rule in rules() if "record" in rule}
+    known = {"up"} | {rule["record"] for rule in rules() if "record" in rule}
     lines = [
         line.removeprefix("# TYPE ")
         for file in GOLDEN.glob("*.txt")
@@ -119,7 +119,7 @@ class Rules(unittest.TestCase):
                 self.assertTrue(metrics or rule["expr"] == "vector(1)")
 
     def test_every_join_keeps_sites_apart(self) -> None:
-        # These two also look for series that have no site labels.
+        # These also look for series that have no site labels.
         exceptions = {"EtcdWardenAbsent", "EtcdMetricsMissing"}
         for rule in rules():
             if rule.get("alert") not in exceptions:
@@ -128,13 +128,26 @@ class Rules(unittest.TestCase):
 
     def test_every_threshold_marker_follows_a_number_and_ends_its_line(self) -> None:
         for rule in rules():
-            for line in re.findall(r".*#.*", rule["expr"]):
+            for line in re.findall(r".*# threshold.*", rule["expr"]):
                 self.assertRegex(line, r"^[^#]* [\d.]+ # threshold: \w+$")
 
-    def test_kubectl_apply_can_store_the_rules_in_its_annotation(self) -> None:
-        text = json.dumps(load(ALERTS / "prometheusrule.yaml"), separators=(",", ":"))
-        room_for_labels = 16 * 1024
-        self.assertLess(len(text), 256 * 1024 - room_for_labels)
+    def test_stay_small_enough_to_review(self) -> None:
+        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 100_000)
+        lengths = [len(alert["expr"]) for alert in alerts()]
+        self.assertLessEqual(statistics.median(lengths), 160)
+        self.assertLessEqual(max(lengths), 600)
+
+    def test_no_annotation_runs_a_query(self) -> None:
+        for alert in alerts():
+            self.assertNotRegex(str(alert["annotations"]), r"\{\{[^}]*\bquery\b")
+            self.assertNotIn("{{", alert["annotations"]["runbook_url"])
+
+    def test_nothing_current_uses_what_is_deprecated(self) -> None:
+        old = [rule for rule in rules() if rule["expr"].startswith("# Deprecated")]
+        names = {"etcdwarden_incident_alert"} | {rule.get("record") for rule in old}
+        for rule in rules():
+            if rule not in old:
+                self.assertEqual(set(), metrics_in(rule["expr"]) & names)
 
     def test_the_names_in_an_expression_are_found(self) -> None:
         expression = (
@@ -154,10 +167,11 @@ class PromtoolTests(unittest.TestCase):
         tests = tests_of_alerts()
         firing = {test["alertname"] for test in tests if test["exp_alerts"]}
         silent = {test["alertname"] for test in tests if not test["exp_alerts"]}
-        names = {alert["alert"] for alert in alerts()}
-        self.assertEqual(names, firing)
+        # problems_test.py tries each selector.
+        names = {alert["alert"] for alert in alerts() if not is_selector(alert)}
+        self.assertEqual(set(), names - firing)
         # Its purpose is never to be silent.
-        self.assertEqual(names - {"Watchdog"}, silent)
+        self.assertEqual({"Watchdog"}, names - silent)
 
     def test_name_the_rule_files_of_the_directory_above(self) -> None:
         for file in TESTS:

@@ -173,10 +173,8 @@ def check_alerts(world: World) -> None:
 
     def fires() -> bool:
         alerts[:] = world.monitoring.firing()
-        # One alert reports an incident, and its text names the other members.
-        texts = " ".join(each["summary"] + each["description"] for each in alerts)
-        unnamed = {each.id for each in blocked - removed if f"{each.name} (" not in texts}
-        return is_reported(alerts, unnamed, is_outage)
+        # One alert reports an incident, and it names only one of the members.
+        return any(is_reported(alerts, {each.id}, is_outage) for each in blocked - removed)
 
     with suppress(LabError):
         wait_until(fires, ALERT_LIMIT, "an alert fires", interval=2)

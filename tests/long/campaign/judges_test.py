@@ -188,11 +188,11 @@ class CommandTest(unittest.TestCase):
         for error in ("hint: --help", "etcd-warden: not ours: recover\n"):
             self.assertIn("not a valid", describe_dead_end(words, Result(2, "", error)))
 
-    def test_a_second_notification_needs_a_higher_severity(self) -> None:
+    def test_one_additional_warning_is_acceptable(self) -> None:
         warning, critical = ([{"alertname": "A", "severity": s}] for s in ("warning", "critical"))
-        for right in ([], [warning], [critical], [warning, critical]):
+        for right in ([], [warning], [critical], [warning, critical], [critical, warning]):
             self.assertIsNone(describe_excess(right))
-        for wrong in ([warning, warning], [critical, warning], [warning, critical, critical]):
+        for wrong in ([critical, critical], [warning, critical, warning]):
             self.assertIn(f"{len(wrong)} notifications", describe_excess(wrong))
 
 

@@ -109,9 +109,9 @@ def check_noticed(world: World, fault: Fault, healthy: set[str]) -> None:
 
 
 def describe_excess(messages: list[list[dict[str, str]]]) -> str | None:
-    """One message is right. A second one is right if it is the first that is critical."""
+    """An incident pages at most once. One additional warning is acceptable."""
     critical = [any(each["severity"] == "critical" for each in alerts) for alerts in messages]
-    if len(messages) <= 1 or critical == [False, True]:
+    if len(messages) <= 2 and sum(critical) <= 1:
         return None
     names = [sorted({each["alertname"] for each in alerts}) for alerts in messages]
     return f"{len(messages)} notifications: {names}"

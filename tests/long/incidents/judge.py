@@ -176,7 +176,7 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
         # A slow member can work in one scrape and fail in the next, and the page follows that.
         accepted.update(each["alert"] for each in _on_page(world, incident.cause))
         # An alert of the same rank that has fired earlier in the incident is the only one.
-        reporting = world.wardens[0].metrics().select("incident_alert", due="true")
+        reporting = world.wardens[0].metrics().select("problem")
         accepted.update(each.labels["alert"] for each in reporting)
         is_kept = any(name in accepted for name, _ in alerts)
         return sorted(filter(in_time, alerts), key=_waiting_time) if is_kept else []
@@ -187,10 +187,10 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
 def _check_no_page(world: World) -> None:
     # The lab shortens the timers, so an election can fire an alert. Only a lasting one counts.
     def is_warning() -> bool:
-        due = world.wardens[0].metrics().select("incident_alert", due="true")
-        return {each.labels["severity"] for each in due} == {"warning"}
+        severities = {each["severity"] for each in world.monitoring.alerts()}
+        return severities - {"info"} == {"warning"}
 
-    wait_until(is_warning, NOTICE_SECONDS, "one member that is down is only a warning", interval=2)
+    wait_until(is_warning, LIMIT, "one member that is down is only a warning", interval=2)
 
 
 def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
@@ -205,6 +205,9 @@ def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
     found = wait_until(lambda: _on_page(world, incident.cause), LIMIT, "the page has the cause")[0]
     _check_status(world, incident)
     alert = _await_alert(world, incident, until_alert, found["alert"])
+    if incident.pages and _load_rules()[alert]["labels"].get("backup"):
+        accepted = 'etcdwarden_webhook_decisions_total{decision="accepted"} > 0'
+        wait_until(lambda: world.monitoring.query(accepted), LIMIT, "a snapshot is queued", (), 2)
     if recorder:
         if alert[0] == "EtcdDatabaseFilling":
             # The replay can prolong a state but not growth, so record the rule's whole wait.

@@ -35,9 +35,9 @@ def _note_alerts(world: World, first_fired: dict[tuple[str, str], float]) -> Non
 
 
 def _find_excess(alerts: list[dict[str, str]]) -> str | None:
-    """One alert is right. A second one is right if it says that the incident has become worse."""
-    ranks = [(each["severity"] == "critical", each["alertname"] in OUTAGES) for each in alerts]
-    if len(ranks) == 1 or (len(ranks) == 2 and ranks[0] < ranks[1]):
+    """An incident pages once, or again if it becomes an outage. One more warning is acceptable."""
+    pages = [each["alertname"] in OUTAGES for each in alerts if each["severity"] == "critical"]
+    if 1 <= len(alerts) <= 2 and (len(pages) <= 1 or pages == [False, True]):
         return None
     return f"people get {len(alerts)} alerts: {[each['alertname'] for each in alerts]}"
 

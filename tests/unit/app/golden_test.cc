@@ -67,6 +67,7 @@ TEST(SelfPage, IsAsRecorded) {
 
 // The names that dashboards and alerts rely on.
 constexpr std::string_view kCatalogue[] = {
+    "alert_suppressed",
     "archive_change_bytes_total",
     "archive_changes_total",
     "archive_copy_covered_timestamp_seconds",
@@ -86,6 +87,7 @@ constexpr std::string_view kCatalogue[] = {
     "archive_stored_bytes",
     "auth_enabled",
     "auth_token_refreshes_total",
+    "available",
     "backup_age_seconds",
     "backup_attempts_total",
     "backup_copy_last_success_timestamp_seconds",
@@ -141,6 +143,7 @@ constexpr std::string_view kCatalogue[] = {
     "cluster_voters_reachable",
     "cluster_voters_working",
     "destination_restorable_timestamp_seconds",
+    "diagnosis_ready",
     "drill_files_only_timestamp_seconds",
     "drill_interval_seconds",
     "drill_last_duration_seconds",
@@ -207,6 +210,7 @@ constexpr std::string_view kCatalogue[] = {
     "member_wal_fsync_seconds",
     "member_watchers",
     "member_working",
+    "problem",
     "rpc_failures_total",
     "scrape_duration_seconds",
     "scrape_sample_skew_seconds",

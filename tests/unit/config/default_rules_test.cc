@@ -41,6 +41,7 @@ TEST(DefaultRules, KnowTheAlertsOfEtcdsOwnMixinAndOurs) {
     EXPECT_EQ(ActionFor(alertname), action) << alertname;
   }
   EXPECT_EQ(ActionFor("etcdMembersDown", "critical"), "snapshot");
+  EXPECT_EQ(ActionFor("EtcdWardenDown", "critical"), "none");
   EXPECT_EQ(ActionFor("KubeAPIDown", "critical"), "none");
 }
 

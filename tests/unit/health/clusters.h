@@ -51,18 +51,18 @@ struct BackupsOf {
     }
   }
   // Adds them to the cluster.
-  void AddTo(Cluster& cluster) const {
-    AddBackups(cluster,
-               {.catalogue = {.cluster = cluster.name,
-                              .listing = backup::Summarize(listing),
-                              .jobs = jobs,
-                              .objective = objective,
-                              .space = disk::Space{.free_bytes = free_bytes},
-                              .next_run = next_run,
-                              .now = kNow},
-                .destinations = destinations,
-                .drills = std::make_shared<const Result<std::vector<drill::DrillReceipt>>>(drills),
-                .drill_plan = drill_plan});
+  void AddTo(Cluster& cluster) const { AddBackups(cluster, ToFacts(cluster.name)); }
+  BackupFacts ToFacts(const std::string& cluster) const {
+    return {.catalogue = {.cluster = cluster,
+                          .listing = backup::Summarize(listing),
+                          .jobs = jobs,
+                          .objective = objective,
+                          .space = disk::Space{.free_bytes = free_bytes},
+                          .next_run = next_run,
+                          .now = kNow},
+            .destinations = destinations,
+            .drills = std::make_shared<const Result<std::vector<drill::DrillReceipt>>>(drills),
+            .drill_plan = drill_plan};
   }
 };
 

@@ -58,6 +58,17 @@ TEST(RuleOverrides, SiteLabelsAreReplacedEverywhere) {
   EXPECT_NE(text.find("(tenant, etcd_cluster)"), std::string::npos);
 }
 
+TEST(RuleOverrides, StillAcceptsTheDeprecatedQuotaThreshold) {
+  EXPECT_TRUE(Override("alerts: {EtcdQuotaHigh: {thresholds: {fallback: 0.7}}}").ok());
+}
+
+TEST(LinkRuleFileTo, KeepsThePublicLinkOfADeadDaemon) {
+  const std::string text = LinkRuleFileTo("etcd-warden.rules.yml", "http://backup:12379");
+  EXPECT_NE(text.find("runbook_url: http://backup:12379/docs/EtcdQuorumLost\n"), std::string::npos);
+  EXPECT_NE(text.find("/alerts/runbooks/EtcdWardenDown.md\n"), std::string::npos);
+  EXPECT_TRUE(text.ends_with('\n'));
+}
+
 TEST(RuleOverrides, RejectsInvalidOverrides) {
   for (const char* yaml : {
            "[",
@@ -78,6 +89,9 @@ TEST(RuleOverrides, RejectsInvalidOverrides) {
            "alerts: {EtcdCertificateExpiring: {thresholds: {days: -1}}}",
            "alerts: {EtcdCertificateExpiring: {thresholds: {lifetime_share: 20}}}",
            "labels: {env: prod}",
+           "replica_labels: [region]",
+           "replica_labels: [member_id]",
+           "runbook_url: https://wiki.example.com",
            "site_labels: region",
            "site_labels: [[region]]",
            "site_labels: [instance]",

@@ -1,7 +1,11 @@
 # A database that will be full within an hour.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
-group_eval_order: [etcd-warden-records, etcd-warden-storage]
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook]
 tests:
   - name: steady growth is reported from half of the quota; slow growth and one large write are not
     interval: 1m
@@ -31,9 +35,10 @@ tests:
         exp_alerts: &filling
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1}
             exp_annotations:
-              summary: member (a1) of etcd cluster prod will reach its database quota within an hour
+              summary: >-
+                member a1 of etcd cluster prod will reach its database quota within an hour
               description: >-
-                The cluster will reject writes at the quota. Run `etcd-warden keys top` to see what
-                is being written.
+                Writes will be rejected once the database is full. First step: run `etcd-warden
+                status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
       - {eval_time: 30m, alertname: EtcdDatabaseFilling, exp_alerts: *filling}

@@ -1,7 +1,11 @@
 # Members that do not keep up. The cluster's index grows by 6000 a minute where it grows at all.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
-group_eval_order: [etcd-warden-records, etcd-warden-replication]
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook]
 tests:
   - name: a follower stops, while the index goes on
     interval: 1m
@@ -38,10 +42,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod is 42000 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
       # It learns of nothing, so it is not its disk that hangs.
       - {eval_time: 40m, alertname: EtcdApplyStalled, exp_alerts: []}
@@ -62,10 +66,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member (a3) of etcd cluster prod is 1970000 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
 
   - name: a member that would catch up, if the cluster did not write so much from now on
@@ -84,10 +88,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member (a3) of etcd cluster prod is 1994000 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
 
   - name: in an idle cluster a thousand entries are not too many, and one more is
@@ -111,10 +115,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations: &EtcdMemberLagging4
-              summary: member (a3) of etcd cluster prod is 1001 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
       - eval_time: 30m
         alertname: EtcdMemberLagging
@@ -142,10 +146,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member (a3) of etcd cluster prod is 38300 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
 
   - name: a learner that catches up is not lagging, nor is a slower one beside it

@@ -2,54 +2,12 @@
 rule_files: [../etcd-warden.rules.yml]
 # EtcdMemberLagging needs at least two recorded samples within five minutes.
 evaluation_interval: 2m
-group_eval_order: [etcd-warden-records, etcd-warden-membership, etcd-warden-replication]
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook]
 tests:
-  - name: it has no leader, is behind, differs, and is small
-    interval: 1m
-    input_series:
-      - {series: 'etcdwarden_up{etcd_cluster="prod",instance="a"}', values: '1x60'}
-      - series: 'etcdwarden_cluster_endpoints_unknown{etcd_cluster="prod",instance="a"}'
-        values: '1x60'
-      - series: 'etcdwarden_cluster_distinct_cluster_ids{etcd_cluster="prod",instance="a"}'
-        values: '1x60'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a1", member="m1"}
-        values: '1x60'
-      - series: >-
-          etcdwarden_member_info{etcd_cluster="prod", instance="a", member_id="a3", member="m3"}
-        values: '1x60'
-      - series: 'etcdwarden_member_listed{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x60'
-      - series: 'etcdwarden_member_has_leader{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '1x60'
-      - series: 'etcdwarden_member_has_leader{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '0x60'
-      - series: 'etcdwarden_member_raft_index{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '5000000x60'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a1"}
-        values: '5000000x60'
-      - series: >-
-          etcdwarden_member_raft_applied_index{etcd_cluster="prod", instance="a", member_id="a3"}
-        values: '4000000x30 4999990x30'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '5000000x60'
-      - series: 'etcdwarden_member_revision{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '4000000x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a1"}'
-        values: '900000000x60'
-      - series: 'etcdwarden_member_db_in_use_bytes{etcd_cluster="prod",instance="a",member_id="a3"}'
-        values: '1000000x60'
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 30m
-        exp_samples:
-          - {labels: '{alertname="EtcdEndpointNotMember"}', value: 1}
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", alertname!~"Watchdog|.*Absent"})'
-        eval_time: 60m
-        exp_samples:
-          - {labels: '{alertname="EtcdEndpointNotMember"}', value: 1}
-
   - name: while no list is known nobody is a stranger
     interval: 1m
     input_series:
@@ -84,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod has no leader
+              summary: member a3 of etcd cluster prod has no leader
               description: >-
                 The member is running, but it is partitioned from its peers or the cluster has lost
                 quorum.
@@ -94,10 +52,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod is 1000000 raft entries behind
+              summary: member a3 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
       - eval_time: 60m
         alertname: EtcdRevisionDivergence
@@ -105,21 +63,20 @@ tests:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
             exp_annotations:
               summary: >-
-                member m3 (a3) of etcd cluster prod is 1000000 revisions behind, although it applied
-                the same raft log
+                member a3 of etcd cluster prod is missing revisions
               description: >-
-                Members at the same applied index must have the same revision, so this member's data
-                is inconsistent.
+                Members are serving inconsistent data. First step: identify the inconsistent member
+                with `etcd-warden endpoint hashkv --cluster prod`, and replace it.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
       - eval_time: 60m
         alertname: EtcdDatabaseSizeSkew
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: the databases of the members of etcd cluster prod have very different sizes
+              summary: the databases of etcd cluster prod have very different sizes
               description: >-
-                The largest database uses 900.0 times as much space as the smallest. Compare the
-                members' hashes to rule out inconsistent data.
+                Members may have inconsistent data. First step: run `etcd-warden status --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
 
   - name: beside it, the same is true of a member that is listed
@@ -181,7 +138,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a2}
             exp_annotations:
-              summary: member m2 (a2) of etcd cluster prod has no leader
+              summary: member a2 of etcd cluster prod has no leader
               description: >-
                 The member is running, but it is partitioned from its peers or the cluster has lost
                 quorum.
@@ -191,10 +148,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a2}
             exp_annotations:
-              summary: member m2 (a2) of etcd cluster prod is 1000000 raft entries behind
+              summary: member a2 of etcd cluster prod is lagging
               description: >-
-                The member is applying entries more slowly than the cluster commits them. It may
-                serve stale reads and is not ready to take over after a failure.
+                Reads from this member may be slow or stale. First step: run `etcd-warden status
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
       - eval_time: 60m
         alertname: EtcdRevisionDivergence
@@ -202,21 +159,20 @@ tests:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a2}
             exp_annotations:
               summary: >-
-                member m2 (a2) of etcd cluster prod is 1000000 revisions behind, although it applied
-                the same raft log
+                member a2 of etcd cluster prod is missing revisions
               description: >-
-                Members at the same applied index must have the same revision, so this member's data
-                is inconsistent.
+                Members are serving inconsistent data. First step: identify the inconsistent member
+                with `etcd-warden endpoint hashkv --cluster prod`, and replace it.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
       - eval_time: 60m
         alertname: EtcdDatabaseSizeSkew
         exp_alerts:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
-              summary: the databases of the members of etcd cluster prod have very different sizes
+              summary: the databases of etcd cluster prod have very different sizes
               description: >-
-                The largest database uses 9.0 times as much space as the smallest. Compare the
-                members' hashes to rule out inconsistent data.
+                Members may have inconsistent data. First step: run `etcd-warden status --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
 
   - name: a large one makes no small databases large

@@ -1,7 +1,11 @@
 # Members that learn of entries and do not apply them.
 rule_files: [../etcd-warden.rules.yml]
 evaluation_interval: 1m
-group_eval_order: [etcd-warden-records, etcd-warden-replication]
+# promtool may evaluate a group that is not listed before the records.
+group_eval_order: [
+  etcd-warden-maintenance, etcd-warden-deprecated, etcd-warden-diagnosis, etcd-warden-archive,
+  etcd-warden-backups, etcd-warden-certificates, etcd-warden-drills, etcd-warden-exporter,
+  etcd-warden-heartbeat, etcd-warden-membership, etcd-warden-storage, etcd-warden-webhook]
 tests:
   - name: a member learns of entries, and applies none
     interval: 1m
@@ -28,7 +32,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a3}
             exp_annotations:
-              summary: member m3 (a3) of etcd cluster prod has stopped applying raft entries
+              summary: member a3 of etcd cluster prod has stopped applying raft entries
               description: >-
                 The member receives Raft entries but does not apply them. Common causes are a hung
                 disk and a deadlock in etcd.
@@ -108,7 +112,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, etcd_cluster: prod, member_id: a3}
             exp_annotations: &EtcdApplyStalled2
-              summary: member (a3) of etcd cluster prod has stopped applying raft entries
+              summary: member a3 of etcd cluster prod has stopped applying raft entries
               description: >-
                 The member receives Raft entries but does not apply them. Common causes are a hung
                 disk and a deadlock in etcd.
