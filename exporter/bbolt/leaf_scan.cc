@@ -52,13 +52,13 @@ Result<Database> OpenDamaged(const ReadableFile& file, const std::stop_token& st
   return Database::AtRoot(file, state.size_bytes, page_size, 0);
 }
 
-Status ScanLeaves(const Database& database,
-                  const std::function<void(const Node& leaf, PageId page)>& visit,
-                  const std::stop_token& stop, const ByteProgress& progress) {
+Status ScanNodes(const Database& database,
+                 const std::function<void(const Node& node, PageId page)>& visit,
+                 const std::stop_token& stop, const ByteProgress& progress) {
   const std::uint64_t page_size = database.meta().page_size;
   std::vector<std::byte> bytes(page_size);
-  std::vector<std::byte> leaf;  // the pages of the current leaf so far
-  std::uint64_t leaf_size = 0;  // with all its overflow pages
+  std::vector<std::byte> pending;  // the pages of the current node so far
+  std::uint64_t node_size = 0;     // with all its overflow pages
 
   for (PageId page = 2; page < database.meta().page_count; ++page) {
     if (stop.stop_requested()) return {Code::kCancelled, "cancelled"};
@@ -67,22 +67,31 @@ Status ScanLeaves(const Database& database,
 
     const PageHeader header = LoadPageHeader(bytes.data());
     if (IsHeaderOf(page, header)) {
-      // This also abandons an unfinished leaf: its overflow pages were reused, so its values would
+      // This also abandons an unfinished node: its overflow pages were reused, so its values would
       // contain foreign bytes.
-      leaf.clear();
-      leaf_size = (std::uint64_t{header.overflow} + 1) * page_size;
-      if (header.flags != PageHeader::kLeaf || leaf_size > kNodeBytesMax) leaf_size = 0;
+      pending.clear();
+      node_size = (std::uint64_t{header.overflow} + 1) * page_size;
+      if (!HasNodeFlags(header) || node_size > kNodeBytesMax) node_size = 0;
     }
-    if (leaf.size() == leaf_size) continue;
-    leaf.insert(leaf.end(), bytes.begin(), bytes.end());
-    if (leaf.size() < leaf_size) continue;
+    if (pending.size() == node_size) continue;
+    pending.insert(pending.end(), bytes.begin(), bytes.end());
+    if (pending.size() < node_size) continue;
 
-    const PageId first_page = LoadPageHeader(leaf.data()).id;
-    const Result<Node> node = Node::Parse(leaf, first_page);
-    // Like NodeReader, reject a leaf that claims more pages than it needs.
-    if (node.ok() && node->content_bytes() + page_size >= leaf_size) visit(*node, first_page);
+    const PageId first_page = LoadPageHeader(pending.data()).id;
+    const Result<Node> node = Node::Parse(pending, first_page);
+    // Like NodeReader, reject a node that claims more pages than it needs.
+    if (node.ok() && node->content_bytes() + page_size >= node_size) visit(*node, first_page);
   }
   return {};
+}
+
+Status ScanLeaves(const Database& database,
+                  const std::function<void(const Node& leaf, PageId page)>& visit,
+                  const std::stop_token& stop, const ByteProgress& progress) {
+  const auto visit_leaf = [&](const Node& node, PageId page) {
+    if (node.is_leaf()) visit(node, page);
+  };
+  return ScanNodes(database, visit_leaf, stop, progress);
 }
 
 }  // namespace warden::bbolt

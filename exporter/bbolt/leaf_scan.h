@@ -23,5 +23,9 @@ Result<Database> OpenDamaged(const ReadableFile& file, const std::stop_token& st
 Status ScanLeaves(const Database& database,
                   const std::function<void(const Node& leaf, PageId page)>& visit,
                   const std::stop_token& stop, const ByteProgress& progress);
+// The same for leaves and branches.
+Status ScanNodes(const Database& database,
+                 const std::function<void(const Node& node, PageId page)>& visit,
+                 const std::stop_token& stop, const ByteProgress& progress);
 
 }  // namespace warden::bbolt

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "exporter/bbolt/database.h"
 #include "exporter/bbolt/meta.h"
@@ -14,8 +15,9 @@ using MetaBody = std::array<std::byte, kMetaPageBytes - kPageHeaderBytes>;
 
 class PatchedFile final : public ReadableFile {
  public:
-  PatchedFile(const ReadableFile& file, std::uint64_t patch_offset, const MetaBody& patch)
-      : file_(file), patch_offset_(patch_offset), patch_(patch) {}
+  PatchedFile(const ReadableFile& file, std::uint64_t patch_offset,
+              std::span<const std::byte> patch)
+      : file_(file), patch_offset_(patch_offset), patch_(patch.begin(), patch.end()) {}
 
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> buffer) const override {
     WARDEN_ASSIGN_OR_RETURN(const std::size_t count, file_.ReadAt(offset, buffer));
@@ -30,7 +32,7 @@ class PatchedFile final : public ReadableFile {
  private:
   const ReadableFile& file_;
   const std::uint64_t patch_offset_;
-  const MetaBody patch_;
+  const std::vector<std::byte> patch_;
 };
 
 }  // namespace
@@ -49,6 +51,18 @@ Result<std::unique_ptr<ReadableFile>> WithOlderMeta(const ReadableFile& file) {
   WARDEN_RETURN_IF_ERROR(file.ReadAt(older * first->page_size + kPageHeaderBytes, body).status());
   return std::unique_ptr<ReadableFile>(
       std::make_unique<PatchedFile>(file, newer * first->page_size + kPageHeaderBytes, body));
+}
+
+std::unique_ptr<ReadableFile> WithMeta(const ReadableFile& file, const Meta& meta) {
+  constexpr std::uint64_t kLastTransaction = ~std::uint64_t{0};
+  std::array<std::uint64_t, kMetaPageBytes / sizeof(std::uint64_t)> words = {
+      /*id=*/0,       PageHeader::kMeta, kMagic | (std::uint64_t{kVersion} << 32),
+      meta.page_size, meta.root,         /*sequence=*/0,
+      kNoFreelist,    meta.page_count,   kLastTransaction};
+  const std::span<const std::byte> page = std::as_bytes(std::span(words));
+  words[(kPageHeaderBytes + kChecksummedBytes) / sizeof(std::uint64_t)] =
+      MetaChecksum(page.subspan(kPageHeaderBytes, kChecksummedBytes));
+  return std::make_unique<PatchedFile>(file, 0, page);
 }
 
 }  // namespace warden::bbolt

@@ -1,4 +1,4 @@
-// A view of a database as it was before its last transaction.
+// Views of a database under another meta page than its newest.
 #pragma once
 
 #include <cstdint>
@@ -6,6 +6,7 @@
 
 #include "exporter/base/open_file.h"
 #include "exporter/base/result.h"
+#include "exporter/bbolt/database.h"
 
 namespace warden::bbolt {
 
@@ -14,5 +15,9 @@ namespace warden::bbolt {
 // out. `file` must outlive the result. Fails with kDataLoss unless both meta pages are valid; if
 // only one is, Database::Open already uses it.
 Result<std::unique_ptr<ReadableFile>> WithOlderMeta(const ReadableFile& file);
+
+// Returns `file` with a new first meta page that overrides the second. It has the page size, root
+// and page count of `meta`, and no freelist. `file` must outlive the result.
+std::unique_ptr<ReadableFile> WithMeta(const ReadableFile& file, const Meta& meta);
 
 }  // namespace warden::bbolt
