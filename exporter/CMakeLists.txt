@@ -240,8 +240,9 @@ warden_module(drill
 warden_module(salvage
   LAYER procedures
   USES base bbolt datadir drill kubernetes machine mvcc snapshot
-  SOURCES alignment.cc audit.cc bases.cc candidate.cc membership.cc output.cc partial.cc partial_report.cc
-          proposal.cc remains.cc replay.cc report.cc salvage.cc surviving_keys.cc wal.cc wal_merge.cc)
+  SOURCES alignment.cc audit.cc bases.cc candidate.cc cross_check.cc key_pages.cc membership.cc output.cc
+          partial.cc partial_report.cc proposal.cc reconstruct.cc remains.cc replay.cc report.cc rewind.cc
+          salvage.cc surviving_keys.cc wal.cc wal_merge.cc)
 
 warden_module(history
   LAYER procedures

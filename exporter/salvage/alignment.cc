@@ -22,20 +22,6 @@ struct WindowEntry {
   Proposal proposal = {};  // refers to `bytes`
 };
 
-// All zero for a key that does not exist.
-struct KeyCounters {
-  std::int64_t version = 0;
-  std::int64_t create_revision = 0;
-  std::int64_t mod_revision = 0;
-  std::int64_t lease = 0;
-
-  bool Meets(const Condition& condition) const {
-    if (condition.counter == Condition::Counter::kVersion) return version == condition.value;
-    if (condition.counter == Condition::Counter::kModRevision)
-      return mod_revision == condition.value;
-    return create_revision == condition.value;
-  }
-};
 using KeyTimeline = std::map<std::int64_t, KeyCounters>;  // by revision
 
 KeyCounters CountersAt(const KeyTimeline& timeline, std::int64_t revision) {
@@ -65,7 +51,7 @@ class Aligner {
   Result<std::uint64_t> Run(const std::stop_token& stop) {
     WARDEN_RETURN_IF_ERROR(ReadWindow());
     if (window_.empty()) return std::uint64_t{0};
-    WARDEN_RETURN_IF_ERROR(ReadLiveLeases(stop));
+    WARDEN_ASSIGN_OR_RETURN(live_since_, FindLeaseGrants(keys_, wal_, stop));
     const auto add = [this](const mvcc::Entry& entry) {
       AddRecord(entry.record);
       return true;
@@ -103,16 +89,6 @@ class Aligner {
     if (proposal.revoked_lease != 0) revoked_.insert(proposal.revoked_lease);
   }
 
-  Status ReadLiveLeases(const std::stop_token& stop) {
-    WARDEN_ASSIGN_OR_RETURN(const auto leases, mvcc::ReadLeases(keys_, stop));
-    for (const mvcc::Lease& lease : leases) live_since_[static_cast<std::int64_t>(lease.id)] = 0;
-    for (const LeaseEvent& event : wal_.lease_events) {
-      const auto lease = live_since_.find(event.lease);
-      if (event.is_grant && lease != live_since_.end()) lease->second = event.index;
-    }
-    return {};
-  }
-
   void AddRecord(const mvcc::Record& record) {
     const std::int64_t revision = record.revision.main;
     if (record.only_raises_revision()) return;
@@ -130,10 +106,7 @@ class Aligner {
       timeline = timelines_.try_emplace(std::string(record.key)).first;
     }
     if (!is_recent) timeline->second.clear();
-    KeyCounters& counters = timeline->second[revision];
-    counters = {};
-    if (!record.is_tombstone)
-      counters = {record.version, record.create_revision, revision, record.lease};
+    timeline->second[revision] = KeyCounters::Of(record);
   }
 
   // An entry can fit in both ways, so this follows all revisions at which it may have left etcd.
@@ -237,6 +210,19 @@ class Aligner {
 };
 
 }  // namespace
+
+Result<std::map<std::int64_t, std::uint64_t>> FindLeaseGrants(const mvcc::KeySpace& keys,
+                                                              const Wal& wal,
+                                                              const std::stop_token& stop) {
+  std::map<std::int64_t, std::uint64_t> grants;
+  WARDEN_ASSIGN_OR_RETURN(const auto leases, mvcc::ReadLeases(keys, stop));
+  for (const mvcc::Lease& lease : leases) grants[static_cast<std::int64_t>(lease.id)] = 0;
+  for (const LeaseEvent& event : wal.lease_events) {
+    const auto lease = grants.find(event.lease);
+    if (event.is_grant && lease != grants.end()) lease->second = event.index;
+  }
+  return grants;
+}
 
 bool MayBeRejected(std::uint64_t index, const mvcc::Contents& contents, const Wal& wal) {
   return contents.auth_enabled || !contents.alarms.empty() || index < wal.last_admission_change;

@@ -15,22 +15,8 @@
 namespace warden::salvage {
 namespace {
 
-// One put can match by chance, because clients repeat themselves.
-constexpr std::uint64_t kConvincingPuts = 3;
 // Bounds each list of records in memory.
 constexpr std::size_t kListedRecordsMax = 1 << 20;
-
-// A zeroed sector inside a long value leaves the page well formed.
-bool HasZeroedSector(const mvcc::Entry& entry) {
-  static constexpr std::array<char, 512> kSector = {};
-  constexpr std::size_t kIntegerBytes = 8;  // a value may well end in that many zeros
-  const std::string_view zeros(kSector.data(), kSector.size());
-  std::size_t at = zeros.size() - entry.offset % zeros.size();
-  for (; at + kIntegerBytes < entry.raw.size(); at += zeros.size()) {
-    if (entry.raw[at] == 0 && zeros.starts_with(entry.raw.substr(at, zeros.size()))) return true;
-  }
-  return false;
-}
 
 // If the write of an overflow page is lost, the value contains whatever page was there before.
 bool HasStalePage(const mvcc::Entry& entry, std::size_t page_size) {
@@ -80,10 +66,7 @@ class Auditor {
 
   void CheckSequence(const mvcc::Record& record) {
     const mvcc::Revision now = record.revision;
-    const std::int64_t previous = std::max({last_.main, compaction_.revision, std::int64_t{1}});
-    const bool follows = now.main == last_.main ? now.sub - 1 == last_.sub
-                                                : now.main - 1 == previous && now.sub == 0;
-    if (now.main > compaction_.revision && !follows) {
+    if (!CanFollow(now, last_, compaction_.revision)) {
       Suspect(fmt::format("records are missing before revision {}", now.main));
     }
     if (now.main <= finished_ && !record.only_raises_revision() &&
@@ -224,6 +207,24 @@ Result<std::vector<WitnessRecord>> ReadWitnessBatch(const mvcc::KeySpace& witnes
 }
 
 }  // namespace
+
+bool HasZeroedSector(const mvcc::Entry& entry) {
+  static constexpr std::array<char, 512> kSector = {};
+  constexpr std::size_t kIntegerBytes = 8;  // a value may well end in that many zeros
+  const std::string_view zeros(kSector.data(), kSector.size());
+  std::size_t at = zeros.size() - entry.offset % zeros.size();
+  for (; at + kIntegerBytes < entry.raw.size(); at += zeros.size()) {
+    if (entry.raw[at] == 0 && zeros.starts_with(entry.raw.substr(at, zeros.size()))) return true;
+  }
+  return false;
+}
+
+bool CanFollow(const mvcc::Revision& next, const mvcc::Revision& previous,
+               std::int64_t compaction) {
+  if (next.main <= compaction) return next > previous;
+  if (next.main == previous.main) return next.sub - 1 == previous.sub;
+  return next.main - 1 == std::max({previous.main, compaction, std::int64_t{1}}) && next.sub == 0;
+}
 
 Result<Audit> AuditRecords(const mvcc::KeySpace& keys, const Wal& wal,
                            const std::stop_token& stop) {

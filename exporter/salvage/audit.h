@@ -9,6 +9,15 @@
 
 namespace warden::salvage {
 
+// One put can match by chance, because clients repeat themselves.
+inline constexpr std::uint64_t kConvincingPuts = 3;
+
+// A zeroed sector inside a long value leaves the page well formed.
+bool HasZeroedSector(const mvcc::Entry& entry);
+
+// Whether two records can be neighbors. Only a compaction leaves gaps.
+bool CanFollow(const mvcc::Revision& next, const mvcc::Revision& previous, std::int64_t compaction);
+
 struct Audit {
   // The number of put records whose key and value are in the WAL, and of the others.
   std::uint64_t logged_puts = 0;

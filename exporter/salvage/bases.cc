@@ -13,11 +13,6 @@
 namespace warden::salvage {
 namespace {
 
-// etcd 3.4 maintains neither the term nor, after a restore, the members in its database.
-bool HasRaftState(const mvcc::Contents& contents) {
-  return contents.term.value_or(0) > 0 && VersionAtLeast(contents.cluster_version, 3, 5);
-}
-
 void CheckTerm(Candidate& candidate, const Wal& wal) {
   const mvcc::Contents& contents = candidate.keys->contents();
   const WalEntries from = wal.After(candidate.base.index - 1);
@@ -81,48 +76,28 @@ bool IsFullyLogged(const Base& base, const Wal& wal) {
   return wal.begins_empty && wal.RunUpTo(base.index).size() == base.index;
 }
 
+// A backup taken right after a restore has no put to share with the WAL. It must have the member's
+// ID instead, which is new after each restore by etcd-warden. CheckTerm covers the term.
+bool DirectlyFollowsRestore(const Candidate& candidate, const Wal& wal) {
+  const std::uint64_t index = candidate.base.index;
+  const auto is_in_base = [index](const LoggedPut& put) { return put.index <= index; };
+  const mvcc::MemberList& members = candidate.keys->contents().members;
+  return wal.is_restored && wal.RunUpTo(index).size() == index &&
+         std::ranges::none_of(wal.puts, is_in_base) &&
+         std::ranges::count(members, wal.ids.member_id, &mvcc::Member::id) > 0;
+}
+
 void RequireProof(Candidate& candidate, const Audit& audit, const Wal& wal) {
   const bool has_extra_puts = IsFullyLogged(candidate.base, wal) && audit.unlogged_puts > 0;
   if (audit.altered_revision != 0 || (has_extra_puts && !audit.predates_wal)) {
     candidate.Reject(Flaw::kOtherHistory, "it has writes that this member never received");
   }
   if (audit.is_newest_put_logged || (audit.logged_puts > 0 && SpansHole(candidate, wal))) return;
+  // etcdutl can give two restores the same IDs.
+  candidate.needs_confirmation = DirectlyFollowsRestore(candidate, wal);
+  if (candidate.needs_confirmation) return;
   candidate.Reject(Flaw::kUnproven,
                    "its last write is not in the WAL, so it may belong to another history");
-}
-
-Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop) {
-  // etcd replaces a missing or empty file with a new database before it fails.
-  if (candidate.base.index == 0) candidate.Reject(Flaw::kDamaged, "it contains no data");
-  if (!candidate.is_own()) CheckReach(candidate, wal);
-  CheckTerm(candidate, wal);
-
-  WARDEN_ASSIGN_OR_RETURN(Audit audit, AuditRecords(*candidate.keys, wal, stop));
-  candidate.shares_puts = audit.logged_puts > 0;
-  if (!candidate.is_own() || !candidate.shares_puts)
-    WARDEN_RETURN_IF_ERROR(CheckMember(candidate, wal));
-  if (candidate.rejection) return audit;
-  if (!candidate.has_checksum) candidate.unverified_records = audit.unlogged_puts;
-
-  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t entry,
-                          FindContradiction(*candidate.keys, *candidate.base.revision, wal, stop));
-  if (entry != 0) {
-    candidate.Reject(Flaw::kOtherHistory,
-                     fmt::format("its records contradict WAL entry {}", entry));
-  }
-  if (!candidate.is_own()) RequireProof(candidate, audit, wal);
-  const bool overlaps_wal = candidate.shares_puts || !wal.RunUpTo(candidate.base.index).empty();
-  if (candidate.base.kind == BaseKind::kOlderMetaPage && !overlaps_wal) {
-    candidate.Reject(Flaw::kUnproven,
-                     "its pages may have been reused, and the WAL does not cover it");
-  }
-  if (candidate.has_checksum) return audit;
-  if (audit.altered_revision != 0) {
-    candidate.Suspect(
-        fmt::format("its value at revision {} differs from the WAL", audit.altered_revision));
-  }
-  if (!audit.suspicion.empty()) candidate.Suspect(audit.suspicion);
-  return audit;
 }
 
 // Whether the WAL has lost the entry after the base, as opposed to etcd having purged it.
@@ -196,6 +171,44 @@ Status ConsultWitnesses(Candidate& candidate, std::vector<Candidate>& all,
 
 }  // namespace
 
+bool HasRaftState(const mvcc::Contents& contents) {
+  return contents.term.value_or(0) > 0 && VersionAtLeast(contents.cluster_version, 3, 5);
+}
+
+Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop) {
+  // etcd replaces a missing or empty file with a new database before it fails.
+  if (candidate.base.index == 0) candidate.Reject(Flaw::kDamaged, "it contains no data");
+  if (!candidate.is_own()) CheckReach(candidate, wal);
+  CheckTerm(candidate, wal);
+
+  WARDEN_ASSIGN_OR_RETURN(Audit audit, AuditRecords(*candidate.keys, wal, stop));
+  candidate.shares_puts = audit.logged_puts > 0;
+  if (!candidate.is_own() || !candidate.shares_puts)
+    WARDEN_RETURN_IF_ERROR(CheckMember(candidate, wal));
+  if (candidate.rejection) return audit;
+  if (!candidate.has_checksum) candidate.unverified_records = audit.unlogged_puts;
+
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t entry,
+                          FindContradiction(*candidate.keys, *candidate.base.revision, wal, stop));
+  if (entry != 0) {
+    candidate.Reject(Flaw::kOtherHistory,
+                     fmt::format("its records contradict WAL entry {}", entry));
+  }
+  if (!candidate.is_own()) RequireProof(candidate, audit, wal);
+  const bool overlaps_wal = candidate.shares_puts || !wal.RunUpTo(candidate.base.index).empty();
+  if (candidate.base.kind == BaseKind::kOlderMetaPage && !overlaps_wal) {
+    candidate.Reject(Flaw::kUnproven,
+                     "its pages may have been reused, and the WAL does not cover it");
+  }
+  if (candidate.has_checksum) return audit;
+  if (audit.altered_revision != 0) {
+    candidate.Suspect(
+        fmt::format("its value at revision {} differs from the WAL", audit.altered_revision));
+  }
+  if (!audit.suspicion.empty()) candidate.Suspect(audit.suspicion);
+  return audit;
+}
+
 Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const Request& request,
                        const Env& env) {
   bool begins_empty = wal.begins_empty && !request.trusts_database;
@@ -225,8 +238,8 @@ WalEntries EntriesFor(const Base& base, const Wal& wal, bool has_etcd) {
   return {run.begin(), std::ranges::find_if(run, &WalEntry::needs_etcd)};
 }
 
-Result<const Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal,
-                                    bool has_etcd, const Env& env) {
+Result<Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal, bool has_etcd,
+                              const Env& env) {
   std::vector<Candidate*> ranking;
   for (Candidate& candidate : candidates) {
     // An empty result salvages nothing, and could be mistaken for the data.

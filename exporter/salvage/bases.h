@@ -3,10 +3,17 @@
 
 #include <vector>
 
+#include "exporter/salvage/audit.h"
 #include "exporter/salvage/candidate.h"
 #include "exporter/salvage/wal.h"
 
 namespace warden::salvage {
+
+// etcd 3.4 maintains neither the term nor, after a restore, the members in its database.
+bool HasRaftState(const mvcc::Contents& contents);
+
+// Rejects a verified candidate if it does not fit the WAL.
+Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop);
 
 // Rejects the candidates that do not fit the WAL, and adds the empty base if that fits. A file in
 // the member's directory fits unless there is evidence against it. Any other file needs proof.
@@ -18,7 +25,7 @@ WalEntries EntriesFor(const Base& base, const Wal& wal, bool has_etcd);
 
 // Returns the candidate that reaches furthest, or nullptr. A database that disagrees with another
 // copy is rejected on the way.
-Result<const Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal,
-                                    bool has_etcd, const Env& env);
+Result<Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal, bool has_etcd,
+                              const Env& env);
 
 }  // namespace warden::salvage

@@ -73,15 +73,17 @@ Result<snapshot::Verification> VerifyPages(const Candidate& candidate, const Env
     return snapshot::FromInspection(
         mvcc::Inspect(*candidate.view, size_bytes, {.stop = env.stop, .progress = progress}));
   };
-  WARDEN_ASSIGN_OR_RETURN(auto verified, inspect(candidate.state.size_bytes));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, candidate.view->State());
+  WARDEN_ASSIGN_OR_RETURN(auto verified, inspect(state.size_bytes));
   if (verified.inspection) return verified;
 
   // A truncation may have removed only free pages. Reading a missing page still fails.
   constexpr std::uint64_t kShrinkFactorMax = 16;
-  WARDEN_ASSIGN_OR_RETURN(auto at_full_size,
-                          inspect(kShrinkFactorMax * candidate.state.size_bytes));
+  WARDEN_ASSIGN_OR_RETURN(auto at_full_size, inspect(kShrinkFactorMax * state.size_bytes));
   return at_full_size.ok() ? at_full_size : verified;
 }
+
+}  // namespace
 
 Status VerifyCandidate(Candidate& candidate, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verified, VerifyPages(candidate, env));
@@ -103,8 +105,6 @@ Status VerifyCandidate(Candidate& candidate, const Env& env) {
                           mvcc::KeySpace::Open(*candidate.view, verified.inspection->used_bytes));
   return {};
 }
-
-}  // namespace
 
 Status Candidate::CheckUnchanged() const {
   if (!file) return {};

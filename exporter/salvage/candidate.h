@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "exporter/base/temporary_directory.h"
 #include "exporter/datadir/buckets.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/salvage/salvage.h"
@@ -17,15 +18,19 @@ struct Candidate {
 
   // The empty base has no file.
   std::shared_ptr<const ReadableFile> file = {};
-  std::shared_ptr<const ReadableFile> view = {};  // `file`, or its state under the older meta page
-  FileState state = {};                           // before it was verified
-  std::optional<mvcc::KeySpace> keys = {};        // absent if it is damaged
+  std::shared_ptr<TemporaryDirectory> scratch = {};  // holds `view`, if that is a copy
+  std::shared_ptr<const ReadableFile> view = {};     // `file`, or another state of it
+  FileState state = {};                              // before it was verified
+  std::optional<mvcc::KeySpace> keys = {};           // absent if it is damaged
 
   bool has_checksum = false;
   bool is_forced = false;    // the caller insists on this file of the member
   bool shares_puts = false;  // with the WAL
   std::string suspicion = {};
   std::uint64_t unverified_records = 0;
+  // The result must agree with the readable pages of the database, and reach this revision.
+  bool needs_confirmation = false;
+  std::int64_t required_revision = 0;
 
   bool is_own() const { return base.kind != BaseKind::kSnapshot; }
   mvcc::Contents contents() const { return keys ? keys->contents() : mvcc::Contents(); }
@@ -41,7 +46,10 @@ struct Candidate {
   Status CopyTo(WritableFile& output, const datadir::BucketEdits& edits, const Env& env) const;
 };
 
-// Returns the member's own files first. Damage is a rejection, but an unreadable file is an error.
+// Verifies the pages of `view`, and sets either `keys` or `rejection`.
+Status VerifyCandidate(Candidate& candidate, const Env& env);
+
+// Returns the member's database first. Damage is a rejection, but an unreadable file is an error.
 Result<std::vector<Candidate>> OpenCandidates(const Request& request, const Env& env);
 
 }  // namespace warden::salvage

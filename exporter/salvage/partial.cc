@@ -217,7 +217,7 @@ Result<PartialReport> RebuildPartial(const Files::Path& database, const Files::P
   WARDEN_ASSIGN_OR_RETURN(ScannedPages pages, ScanPages(database, env));
   WARDEN_ASSIGN_OR_RETURN(const Wal wal, ReadWal(wal_dir, env));
   WARDEN_ASSIGN_OR_RETURN(const WalMerge merge,
-                          MergeWal(wal, pages.remains.contents, pages.keys.records, env.stop));
+                          MergeWal(wal, pages.remains, pages.keys.records, env.stop));
   if (pages.keys.records.empty() && merge.puts.empty()) return NoReadableKeys(database);
 
   constexpr std::uint64_t kRecordOverheadBytes = 64;

@@ -22,6 +22,7 @@ enum class RequestField : std::uint32_t {
   kLeaseGrant = 8,
   kLeaseRevoke = 9,
   kAlarm = 10,
+  kLeaseCheckpoint = 11,
   kHeader = 100,
   kAuthEnable = 1000,
   kAuthDisable = 1011,
@@ -85,7 +86,10 @@ void ParseTxn(std::string_view txn, int depth, Proposal& proposal) {
     if (!operation.Next()) continue;
     const std::string_view body = operation.bytes();
     // A read at a past revision can fail the whole transaction.
-    if (operation.number() == 1 && ReadNumber(body, 4) != 0) proposal.is_predictable = false;
+    if (operation.number() == 1 && ReadNumber(body, 4) != 0) {
+      proposal.is_predictable = false;
+      proposal.reads_history = true;
+    }
     if (operation.number() == 2) ParsePut(body, on_success, proposal);
     if (operation.number() == 3) ParseDelete(body, on_success, proposal);
     if (operation.number() == 4) ParseTxn(body, depth + 1, proposal);
@@ -128,7 +132,10 @@ EntryKind ParseBody(RequestField field, std::string_view body, Proposal& proposa
     case RequestField::kMemberAttributes:
     case RequestField::kDowngrade:
       return EntryKind::kCluster;
+    case RequestField::kLeaseCheckpoint:
+      return EntryKind::kState;
     default:
+      proposal.may_change_users = true;
       return EntryKind::kState;
   }
 }

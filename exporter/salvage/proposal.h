@@ -47,6 +47,8 @@ struct Proposal {
   std::int64_t revoked_lease = 0;
   std::int64_t compaction = 0;
   bool changes_admission = false;  // switches authentication or an alarm on or off
+  bool may_change_users = false;   // or roles; also set for an unknown request
+  bool reads_history = false;      // so a compaction can make it fail
 };
 
 Proposal ParseProposal(std::string_view bytes);

@@ -2,10 +2,13 @@
 
 #include <array>
 
+#include "exporter/base/text.h"
+
 namespace warden::salvage {
 
 std::string_view BaseKindName(BaseKind kind) {
-  constexpr std::array kNames = {"database", "older_meta_page", "snap_db", "snapshot", "empty"};
+  constexpr std::array kNames = {"database", "older_meta_page", "snap_db",      "snapshot",
+                                 "empty",    "found_root",      "older_records"};
   return kNames.at(static_cast<std::size_t>(kind));
 }
 
@@ -32,12 +35,22 @@ std::string Describe(const Base& base) {
       return "the snapshot " + base.path;
     case BaseKind::kEmpty:
       return "the cluster's empty initial state";
+    case BaseKind::kFoundRoot:
+      return "the database without its meta pages";
+    case BaseKind::kOlderRecords:
+      return "the older part of the database";
   }
   return {};
 }
 
+std::string DescribeUnverified(const Report& report) {
+  return Count(report.unverified_records, "record") +
+         " could not be verified against a checksum or the WAL, so corruption there would go "
+         "unnoticed";
+}
+
 void Base::ListFields(RecordFields& fields) {
-  fields("kind", Named{kind, BaseKindName, BaseKind::kEmpty});
+  fields("kind", Named{kind, BaseKindName, BaseKind::kOlderRecords});
   fields("path", path);
   fields("index", index);
   fields("revision", revision);

@@ -17,8 +17,10 @@ enum class BaseKind : std::uint8_t {
   kReceived,       // a leftover .snap.db file
   kSnapshot,       // one of Request::snapshots
   kEmpty,          // no data, because the WAL goes back to the creation of the cluster
+  kFoundRoot,      // a whole tree in the database that no meta page refers to
+  kOlderRecords,   // the records of the database before its damage
 };
-// "database", "older_meta_page", "snap_db", "snapshot", "empty".
+// "database", "older_meta_page", "snap_db", "snapshot", "empty", "found_root", "older_records".
 std::string_view BaseKindName(BaseKind kind);
 
 // A state of the data to which the WAL can be applied.
@@ -95,5 +97,8 @@ struct Report {
   }
   void ListFields(RecordFields& fields);
 };
+
+// A sentence about Report::unverified_records, without the period.
+std::string DescribeUnverified(const Report& report);
 
 }  // namespace warden::salvage

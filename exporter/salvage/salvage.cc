@@ -13,6 +13,7 @@
 #include "exporter/salvage/bases.h"
 #include "exporter/salvage/membership.h"
 #include "exporter/salvage/output.h"
+#include "exporter/salvage/reconstruct.h"
 #include "exporter/salvage/replay.h"
 
 namespace warden::salvage {
@@ -22,12 +23,26 @@ class SalvageRun {
  public:
   SalvageRun(const Request& request, const Env& env) : request_(request), env_(env) {}
 
-  Result<Report> Plan(std::vector<Rejection>* rejected) {
+  Status Open() {
     // The databases are read first, because the WAL may be ahead of them but not behind.
     WARDEN_ASSIGN_OR_RETURN(candidates_, OpenCandidates(request_, env_));
     const Files::Path wal_dir = request_.wal_dir.value_or(request_.data_dir / "member" / "wal");
     WARDEN_ASSIGN_OR_RETURN(wal_, ReadWal(wal_dir, env_));
     WARDEN_RETURN_IF_ERROR(JudgeCandidates(candidates_, wal_, request_, env_));
+    const auto leads_into_wal = [this](const Candidate& each) {
+      return !each.rejection && (each.is_forced || !wal_.RunUpTo(each.base.index).empty() ||
+                                 !wal_.RunAfter(each.base.index).empty());
+    };
+    if (request_.trusts_database || std::ranges::any_of(candidates_, leads_into_wal)) return {};
+    WARDEN_ASSIGN_OR_RETURN(auto found,
+                            ReconstructBase(candidates_.front(), wal_, request_.scratch, env_));
+    if (found) candidates_.push_back(*std::move(found));
+    return {};
+  }
+
+  Result<Report> Plan(std::vector<Rejection>* rejected) {
+    report_ = {};
+    program_.reset();
     WARDEN_RETURN_IF_ERROR(ChooseBaseAndEtcd());
 
     for (const Candidate& candidate : candidates_) {
@@ -50,8 +65,10 @@ class SalvageRun {
     const std::uint64_t bytes = EstimateDatabaseBytes(*base_, entries_);
     WARDEN_RETURN_IF_ERROR(machine::CheckRoom(env_.files, directory, bytes).status());
     const datadir::BucketEdits edits = MembershipEdits(contents_);
-    const auto fill = [&](WritableFile& file) {
-      return program_ ? ReplayInto(file, edits) : base_->CopyTo(file, edits, env_);
+    const auto fill = [&](WritableFile& file) -> Status {
+      if (program_) return ReplayInto(file, edits);
+      WARDEN_RETURN_IF_ERROR(Confirm(*base_->keys));
+      return base_->CopyTo(file, edits, env_);
     };
     WARDEN_ASSIGN_OR_RETURN(const mvcc::Inspection result, WriteSnapshot(output, fill, env_));
     report_.revision = result.revision();
@@ -59,7 +76,18 @@ class SalvageRun {
     return report_;
   }
 
+  // Whether Write has disproved the base.
+  bool is_base_rejected() const { return base_->rejection.has_value(); }
+
  private:
+  Status Confirm(const mvcc::KeySpace& result) {
+    Status confirmed = ConfirmResult(*base_, result, candidates_.front(), env_);
+    if (confirmed.code() != Code::kDataLoss) return confirmed;
+    const Status& reason = report_.not_replayed.ok() ? confirmed : report_.not_replayed;
+    base_->Reject(Flaw::kSuspect, reason.message());
+    return confirmed;
+  }
+
   Status Choose(bool has_etcd) {
     WARDEN_ASSIGN_OR_RETURN(base_, ChooseBase(candidates_, wal_, has_etcd, env_));
     if (base_ == nullptr) return {};
@@ -144,7 +172,7 @@ class SalvageRun {
     return {};
   }
 
-  Status ReplayInto(WritableFile& output, const datadir::BucketEdits& edits) const {
+  Status ReplayInto(WritableFile& output, const datadir::BucketEdits& edits) {
     WARDEN_ASSIGN_OR_RETURN(const auto scratch,
                             TemporaryDirectory::Create(env_.files, request_.scratch));
     const Replay replay{.base = *base_,
@@ -156,6 +184,8 @@ class SalvageRun {
     WARDEN_ASSIGN_OR_RETURN(const Files::Path path, RunReplay(replay, env_));
     WARDEN_ASSIGN_OR_RETURN(const auto database, env_.files.Open(path));
     WARDEN_ASSIGN_OR_RETURN(const FileState state, database->State());
+    WARDEN_ASSIGN_OR_RETURN(const auto result, mvcc::KeySpace::Open(*database, state.size_bytes));
+    WARDEN_RETURN_IF_ERROR(Confirm(result));
     const ByteProgress progress = env_.progress.Measure("writing the snapshot");
     return datadir::WriteDatabase({*database, state.size_bytes}, edits, output, env_.stop, progress)
         .status();
@@ -165,7 +195,7 @@ class SalvageRun {
   const Env& env_;
   std::vector<Candidate> candidates_;
   Wal wal_;
-  const Candidate* base_ = nullptr;
+  Candidate* base_ = nullptr;
   WalEntries entries_;                         // those that follow the base
   mvcc::Contents contents_;                    // the base's, with the membership after the entries
   std::optional<drill::EtcdProgram> program_;  // absent if etcd does not run
@@ -174,15 +204,35 @@ class SalvageRun {
 
 }  // namespace
 
+std::optional<Files::Path> FindDataDirectory(Files& files, const Files::Path& path) {
+  // kubeadm's upgrade backup has the data directory in etcd/.
+  for (const Files::Path& each : {path, path / "etcd"}) {
+    if (files.Stat(each / "member").IgnoreError("the caller then opens the path as a file"))
+      return each;
+  }
+  return std::nullopt;
+}
+
+Files::Path FindBaseFile(Files& files, const Files::Path& path) {
+  const std::optional<Files::Path> data_dir = FindDataDirectory(files, path);
+  return data_dir ? datadir::DatabaseIn(*data_dir) : path;
+}
+
 Result<Report> Examine(const Request& request, const Env& env, std::vector<Rejection>* rejected) {
-  return SalvageRun(request, env).Plan(rejected);
+  SalvageRun run(request, env);
+  WARDEN_RETURN_IF_ERROR(run.Open());
+  return run.Plan(rejected);
 }
 
 Result<Report> Salvage(const Request& request, const Files::Path& output, const Env& env,
                        std::vector<Rejection>* rejected) {
   SalvageRun run(request, env);
-  WARDEN_RETURN_IF_ERROR(run.Plan(rejected).status());
-  return run.Write(output);
+  WARDEN_RETURN_IF_ERROR(run.Open());
+  while (true) {  // each round rejects a candidate
+    WARDEN_RETURN_IF_ERROR(run.Plan(rejected).status());
+    Result<Report> report = run.Write(output);
+    if (!run.is_base_rejected()) return report;
+  }
 }
 
 }  // namespace warden::salvage

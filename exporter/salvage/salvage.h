@@ -33,7 +33,12 @@ struct Request {
   Milliseconds timeout = Seconds(1800);  // for the scratch etcd
 };
 
-// Does everything that Salvage does before its first write: verifies the bases, chooses the one
+// Returns the data directory at `path`, if it is one or a backup of one.
+std::optional<Files::Path> FindDataDirectory(Files& files, const Files::Path& path);
+// Returns the database of such a directory, and any other path unchanged.
+Files::Path FindBaseFile(Files& files, const Files::Path& path);
+
+// Does everything that Salvage does before the replay: verifies the bases, chooses the one
 // that reaches furthest, finds etcd and checks the free space in `scratch`.
 //
 // Without a suitable etcd, the result is the newest base alone: check Report::not_replayed. Fails

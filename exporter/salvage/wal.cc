@@ -75,7 +75,7 @@ class WalIndexer {
 
   Wal Finish() {
     wal_.known_index = std::max({wal_.known_index, wal_.commit, last_index()});
-    wal_.begins_empty = has_first_election_ && !is_restored_ && revision_votes_ >= 0;
+    wal_.begins_empty = has_first_election_ && !wal_.is_restored && revision_votes_ >= 0;
     std::sort(wal_.puts.begin(), wal_.puts.end());
     return std::move(wal_);
   }
@@ -101,7 +101,7 @@ class WalIndexer {
 
   void AddSnapshot(std::uint64_t index, std::uint64_t term) {
     // Only a restore takes a snapshot before the first election.
-    if (term == datadir::kFirstTerm) is_restored_ = true;
+    if (term == datadir::kFirstTerm) wal_.is_restored = true;
     if (index <= wal_.commit) return;
     // A snapshot from a new leader supersedes the uncommitted entries.
     const WalEntries from = wal_.After(index - 1);
@@ -177,7 +177,6 @@ class WalIndexer {
   Wal wal_;
   std::uint64_t sequence_ = 0;
   bool has_first_election_ = false;
-  bool is_restored_ = false;
   std::int64_t revision_votes_ = 0;
 };
 

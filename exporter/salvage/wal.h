@@ -48,6 +48,7 @@ struct Wal {
   std::uint64_t commit = 0;
   std::uint64_t known_index = 0;  // the highest that is known to have existed
   bool begins_empty = false;      // entry 1 created a cluster without data
+  bool is_restored = false;       // it begins with a restore
   bool is_torn = false;           // there is damage after the last intact entry
   bool is_cut_off = false;        // the last file lacks the zeros that etcd preallocates
   bool has_v2_writes = false;

@@ -12,9 +12,12 @@ namespace warden::salvage {
 namespace {
 
 struct MergedKey {
-  std::uint64_t page_index = 0;     // of the entry that wrote the version on a page, if known
+  std::uint64_t page_index = 0;     // the last entry that the pages are known to reflect
   std::optional<bool> exists = {};  // unknown if nothing about the key has survived
   std::int64_t stale_revision = 0;  // its mod revision is known to be higher
+  bool is_current = false;          // nothing can have replaced the version on a page so far
+  bool is_in_doubt = false;         // a write with an unknown outcome may have deleted that version
+  bool is_on_page = false;
   std::int64_t lease = 0;
   bool is_changed = false;  // since the version on a page
   std::optional<WalPut> put = {};
@@ -22,13 +25,18 @@ struct MergedKey {
 
 class WalMerger {
  public:
-  void AddPageVersion(const SurvivingRecord& record, std::uint64_t index) {
+  // Keys without a version on a page are known to be absent at `absent_index`.
+  explicit WalMerger(std::uint64_t absent_index) : absent_index_(absent_index) {}
+
+  void AddPageVersion(const SurvivingRecord& record, std::uint64_t index, bool is_current) {
     MergedKey& key = keys_[record.key];
     key.page_index = index;
     Attach(key, record.lease);
     // Let the write that created a damaged value succeed again.
     if (record.is_suspect && index == 0) return;
     key.exists = true;
+    key.is_on_page = true;
+    key.is_current = is_current;
     key.stale_revision = record.revision.main - 1;
   }
 
@@ -51,7 +59,10 @@ class WalMerger {
 
   // The lost entries may have created or deleted any key.
   void SkipHole() {
-    for (auto& [name, key] : keys_) key.exists.reset();
+    for (auto& [name, key] : keys_) {
+      key.exists.reset();
+      key.is_current = false;
+    }
   }
 
   WalMerge Finish(std::vector<SurvivingRecord>& records) {
@@ -68,20 +79,26 @@ class WalMerger {
   }
 
  private:
+  std::map<std::string, MergedKey>::iterator Track(std::string_view name) {
+    return keys_.try_emplace(std::string(name), MergedKey{.page_index = absent_index_}).first;
+  }
+
   // Covers the two tests that Kubernetes uses for objects: "is absent" and "is still at the
   // revision that I read". Of several updates that expect the same revision, only the first
   // succeeds.
   std::optional<bool> EstimateOutcome(const Proposal& proposal, std::uint64_t index) {
     if (!proposal.is_predictable) return std::nullopt;
     for (const Condition& condition : proposal.conditions) {
-      const MergedKey& key = keys_[std::string(condition.key)];
+      const MergedKey& key = Track(condition.key)->second;
       if (index <= key.page_index) return std::nullopt;
       if (condition.value == 0) {
+        if (key.is_in_doubt) return std::nullopt;
         if (key.exists.value_or(false)) return false;
         continue;
       }
       if (condition.counter != Condition::Counter::kModRevision) return std::nullopt;
       if (!key.exists.value_or(true) || condition.value <= key.stale_revision) return false;
+      if (key.is_current && condition.value - 1 != key.stale_revision) return false;
     }
     return true;
   }
@@ -89,7 +106,7 @@ class WalMerger {
   // Leaves out the keys whose version on a page already reflects the entry.
   std::vector<MergedKey*> FindAffected(const Operation& operation, std::uint64_t index) {
     std::vector<MergedKey*> affected;
-    auto key = keys_.try_emplace(std::string(operation.key)).first;
+    auto key = Track(operation.key);
     for (; key != keys_.end() && operation.Covers(key->first); ++key) {
       if (index > key->second.page_index) affected.push_back(&key->second);
     }
@@ -119,8 +136,13 @@ class WalMerger {
     bool is_any_affected = false;
     for (const Operation& operation : proposal.operations) {
       for (MergedKey* key : FindAffected(operation, index)) {
-        *key = {.page_index = key->page_index, .stale_revision = key->stale_revision};
         is_any_affected = true;
+        key->is_current = false;
+        if (operation.is_put && key->exists.value_or(false)) continue;
+        *key = {.page_index = key->page_index,
+                .stale_revision = key->stale_revision,
+                .is_in_doubt = key->is_on_page && (key->is_in_doubt || !key->is_changed),
+                .is_on_page = key->is_on_page};
       }
     }
     return is_any_affected;
@@ -129,6 +151,8 @@ class WalMerger {
   static void Delete(MergedKey& key) {
     key.exists = false;
     key.is_changed = true;
+    key.is_current = false;
+    key.is_in_doubt = false;
     key.put.reset();
   }
 
@@ -144,6 +168,7 @@ class WalMerger {
     }
   }
 
+  const std::uint64_t absent_index_;
   std::map<std::string, MergedKey> keys_;
   std::map<std::int64_t, std::set<MergedKey*>> attached_;  // by lease; includes former keys
   std::set<std::int64_t> revoked_;
@@ -155,18 +180,46 @@ std::uint64_t IndexOfPages(const Wal& wal, const mvcc::Contents& contents) {
   return wal.is_torn || wal.is_cut_off ? wal.known_index + 1 : wal.known_index;
 }
 
-}  // namespace
+// The last intact run of the tree shows the outcome of every write up to its newest put, so these
+// writes need no estimate.
+WalMerger StartFromPages(const Wal& wal, const Remains& remains,
+                         const std::vector<SurvivingRecord>& records, std::uint64_t page_index) {
+  const auto is_in_last_run = [&](const SurvivingRecord& record) {
+    return record.is_linked && !remains.intact_ranges.empty() &&
+           record.revision >= remains.intact_ranges.rbegin()->first;
+  };
+  const bool has_newest = !records.empty() && is_in_last_run(records.back());
+  std::uint64_t settled = has_newest ? wal.FindPut(records.back().digest, page_index) : 0;
+  const bool is_whole = !remains.has_damaged_keys && std::ranges::all_of(records, is_in_last_run);
+  // If the put was repeated, its last occurrence may have been on a lost page.
+  if (!is_whole && settled != 0 && wal.FindPut(records.back().digest, settled - 1) != 0)
+    settled = 0;
+  // A skipped entry could have changed any key.
+  const bool sees_later_writes = settled > page_index - wal.RunUpTo(page_index).size() &&
+                                 !MayBeRejected(settled, remains.contents, wal);
 
-Result<WalMerge> MergeWal(const Wal& wal, const mvcc::Contents& contents,
-                          std::vector<SurvivingRecord>& records, const std::stop_token& stop) {
-  const std::uint64_t page_index = records.empty() ? 0 : IndexOfPages(wal, contents);
-  WalMerger merger;
+  WalMerger merger(is_whole ? settled : 0);
+  bool is_within_wal = false;
   for (const SurvivingRecord& record : records) {
     std::uint64_t index = wal.FindPut(record.digest, page_index);
     // A torn transaction leaves pages that are newer than the root.
     if (index == 0) index = wal.FindPut(record.digest, wal.known_index);
-    merger.AddPageVersion(record, index);
+    is_within_wal = is_within_wal || index != 0;
+    const bool may_be_corrupt = index == 0 && (is_within_wal || record.is_suspect);
+    const bool is_certain = is_in_last_run(record) && !may_be_corrupt;
+    merger.AddPageVersion(record, is_certain ? std::max(index, settled) : index,
+                          is_certain && sees_later_writes && index <= settled);
   }
+  return merger;
+}
+
+}  // namespace
+
+Result<WalMerge> MergeWal(const Wal& wal, const Remains& remains,
+                          std::vector<SurvivingRecord>& records, const std::stop_token& stop) {
+  const mvcc::Contents& contents = remains.contents;
+  const std::uint64_t page_index = records.empty() ? 0 : IndexOfPages(wal, contents);
+  WalMerger merger = StartFromPages(wal, remains, records, page_index);
 
   // A page can hold a write from a hole in the WAL, which earlier entries must not overwrite.
   const std::uint64_t last_hole = page_index - wal.RunUpTo(page_index).size();

@@ -28,7 +28,7 @@ struct WalMerge {
 
 // Removes the `records` that the WAL replaces or deletes. Fails as Wal::ReadRequest, or with
 // kCancelled.
-Result<WalMerge> MergeWal(const Wal& wal, const mvcc::Contents& contents,
+Result<WalMerge> MergeWal(const Wal& wal, const Remains& remains,
                           std::vector<SurvivingRecord>& records, const std::stop_token& stop);
 
 }  // namespace warden::salvage

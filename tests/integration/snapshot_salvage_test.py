@@ -80,6 +80,21 @@ class Salvage(LabTest):
                 file.seek(page * mmap.PAGESIZE)
                 file.write(bytes(mmap.PAGESIZE))
 
+    def zero_pages_with(self, text: bytes) -> None:
+        found = re.finditer(text, self.database.read_bytes())
+        self.zero_pages(*(match.start() // mmap.PAGESIZE for match in found))
+
+    def test_tree_without_meta_pages_is_exact(self) -> None:
+        self.zero_pages(0, 1)
+        report = self.salvage(0)
+        self.assertEqual("found_root", report["base"]["kind"])
+        self.assertEqual(self.expected, read_keys(self.restore()))
+
+    def test_lost_recent_pages_are_replayed(self) -> None:
+        self.zero_pages_with(b"/registry/configmaps/")
+        self.assertEqual(20, self.salvage(0)["unverified_records"])
+        self.assertEqual(self.expected, read_keys(self.restore()))
+
     def test_compressed_base_is_rolled_forward(self) -> None:
         self.zero_pages(0, 1)
         packed = self.directory / "base.db.gz"
@@ -95,6 +110,7 @@ class Salvage(LabTest):
 
     def test_partial_label_stays_with_the_file_only(self) -> None:
         self.zero_pages(0, 1)
+        shutil.rmtree(self.data / "member/wal")
         self.assertEqual("no_base", self.salvage(1)["reason"])
         self.assertFalse(self.output.exists())
 
@@ -113,10 +129,7 @@ class Salvage(LabTest):
         self.command.output("snapshot", "verify", self.output)
 
     def test_etcd_starts_from_key_pages_alone(self) -> None:
-        content = self.database.read_bytes()
-        for offset in range(0, len(content), mmap.PAGESIZE):
-            if b"consistent_index" in content[offset : offset + mmap.PAGESIZE]:
-                self.zero_pages(offset // mmap.PAGESIZE)
+        self.zero_pages_with(b"consistent_index")
         self.assertIn("meta", self.salvage(3, "--allow-partial")["lost_buckets"])
         self.assertEqual(self.expected, read_keys(self.restore()))
 
@@ -124,7 +137,7 @@ class Salvage(LabTest):
         # Invalidates the first field of these records, without harming their neighbors.
         record = rb"\n(?=./registry/configmaps/)"
         self.database.write_bytes(re.sub(record, b"\0", self.database.read_bytes()))
-        self.zero_pages(0, 1)
+        self.zero_pages_with(b"consistent_index")
         self.assertEqual(10, self.salvage(3, "--allow-partial")["wal_keys"])
         self.assertEqual(
             {entry["key"]: entry["value"] for entry in self.expected},

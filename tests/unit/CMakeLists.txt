@@ -235,7 +235,7 @@ warden_test(drill_test
   DEPENDS warden_drill warden_test_databases)
 
 warden_test(salvage_test
-  SOURCES salvage/partial_test.cc salvage/salvage_test.cc
+  SOURCES salvage/partial_test.cc salvage/reconstruct_test.cc salvage/salvage_test.cc
   DEPENDS warden_salvage warden_test_databases)
 
 warden_test(upkeep_test

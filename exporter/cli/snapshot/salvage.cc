@@ -148,7 +148,9 @@ class SalvageCommand {
                                            .scratch = scratch,
                                            .deadline = {.at = SteadyTime::max(), .stop = env_.stop},
                                            .progress = env_.progress.Measure(base)};
-      WARDEN_ASSIGN_OR_RETURN(auto file, offsite::UnpackedFile::Open(env_.files, base, options));
+      WARDEN_ASSIGN_OR_RETURN(
+          auto file, offsite::UnpackedFile::Open(env_.files,
+                                                 salvage::FindBaseFile(env_.files, base), options));
       request.snapshots.push_back(file.path());
       bases_.push_back(std::move(file));
     }

@@ -64,11 +64,10 @@ void PrintSalvageReport(Console& console, const salvage::Report& report) {
     note(fmt::format("The result includes {} that may not have been acknowledged to a client.",
                      Count(report.unconfirmed_writes, "write")));
   }
-  if (report.unverified_records > 0) {
-    note(fmt::format("No checksum covers the contents of {}; only the structure was checked.",
-                     Count(report.unverified_records, "record")));
-  }
   if (report.has_v2_keys) note("Keys written through the v2 API are not part of any snapshot.");
+  if (report.unverified_records > 0) {
+    PrintSalvageLine(console, "RISK", salvage::DescribeUnverified(report) + ".");
+  }
   if (!report.suspicion.empty()) {
     PrintSalvageLine(console, "RISK",
                      fmt::format("The base may be corrupt: {}.", report.suspicion));

@@ -12,6 +12,7 @@
 #include "exporter/salvage/bases.h"
 #include "exporter/salvage/membership.h"
 #include "exporter/salvage/partial.h"
+#include "exporter/salvage/reconstruct.h"
 #include "tests/long/fuzz/fixed_metas.h"
 #include "tests/unit/support/memory_files.h"
 
@@ -87,6 +88,8 @@ void CheckDirectory(std::string_view input) {
 
   std::vector<Candidate> candidates = *OpenCandidates(request, env);
   Require(JudgeCandidates(candidates, wal, request, env).ok());
+  ReconstructBase(candidates.front(), wal, "/backups", env)
+      .IgnoreError("a damaged bucket may not be writable");
   const Candidate* chosen = *ChooseBase(candidates, wal, /*has_etcd=*/true, env);
   if (chosen == nullptr) return;
   std::uint64_t index = chosen->base.index;

@@ -143,6 +143,29 @@ TEST_F(PartialTest, LeavesOutConflictingAndPossiblyDeniedWrites) {
   EXPECT_EQ(ReadOutput(), (Values{{"/key", "old"}}));
 }
 
+TEST_F(PartialTest, NeverReplacesACertainValueWithARejectedWrite) {
+  for (std::uint32_t seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE(seed);
+    testing::SimulatedMember member(seed);
+    member.Put("/lock", "winner");
+    if (seed % 2 == 0) member.PurgeWal();
+    member.Put("/other", "early");
+    const bool has_later_put = seed % 3 == 0;
+    member.Update("/lock", "loser", 1000);
+    for (int i = 0; i < 4; ++i) {
+      member.FailComparison("/lock", member.random() % 2 == 0);
+      member.Update("/lock", "loser", 0);
+      if (has_later_put) member.Update("/absent", "loser", 1000);
+    }
+    if (has_later_put) member.Put("/other", "late");
+    StorePages(member);
+    StoreWal(member);
+    ASSERT_TRUE(Rebuild(BoltFile(buckets_)).ok());
+    EXPECT_EQ(ReadOutput(),
+              (Values{{"/lock", "winner"}, {"/other", has_later_put ? "late" : "early"}}));
+  }
+}
+
 TEST_F(PartialTest, RecreatesAKeyWhoseDeletionWasLost) {
   testing::SimulatedMember member(1);
   member.Put("/key", "old");

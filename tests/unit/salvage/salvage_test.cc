@@ -129,6 +129,36 @@ TEST_F(SalvageTest, ASnapshotMustOverlapTheWal) {
   EXPECT_EQ(FlawOf(BaseKind::kSnapshot), Flaw::kGap);
 }
 
+TEST_F(SalvageTest, ABackupTakenRightAfterARestoreNeedsNoSharedWrite) {
+  member.PurgeWal();
+  member.index = 0;
+  member.Log({});
+  member.wal.Add(datadir::RecordType::kSnapshot, MessageWriter().Varint(1, 1).Varint(2, 1));
+  member.Log({});
+  SimulatedMember restored = member;
+  GiveSnapshotOf(restored);
+  member.Work(5);
+  EXPECT_EQ(Examined().replayed_writes, 5U);
+
+  restored.buckets["members"] = {{"2", R"({"id":2})"}};
+  for (const char* version : {"3.8.0", "3.4.0"}) {
+    restored.buckets["cluster"]["clusterVersion"] = version;
+    GiveSnapshotOf(restored);
+    EXPECT_NE(FlawOf(BaseKind::kSnapshot), std::nullopt);
+  }
+}
+
+TEST_F(SalvageTest, AValueThatDiffersFromTheWalIsNotPartOfTheBase) {
+  member.Put("/flipped", "value");
+  member.buckets["key"].rbegin()->second.back() = '?';
+  const auto flipped = static_cast<std::int64_t>(member.revision);
+  member.Work(400);  // more than the alignment check reads
+  member.Save(database);
+  const Report report = Examined();
+  EXPECT_LT(report.base.revision, flipped);
+  EXPECT_TRUE(report.is_complete());
+}
+
 TEST_F(SalvageTest, AZeroedSectorIsSuspectUnlessTheFileIsNamed) {
   member.buckets["key"].begin()->second.replace(100, 1024, 1024, '\0');
   member.Save(database);

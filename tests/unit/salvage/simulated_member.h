@@ -64,6 +64,14 @@ struct SimulatedMember {
     if (keys[name].modified == expected) Store(name, value);
   }
 
+  // A transaction on a value, which salvage does not evaluate. It would have put or deleted the
+  // key.
+  void FailComparison(const std::string& name, bool deletes) {
+    const Message compare = Message().Varint(2, 3).Bytes(3, name).Bytes(7, "never");
+    const Message change = Message().Bytes(deletes ? 3 : 2, Message().Bytes(1, name).bytes());
+    Log(Message().Bytes(6, Message().Bytes(1, compare.bytes()).Bytes(2, change.bytes()).bytes()));
+  }
+
   // Compacts at the current revision, as etcd 3.4 does.
   void Compact() {
     Log(Message().Bytes(7, Message().Varint(1, revision).bytes()));
