@@ -133,7 +133,9 @@ class Agent {
   Files::Path JournalFile() const { return places_.state / "journal.json"; }
   Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
   Files::Path Work() const { return places_.state / "work"; }
-  SalvageSteps Salvage() const { return {etcd_, env_, places_.scratch, timeout_}; }
+  SalvageSteps Salvage() const {
+    return {etcd_, env_, places_.scratch, timeout_, places_.snapshots};
+  }
 
   Status Change(const Request& request, const etcd::ClusterOptions& access) {
     const MemberSteps steps{.etcd = etcd_,

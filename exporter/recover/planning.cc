@@ -264,9 +264,11 @@ Status Planner::TryNamedState() {
       !situation_.states.empty()) {
     request.destination = situation_.states.front().destination;
   }
+  WARDEN_ASSIGN_OR_RETURN(const Findings remarks, salvager_.ConvertDirectory(request.source));
   WARDEN_ASSIGN_OR_RETURN(Database snapshot,
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
   restore::Plan& plan = plan_.value();
+  plan.remarks.insert(plan.remarks.end(), remarks.begin(), remarks.end());
   if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(situation_, plan));
   named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
                   .revision = plan.RestoredFacts().revision,

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "exporter/backup/manifest.h"
 #include "exporter/bbolt/meta.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/drill/etcd.h"
@@ -84,7 +85,47 @@ std::vector<Path> ListOwnPrograms(const machine::InstalledEtcd& etcd, const Path
   return programs;
 }
 
+// IDs sort by time.
+std::optional<Path> FindNewestSaved(Files& files, const Path& directory) {
+  const auto entries = files.List(directory).IgnoreError("the refusal asks for a base");
+  if (!entries) return std::nullopt;
+  std::optional<Path> newest;
+  for (const DirectoryEntry& entry : *entries) {
+    const Path path = directory / entry.name;
+    const bool is_saved = path.extension() == ".db" && backup::IsId(path.stem().string());
+    if (entry.is_regular && is_saved && (!newest || path > *newest)) newest = path;
+  }
+  return newest;
+}
+
 }  // namespace
+
+Result<salvage::Report> SalvageCopy(const Path& data_dir, const Path& snapshot,
+                                    Milliseconds timeout, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto is_locked,
+                          IfPresent(env.files.IsLocked(datadir::DatabaseIn(data_dir))));
+  if (is_locked.value_or(false)) {
+    return Refusal("etcd is running on " + data_dir.string(),
+                   "to keep this member's data, use --from-member NAME");
+  }
+  const Path scratch = snapshot.parent_path();
+  const auto list_programs = [&] {
+    const auto installed = machine::FindInstalled(env.files, machine::ThisMachine())
+                               .IgnoreError("the report says if no etcd was found");
+    if (!installed || installed->empty()) return std::vector<Path>();
+    return ListOwnPrograms(installed->front(), scratch, env);
+  };
+  const salvage::Request request{.data_dir = data_dir,
+                                 .accepts_short_wal = true,  // the plan lists the risk
+                                 .etcd_programs = list_programs,
+                                 .scratch = scratch,
+                                 .timeout = timeout};
+  Result<salvage::Report> report = salvage::Salvage(request, snapshot, env);
+  if (!report.status().Is(salvage::kNoBase)) return report;
+  return report.error().WithRemedy(
+      Remedy("try --base or --allow-partial with ",
+             {"snapshot salvage", {data_dir.string(), "salvaged.db"}}));
+}
 
 Status CopyAsSnapshot(const Path& database, const Path& snapshot, bool is_partial, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const auto source, env.files.Open(database));
@@ -132,6 +173,13 @@ SalvageResult SalvageSteps::Replay(bool is_intact, bool has_base) const {
   // An etcd in a restart loop touches its files on every start.
   for (int tries = 1; report.status().code() == Code::kAborted && tries < kSalvageTries; ++tries) {
     Pause(Milliseconds(300), env.stop);
+    report = run();
+  }
+  // This snapshot may be from a restore that was undone, so it must not veto a usable base.
+  const auto newest =
+      report.status().Is(salvage::kNoBase) ? FindNewestSaved(env.files, saved) : std::nullopt;
+  if (newest) {
+    request.snapshots.push_back(*newest);
     report = run();
   }
   result.failure = report.ok() && is_intact ? report->not_replayed : report.status();

@@ -7,9 +7,16 @@
 
 namespace warden::recover {
 
+inline constexpr const char* kSentBaseName = "base.db";
+
 // Copies a database into a new file, and appends the digest with which a snapshot ends.
 Status CopyAsSnapshot(const Files::Path& database, const Files::Path& snapshot, bool is_partial,
                       const Env& env);
+
+// Turns a copy of a data directory on this host into a snapshot, using the directory of `snapshot`
+// for working files.
+Result<salvage::Report> SalvageCopy(const Files::Path& data_dir, const Files::Path& snapshot,
+                                    Milliseconds timeout, const Env& env);
 
 // The references outlive the object.
 struct SalvageSteps {
@@ -17,8 +24,9 @@ struct SalvageSteps {
   const Env& env;
   Files::Path scratch;  // an existing directory
   Milliseconds timeout;
+  Files::Path saved = {};  // the directory with the snapshots that earlier recoveries took
 
-  Files::Path base() const { return scratch / "base.db"; }
+  Files::Path base() const { return scratch / kSentBaseName; }
   Files::Path output() const { return scratch / "salvaged.db"; }
 
   // Checks that the host has the disk space and the etcd to replay the WAL.

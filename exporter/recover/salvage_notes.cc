@@ -39,17 +39,23 @@ void AddSalvageFindings(const MemberFacts& member, Proposal& proposal) {
   }
 }
 
+std::string DescribeRecovered(const salvage::Report& report) {
+  return fmt::format("recovered {} from {} and {} in the WAL",
+                     Count(report.keys.value_or(0), "key"), salvage::Describe(report.base),
+                     Count(report.replayed_writes, "later write"));
+}
+
+std::vector<std::string> ListRisksOfBase(const salvage::Report& report) {
+  std::vector<std::string> risks;
+  if (!report.suspicion.empty()) risks.push_back("the base may be damaged: " + report.suspicion);
+  if (report.unverified_records > 0) risks.push_back(salvage::DescribeUnverified(report));
+  return risks;
+}
+
 void AddRecovered(const salvage::Report& report, Proposal& proposal) {
-  proposal.notes.emplace_back(fmt::format(
-      "salvage: recovered {} from {} and {} in the WAL", Count(report.keys.value_or(0), "key"),
-      salvage::Describe(report.base), Count(report.replayed_writes, "later write")));
-  if (!report.suspicion.empty()) {
-    proposal.risks.emplace_back("salvage: the base may be damaged: " + report.suspicion);
-  }
-  if (report.unverified_records == 0) return;
-  proposal.notes.emplace_back(
-      fmt::format("salvage: {} could not be verified against a checksum or the WAL",
-                  Count(report.unverified_records, "record")));
+  proposal.notes.emplace_back("salvage: " + DescribeRecovered(report));
+  for (const std::string& risk : ListRisksOfBase(report))
+    proposal.risks.emplace_back("salvage: " + risk);
 }
 
 void AddPartiallyRecovered(const salvage::PartialReport& report, Proposal& proposal) {
@@ -111,6 +117,25 @@ void AddSalvageNotes(const Situation& situation, const Decision& decision, const
   if (!wishes.from_file.empty() && proposal.changes()) {
     SuggestBase(situation, decision, wishes, proposal);
   }
+}
+
+Findings RemarkOnSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report) {
+  std::vector<std::string> risks = ListRisksOfBase(report);
+  if (!report.not_replayed.ok()) risks.push_back(report.not_replayed.message());
+  if (const std::int64_t left_out = CountUnsalvaged(report); left_out > 0)
+    risks.push_back(fmt::format("up to {} could not be replayed",
+                                Count(static_cast<std::uint64_t>(left_out), "write")));
+  if (report.wal_end != salvage::WalEnd::kClean)
+    risks.emplace_back("its WAL is incomplete, so later writes may be missing");
+  if (report.has_v2_keys) risks.emplace_back("keys from the v2 API are not restored");
+
+  Findings remarks = {{.severity = Severity::kNote,
+                       .subject = data_dir.string(),
+                       .found = DescribeRecovered(report)}};
+  for (const std::string& risk : risks)
+    remarks.push_back(
+        {.severity = Severity::kWarning, .subject = data_dir.string(), .found = risk});
+  return remarks;
 }
 
 bool LeavesDataBehind(const Situation& situation, const Decision& decision) {

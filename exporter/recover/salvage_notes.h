@@ -9,6 +9,9 @@ namespace warden::recover {
 void AddSalvageNotes(const Situation& situation, const Decision& decision, const Wishes& wishes,
                      Proposal& proposal);
 
+// What a snapshot that was made from a copy of a data directory contains, and what it may lack.
+Findings RemarkOnSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report);
+
 // Whether the files that a rebuild or restore sets aside may hold data that the cluster lacks.
 bool LeavesDataBehind(const Situation& situation, const Decision& decision);
 Remedy AdviseOnOldData(const Situation& situation, const Decision& decision);

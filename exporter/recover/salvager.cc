@@ -2,10 +2,14 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "exporter/recover/later_writes.h"
+#include "exporter/recover/salvage.h"
+#include "exporter/recover/salvage_notes.h"
+#include "exporter/salvage/salvage.h"
 #include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
@@ -19,11 +23,28 @@ bool MayImprove(const StoredState& backup, const SalvageAttempts& attempts) {
 
 }  // namespace
 
-Result<Files::Path> Salvager::SnapshotOf(std::size_t index) {
+Result<Files::Path> Salvager::ScratchPath(const std::string& name) {
   if (!scratch_) {
     WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(env_.files, ScratchDirectory()));
   }
-  return scratch_->path() / fmt::format("member-{}.db", index);
+  return scratch_->path() / name;
+}
+
+Result<Files::Path> Salvager::SnapshotOf(std::size_t index) {
+  return ScratchPath(fmt::format("member-{}.db", index));
+}
+
+Result<Findings> Salvager::ConvertDirectory(std::string& source) {
+  if (options_.plan || recovery_point::NamesBackup(source)) return Findings();
+  const std::optional<Files::Path> data_dir = salvage::FindDataDirectory(env_.files, source);
+  if (!data_dir) return Findings();
+  fleet_.Say("Reading the data directory " + data_dir->string());
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path snapshot, ScratchPath("data-directory.db"));
+  WARDEN_ASSIGN_OR_RETURN(
+      const salvage::Report report,
+      SalvageCopy(*data_dir, snapshot, options_.timeout, env_).WithContext("--from"));
+  source = snapshot.string();
+  return RemarkOnSalvagedCopy(*data_dir, report);
 }
 
 Status Salvager::SendBase(std::size_t index, const Files::Path& path) {
@@ -71,9 +92,15 @@ Status Salvager::Attempt(std::size_t index, const std::string& base) {
   std::erase_if(attempts.rejected, [](const salvage::Rejection& each) {
     return each.base.kind != salvage::BaseKind::kSnapshot;
   });
+  const auto restore_name = [&](salvage::Base& each) {
+    if (Files::Path(each.path).filename() == kSentBaseName) each.path = base;
+  };
   for (salvage::Rejection& each : result.rejected) {
-    if (each.base.kind == salvage::BaseKind::kSnapshot) each.base.path = base;
-    attempts.rejected.push_back(each);
+    restore_name(each.base);
+    const auto is_same = [&](const salvage::Rejection& other) {
+      return other.base.kind == each.base.kind && other.base.path == each.base.path;
+    };
+    if (std::ranges::none_of(attempts.rejected, is_same)) attempts.rejected.push_back(each);
   }
 
   if (!result.report) {
@@ -82,7 +109,7 @@ Status Salvager::Attempt(std::size_t index, const std::string& base) {
   }
   salvage::Report& report = *result.report;
   if (attempts.report && attempts.report->revision >= report.revision) return {};
-  if (report.base.kind == salvage::BaseKind::kSnapshot) report.base.path = base;
+  restore_name(report.base);
   report.rejected = attempts.rejected;
   attempts.report = std::move(report);
   attempts.log_failure = {};

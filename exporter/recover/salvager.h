@@ -25,11 +25,16 @@ class Salvager {
   Status Replay(std::size_t index);
   Status RebuildPartially(std::size_t index);
 
+  // If `source` is a copy of a data directory, replaces it with a snapshot of that. Returns the
+  // remarks for the plan.
+  Result<Findings> ConvertDirectory(std::string& source);
+
   // Tells the guard how far the WALs of damaged members go beyond the data that is kept.
   Status CountLaterWrites(const Database& snapshot, std::int64_t revision, KeptData& kept);
 
  private:
   MemberFacts& At(std::size_t index) { return fleet_.situation().members[index]; }
+  Result<Files::Path> ScratchPath(const std::string& name);
   Status SendBase(std::size_t index, const Files::Path& path);
   Status SendGivenBase(std::size_t index);
   Status SendBackup(std::size_t index, const StoredState& state);

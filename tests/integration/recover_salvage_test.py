@@ -2,6 +2,8 @@
 """`recover` brings back the only member of a cluster after its files were damaged."""
 
 import json
+import shutil
+import subprocess
 import unittest
 from pathlib import Path
 from typing import Any
@@ -74,9 +76,29 @@ class DamagedMember(ServiceTest):
         self.assertIn(suspicion, " ".join(plan["risks"]))
         self.assertEqual(self.keys, read_all(self.cluster)[0])
 
+    def test_a_copied_directory_is_a_source_and_the_backup_after_it_a_base(self) -> None:
+        copy = self.cluster.directory / "copy"
+        self.database.write_bytes(self.old_snapshot.read_bytes()[:-32])
+        subprocess.run(["cp", "-a", "--sparse=always", self.member.data, copy], check=True)
+        self.addCleanup(shutil.rmtree, copy)
+        self.database.write_bytes(b"")
+        self.recover("--from", copy)
+        self.assertEqual(self.keys, read_all(self.cluster)[0])
+
+        self.write_and_save("restored")
+        expected = read_all(self.cluster)[0]
+        systemctl("stop", self.member)
+        self.database.write_bytes(b"")
+        self.recover()
+        self.assertEqual(expected, read_all(self.cluster)[0])
+
     def test_a_partial_rebuild_needs_its_flag(self) -> None:
-        with self.database.open("r+b") as file:
-            file.write(bytes(2 * PAGE))
+        # Without a root page, nothing shows the leases and the users.
+        content = self.database.read_bytes()
+        pages = [content[offset : offset + PAGE] for offset in range(0, len(content), PAGE)]
+        self.database.write_bytes(
+            b"".join(bytes(PAGE) if b"consistent_index" in page else page for page in pages)
+        )
         self.recover(code=1)
         plan = self.recover("--allow-partial")
         self.assertEqual(self.revision, plan["members"][0]["partial"]["revision"])

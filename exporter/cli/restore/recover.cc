@@ -18,6 +18,7 @@
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/recovery.h"
 #include "exporter/restore/run/preflight.h"
+#include "exporter/salvage/salvage.h"
 #include "exporter/workload/containers.h"
 
 namespace warden::cli {
@@ -147,7 +148,8 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
     if (!each.ok()) return Fail(console, kUsage, each);
   }
   if (!flags.base.empty()) {
-    const Status opened = PosixFiles().Open(flags.base).status();
+    options->base = salvage::FindBaseFile(MachineFiles(), flags.base).string();
+    const Status opened = PosixFiles().Open(options->base).status();
     if (!opened.ok())
       return Fail(console, kUsage,
                   opened.WithContext("--base").AndRemedy("pass a snapshot file on this host"));
@@ -161,7 +163,6 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
                      .destination = flags.destination,
                      .fetch = flags.identity.ForFetch(flags.unproven)};
   options->from_member = flags.from_member;
-  options->base = flags.base;
   options->allows_partial = flags.allow_partial;
   options->ignored = flags.ignored;
   options->timeout = *timeout;
@@ -173,7 +174,8 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
 void DeclareRecoverSource(CLI::App& app, RecoverFlags& flags) {
   flags.moment.Declare(app, "Restore");
   CLI::Option* from =
-      app.add_option("--from", flags.from, "Snapshot file or backup ID to restore, or \"latest\"")
+      app.add_option("--from", flags.from,
+                     "Snapshot file, data directory or backup ID to restore, or \"latest\"")
           ->type_name("SNAPSHOT|BACKUP-ID");
   CLI::Option* member =
       app.add_option("--from-member", flags.from_member,
