@@ -10,8 +10,9 @@ from long.power_cuts.disk import DATABASE, File, newest
 
 VERSIONS = ("3.4", "3.5", "3.6", "3.7")
 HEADER = ELEMENT = 16  # bytes in a bbolt page
-PAGE_SIZE_OFFSET, ROOT_OFFSET = 24, 32  # in a meta page
+PAGE_SIZE_OFFSET, ROOT_OFFSET, TRANSACTION_OFFSET = 24, 32, 64  # in a meta page
 BRANCH_PAGE = BUCKET_ELEMENT = 1
+REVISION_KEY_SIZES = (17, 18)  # of a put and of a tombstone
 
 
 class Case:
@@ -56,6 +57,27 @@ class Case:
             for meta in (0, 1)
         )
 
+    def has_all_values(self) -> bool:
+        """Whether each value is in the database or in an intact WAL."""
+        return self._has_wal_and_records(self.history.origin)
+
+    def survives_in_older_records(self) -> bool:
+        """Whether the WAL is intact, and so are the records that replaying it cannot recreate.
+
+        A replay needs the state before it, which is gone for revisions up to the last compaction.
+        """
+        return self._has_wal_and_records(
+            max(self.history.origin, _compaction(self.undamaged[DATABASE]))
+        )
+
+    def _has_wal_and_records(self, last_revision: int) -> bool:
+        """A record counts wherever it is in the file, even if no page leads to it."""
+        return self.is_wal_intact() and all(
+            record.rstrip(b"\0") in self.disk[DATABASE].data
+            for revision, record in _records(self.undamaged[DATABASE])
+            if revision <= last_revision
+        )
+
     def _has_wal_after(self, frame: int) -> bool:
         # Under its older meta page, the database can lack the writes of the previous frame too.
         start = len(self._disks[frame - 2][self._wal].data)
@@ -67,6 +89,34 @@ def _has_tree(damaged: File, whole: File, meta: int) -> bool:
     [root] = struct.unpack_from("<Q", whole.data, meta * page_size + ROOT_OFFSET)
     extents = [(meta * page_size, page_size), *_walk(whole, root, page_size)]
     return all(damaged.read(*extent) == whole.read(*extent) for extent in extents)
+
+
+def _pages(file: File) -> Iterator[bytes]:
+    """Yields the pages of the newest tree, its root first."""
+    [page_size] = struct.unpack_from("<I", file.data, PAGE_SIZE_OFFSET)
+    meta = max(
+        (0, page_size), key=lambda at: struct.unpack_from("<Q", file.data, at + TRANSACTION_OFFSET)
+    )
+    [root] = struct.unpack_from("<Q", file.data, meta + ROOT_OFFSET)
+    return (file.read(*extent) for extent in _walk(file, root, page_size))
+
+
+def _compaction(file: File) -> int:
+    _, _, revision = next(_pages(file)).partition(b"scheduledCompactRev")
+    return int.from_bytes(revision[:8], "big")
+
+
+def _records(file: File) -> Iterator[tuple[int, bytes]]:
+    """Yields the revision and the bytes of each record."""
+    for page in _pages(file):
+        _, kind, count, _ = struct.unpack_from("<QHHI", page)
+        if kind == BRANCH_PAGE:
+            continue
+        for at in range(HEADER, HEADER + count * ELEMENT, ELEMENT):
+            _, position, key_size, value_size = struct.unpack_from("<IIII", page, at)
+            record = page[at + position :][: key_size + value_size]
+            if key_size in REVISION_KEY_SIZES and record[8:9] == b"_":
+                yield int.from_bytes(record[:8], "big"), record
 
 
 def _walk(file: File, number: int, page_size: int) -> Iterator[tuple[int, int]]:

@@ -5,6 +5,7 @@ import shutil
 import sys
 import tempfile
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
 from lab.waiting import LabError
@@ -13,6 +14,8 @@ from long.power_cuts.disk import write_disk
 from long.power_cuts.methods import BBOLT, BINARY, OTHERS, OURS, Outcome, Result
 
 METHODS = OTHERS | OURS
+REQUIRED_RATE = 0.8
+CASES_FOR_A_RATE = 100  # fewer vary too much
 
 
 def attempt(case: Case, method: str) -> Result | None:
@@ -34,6 +37,23 @@ def print_table(counts: dict[str, Counter[Outcome]]) -> None:
         print(f"| {method} |", " | ".join(str(count[outcome]) for outcome in Outcome), "|")
 
 
+def check_rates(salvaged: dict[int, Outcome]) -> bool:
+    """Takes the outcomes without a snapshot, by seed."""
+
+    def select(title: str, survives: Callable[[Case], bool]) -> list[bool]:
+        complete = [each == Outcome.ALL for seed, each in salvaged.items() if survives(Case(seed))]
+        if complete:
+            print(f"No snapshot, {title}: all writes in {sum(complete)} of {len(complete)} cases")
+        return complete
+
+    select("every value on the disk", Case.has_all_values)
+    required = select("older records and WAL intact", Case.survives_in_older_records)
+    if len(required) < CASES_FOR_A_RATE or sum(required) >= REQUIRED_RATE * len(required):
+        return True
+    print(f"FAILED: that is less than {REQUIRED_RATE:.0%}")
+    return False
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tests/run --power-cuts", description=__doc__)
     parser.add_argument("--seed", type=int, default=0, help="the first seed (default: 0)")
@@ -46,6 +66,7 @@ def main() -> int:
         parser.error(f"{BINARY} is missing; build it, or set WARDEN_BINARY")
 
     counts: dict[str, Counter[Outcome]] = {method: Counter() for method in options.methods}
+    salvaged: dict[int, Outcome] = {}
     violations = 0
     for seed in range(options.seed, options.seed + options.runs):
         case = Case(seed)
@@ -53,12 +74,14 @@ def main() -> int:
             if not (result := attempt(case, method)):
                 continue
             count[result.outcome] += 1
+            if method == "salvage":
+                salvaged[seed] = result.outcome
             violations += bool(result.violation)
             failure = f": FAILED: {result.violation}" if result.violation else ""
             print(f"{case.title}: {method}: {result.outcome}{failure}", flush=True)
     print_table(counts)
     print(f"{violations} violations")
-    return int(violations > 0)
+    return int(not check_rates(salvaged) or violations > 0)
 
 
 if __name__ == "__main__":
