@@ -101,6 +101,17 @@ TEST_F(SalvageChoiceTest, WithoutAWalTheRemedyIsASnapshotOrAFreshStart) {
   EXPECT_NE(refusal.find("/data/member"), std::string::npos);
 }
 
+TEST_F(SalvageChoiceTest, NoMemberIsReplacedWhileTheOthersDisagree) {
+  world_.members.insert(world_.members.end(), {{all_}, {all_}});
+  Situation situation = Observe(world_);
+  situation.hashes.emplace();
+  EXPECT_TRUE(Recover(world_, situation).proposal.changes());
+  situation.hashes->is_disputed = true;
+  const Proposal proposal = Recover(world_, situation).proposal;
+  EXPECT_FALSE(proposal.changes());
+  EXPECT_FALSE(proposal.obstacles.empty());
+}
+
 TEST(LaterWriteCounter, IsExactForDistinctValuesAndNeverTooLowForRepeatedOnes) {
   for (std::uint32_t seed = 1; seed <= 500; ++seed) {
     std::mt19937 random(seed);

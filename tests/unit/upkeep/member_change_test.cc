@@ -48,6 +48,15 @@ TEST(MemberChange, RemovesAMemberOnlyIfTheClusterStaysAsSafe) {
   EXPECT_TRUE(IsRefused({ChangeKind::kRemove, "m9"}, MakeLook(3), "m1 (8211f1d0f64f3269)"));
 }
 
+TEST(MemberChange, DoesNotTakeAnUncheckedMemberForDead) {
+  Look look = MakeLook(3);
+  testing::FailStatus(look.view.endpoints.at(2), etcd::Reason::kCanceled);
+  const auto obstacles = FindObstaclesToRemove(look, testing::MakeMember(3));
+  ASSERT_FALSE(obstacles.empty());
+  EXPECT_EQ(obstacles.back().check, kToleranceCheck);
+  EXPECT_FALSE(PlanChange({ChangeKind::kRemove, "m3"}, look).ok());
+}
+
 TEST(MemberChange, AddsOnlyAMemberThatCanJoin) {
   const MemberChange add{ChangeKind::kAdd, "m9", {"https://10.0.0.99:2380"}};
   EXPECT_TRUE(PlanChange(add, MakeLook(3)).ok());
