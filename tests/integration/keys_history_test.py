@@ -241,6 +241,10 @@ class History(ArchiveTest):
             self.assertEqual((code, ""), (done.returncode, done.stdout), done.stderr)
         self.assertIn("PRIVATE", file.read_text())
         self.assertEqual(0o600, file.stat().st_mode & 0o777)
+        piped = self.command.run(
+            "keys", "export", "-nshop", f"--config.file={self.config}", "--with-secrets", "--file=-"
+        )
+        self.assertEqual(file.read_text(), piped.stdout, piped.stderr)
 
     def test_every_command_reads_a_type_with_names_and_refuses_unknown_names(self) -> None:
         self.write("put", WEB, deployment(1, "helm"))

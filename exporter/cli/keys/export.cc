@@ -4,6 +4,7 @@
 #include <memory>
 #include <ostream>
 
+#include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/keys/past_values.h"
@@ -72,8 +73,12 @@ std::string FormatManifests(const std::vector<ParsedJson>& objects, Format forma
 
 Status RunKeysExport(Console& console, const KeysExportFlags& flags) {
   if (flags.with_secrets && flags.file.empty()) {
-    return {Code::kInvalidArgument, "--with-secrets only writes to a private file",
-            "add --file FILE"};
+    return {Code::kInvalidArgument, "--with-secrets requires --file",
+            "add --file FILE, or --file - to write to a pipe"};
+  }
+  if (flags.with_secrets && flags.file == "-" && OutputGoesToTerminal()) {
+    return {Code::kInvalidArgument, "--with-secrets does not print Secrets on a terminal",
+            "pipe or redirect the output; with `kubectl exec`, omit -t"};
   }
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::EncryptionKeys encryption, flags.encryption.Read());
   WARDEN_ASSIGN_OR_RETURN(const PastValues past, ReadPastValues(console, flags.values, encryption));
@@ -87,7 +92,7 @@ Status RunKeysExport(Console& console, const KeysExportFlags& flags) {
   }
 
   const std::string text = FormatManifests(manifests.objects, flags.format.format());
-  if (flags.file.empty()) {
+  if (flags.file.empty() || flags.file == "-") {
     console.verbatim() << text;
     return {};
   }
@@ -101,7 +106,7 @@ Status RunKeysExport(Console& console, const KeysExportFlags& flags) {
 
 Run DeclareKeysExport(CLI::App& app) {
   auto flags = std::make_shared<KeysExportFlags>();
-  app.add_option("--file", flags->file, "Write to this new file (mode 0600) instead of stdout")
+  app.add_option("--file", flags->file, "Write to this new file (mode 0600), or - for stdout")
       ->type_name("FILE");
   app.add_flag("--with-secrets", flags->with_secrets, "Include Secrets; requires --file");
   flags->values.Declare(app, "Export");
