@@ -14,6 +14,10 @@ Result<doctor::DaemonReport> CompleteReport(doctor::DaemonReport report, Runtime
   if (!name) {
     report.own_metrics = Scrape(runtime, {.self = true}, {}).Text();
     report.config_digest = doctor::ConfigDigest(runtime.config());
+    for (const auto& each : runtime.clusters()) {
+      const WallTime since = each->maintenance->report().idle_since;
+      if (!report.idle_since || since > *report.idle_since) report.idle_since = since;
+    }
     return report;
   }
   std::shared_ptr<ClusterRuntime> cluster = runtime.FindCluster(*name);

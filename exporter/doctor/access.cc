@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "exporter/base/deployment.h"
 #include "exporter/config/warnings.h"
 
 namespace warden::doctor {
@@ -28,7 +29,9 @@ Findings CheckAccess(const config::Config& config, const Access& access) {
          .subject = "readers",
          .found = "anyone who can reach " + access.listen_address +
                   " can read the status, the configuration and the list of backups",
-         .advice = "configure users with the daemon's --web.config.file, or listen on 127.0.0.1"});
+         .advice = RunsInChartPod() ? "configure users with the web.configSecret chart value"
+                                    : "configure users with the daemon's --web.config.file, or "
+                                      "listen on 127.0.0.1"});
   }
   const bool keeps_backups = std::ranges::any_of(
       config.clusters, [](const config::ClusterConfig& each) { return each.backup.has_value(); });
@@ -36,7 +39,9 @@ Findings CheckAccess(const config::Config& config, const Access& access) {
     checks.push_back({.severity = Severity::kNote,
                       .subject = "operators",
                       .found = "any authenticated user can take, pin and unpin backups",
-                      .advice = "restrict this with `api: {operators: [alice]}`"});
+                      .advice = RunsInChartPod()
+                                    ? "restrict this with the config.api.operators chart value"
+                                    : "restrict this with `api: {operators: [alice]}`"});
   }
   return checks;
 }

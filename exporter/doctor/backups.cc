@@ -134,7 +134,7 @@ Findings CheckDrills(const config::ClusterConfig& cluster, const std::string& ve
   } else if (named.empty()) {
     check.severity = Severity::kNotChecked;
     check.found = etcd.error().message() + ", so drills only verify the files";
-    check.advice = drill::kGetEtcd;
+    check.advice = drill::AdviseOnMissingEtcd();
   } else {
     check.severity = Severity::kWarning;
     check.found = etcd.error().message() + ", so drills will fail after verifying the files";

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/base/deployment.h"
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
@@ -19,6 +20,9 @@ namespace warden::doctor {
 namespace {
 
 constexpr Seconds kKnock{2};
+// The operator can take two minutes to reconfigure Prometheus.
+constexpr Seconds kPodScrapeGapMax{180};
+constexpr const char* kHeartbeatMetric = "etcdwarden_webhook_last_heartbeat_timestamp_seconds";
 
 // The samples of one metric, added up by the value of the label; by "" without one.
 std::map<std::string, double> SumBy(std::string_view metrics, std::string_view name,
@@ -60,7 +64,9 @@ Finding CheckToken(const config::Config& config) {
     return {.severity = Severity::kNote,
             .subject = "webhook",
             .found = "alerts do not trigger backups",
-            .advice = "add `webhook: {bearer_token_file: token}` to the configuration"};
+            .advice = RunsInChartPod()
+                          ? "set the webhook.tokenSecret chart value"
+                          : "add `webhook: {bearer_token_file: token}` to the configuration"};
   }
   const Status token = config.webhook->bearer_token.Read().status();
   if (token.ok()) return {.subject = "webhook", .found = "Alertmanager can request backups"};
@@ -108,6 +114,8 @@ Finding CheckDaemonRuns(const config::Config& config, const DaemonSetup& daemon,
       .found = fmt::format("the daemon is not responding on this host ({})", failure.message())};
   if (failure.code() == Code::kDeadlineExceeded) {
     check.advice = "restart the daemon, which appears to be hung";
+  } else if (is_stopped && RunsInChartPod()) {
+    check.advice = "read the pod's log with `kubectl logs`";
   } else if (is_stopped) {
     check.advice = Remedy("start the daemon with `systemctl start etcd-warden` or ", {"serve"});
   }
@@ -139,7 +147,7 @@ Finding JudgeWebhook(std::string_view metrics, WallTime now) {
     found.push_back("alerts dropped since startup: " + Tell(dropped, " "));
     alerts.emplace_back("EtcdWardenAlertsDropped");
   }
-  const WallTime heartbeat = TimeOf(metrics, "etcdwarden_webhook_last_heartbeat_timestamp_seconds");
+  const WallTime heartbeat = TimeOf(metrics, kHeartbeatMetric);
   const bool never = heartbeat == WallTime();
   const WallTime since = never ? TimeOf(metrics, "process_start_time_seconds") : heartbeat;
   if (now - since > health::kHeartbeatMax) {
@@ -161,23 +169,74 @@ Finding JudgeWebhook(std::string_view metrics, WallTime now) {
   return check;
 }
 
+Finding JudgePodScrapes(const DaemonReport& report, WallTime now) {
+  double served = 0;
+  for (const std::string_view line : Split(report.own_metrics, '\n')) {
+    if (line.find("code=\"200\"") == std::string_view::npos) continue;
+    auto requests = SumBy(line, "etcdwarden_exporter_http_requests_total", "handler");
+    served += requests["/metrics"] + requests["/probe"];
+  }
+  const WallTime since =
+      report.idle_since.value_or(TimeOf(report.own_metrics, "process_start_time_seconds"));
+  const bool is_overdue = now - since > kPodScrapeGapMax;
+  Finding check{.subject = "scrapes",
+                .found = (served > 0 ? "this pod was last scraped "
+                                     : "nothing has scraped this pod since it started ") +
+                         Relative(since, now)};
+  if (served > 0 && !is_overdue) return check;
+  check.severity = is_overdue ? Severity::kWarning : Severity::kNotChecked;
+  check.advice =
+      "alerts need scrapes. Check the serviceMonitor.enabled and monitoring.basicAuth chart "
+      "values, and that monitoring.labels matches the Prometheus serviceMonitorSelector";
+  return check;
+}
+
+Finding JudgePodWebhook(std::string_view metrics, bool has_replicas, WallTime now) {
+  Finding check = JudgeWebhook(metrics, now);
+  const WallTime heartbeat = TimeOf(metrics, kHeartbeatMetric);
+  if (now - heartbeat <= health::kHeartbeatMax) return check;
+  // At that time no heartbeat was overdue, so any warning is about rejected alerts.
+  if (JudgeWebhook(metrics, heartbeat).severity != Severity::kOk) return check;
+
+  check.advice =
+      "check the alertmanagerConfig.enabled, prometheusRule.enabled and monitoring.labels chart "
+      "values";
+  if (check.severity == Severity::kOk) check.found = "no heartbeat has arrived yet";
+  if (check.severity == Severity::kOk || has_replicas) check.severity = Severity::kNotChecked;
+  if (has_replicas) {
+    check.advice = Remedy("Alertmanager sends it to only one replica. If no pod receives it, ")
+                       .Then(check.advice);
+  }
+  return check;
+}
+
 Findings CheckConfigIsLoaded(const config::ValidConfig& config, const DaemonSetup& daemon) {
   if (!daemon.report.ok()) return {};
   const std::string& loaded = daemon.report->config_digest;  // earlier versions send none
   if (loaded.empty() || loaded == ConfigDigest(config)) return {};
-  return {{.severity = Severity::kWarning,
-           .subject = "reload",
-           .found = "the configuration file has changed, but the daemon uses the old settings",
-           .advice =
-               "run `systemctl reload etcd-warden` or send SIGHUP, then check its log. "
-               "If the unit has changed too, as it does with `init`, restart the service instead"}};
+  return {
+      {.severity = Severity::kWarning,
+       .subject = "reload",
+       .found = "the configuration file has changed, but the daemon uses the old settings",
+       .advice =
+           RunsInChartPod()
+               ? "restart the pods with `kubectl rollout restart`"
+               : "run `systemctl reload etcd-warden` or send SIGHUP, then check its log. If the "
+                 "unit has changed too, as it does with `init`, restart the service instead"}};
 }
 
 Findings ExamineDaemon(const config::Config& config, const DaemonSetup& daemon, const Env& env) {
   Finding webhook = CheckToken(config);
-  if (daemon.report.ok() && webhook.severity == Severity::kOk)
-    webhook = JudgeWebhook(daemon.report->own_metrics, env.clock.Now());
+  if (daemon.report.ok() && webhook.severity == Severity::kOk) {
+    const std::string& metrics = daemon.report->own_metrics;
+    const bool has_replicas = std::ranges::any_of(
+        config.clusters, [](const auto& each) { return each.backup && each.backup->lock; });
+    webhook = RunsInChartPod() ? JudgePodWebhook(metrics, has_replicas, env.clock.Now())
+                               : JudgeWebhook(metrics, env.clock.Now());
+  }
   Findings checks = CheckAccess(config, daemon.access);
+  if (daemon.report.ok() && RunsInChartPod())
+    checks.push_back(JudgePodScrapes(*daemon.report, env.clock.Now()));
   checks.push_back(std::move(webhook));
   checks.push_back(CheckDaemonRuns(config, daemon, env));
   return checks;

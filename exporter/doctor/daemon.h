@@ -17,4 +17,10 @@ Findings CheckConfigIsLoaded(const config::ValidConfig& config, const DaemonSetu
 // Whether alerts get through, from the daemon's own metrics. Pure.
 Finding JudgeWebhook(std::string_view metrics, WallTime now);
 
+// Whether Prometheus scrapes one of the chart's pods.
+Finding JudgePodScrapes(const DaemonReport& report, WallTime now);
+
+// Like JudgeWebhook, for one of the chart's pods.
+Finding JudgePodWebhook(std::string_view metrics, bool has_replicas, WallTime now);
+
 }  // namespace warden::doctor

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
 #include "exporter/base/host.h"
 #include "exporter/base/text.h"
@@ -57,6 +58,29 @@ std::string AdviseOnDeniedAccess(const config::DestinationConfig& destination) {
                                    destination.remote);
   if (!destination.put_only) advice += "; or set `put_only` if files must not be deleted";
   return advice;
+}
+
+// Empty if the advice for hosts also applies to a pod.
+std::string AdviseOnChartValues(const Status& failure) {
+  if (failure.Is(offsite::kRemoteCertificate)) {
+    return "check the endpoint's hostname. For a private CA, list its Secret in the `secrets` "
+           "chart value, and set backups.storage.ca_file";
+  }
+  if (failure.Is(offsite::kRemoteUnreachable)) {
+    return "check the backups.storage, backups.endpoint and networkPolicy.storePorts chart values. "
+           "On the host network, Service names do not resolve";
+  }
+  const std::string secret =
+      "the Secret named by the rclone.configSecret or backups.credentialsSecret chart value";
+  if (failure.Is(offsite::kRemoteCredentialsRejected))
+    return "correct the access key in " + secret + ", and restart the pods";
+  if (failure.Is(offsite::kRemoteCredentialsMissing))
+    return "give the pods a cloud role, or put credentials in " + secret;
+  if (failure.Is(offsite::kRemoteAccessDenied)) {
+    return "check the permissions of the credentials in " + secret +
+           "; for write-only credentials, set backups.putOnly";
+  }
+  return "";
 }
 
 Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationConfig& destination,
@@ -141,6 +165,8 @@ Finding CheckOneDestination(const config::BackupConfig& backup,
 
 Remedy AdviseOnFailedTry(const Status& tried, const config::DestinationConfig& destination) {
   if (!tried.remedy().empty()) return tried.remedy();
+  if (std::string advice = AdviseOnChartValues(tried); RunsInChartPod() && !advice.empty())
+    return advice;
   if (tried.Is(offsite::kRemoteMisconfigured)) return "fix the rclone configuration";
   if (tried.Is(offsite::kRemoteCertificate))
     return "check the endpoint's hostname, and give its CA in the `ca_file` storage setting";

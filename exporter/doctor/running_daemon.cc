@@ -34,6 +34,7 @@ struct DaemonReply {
     fields("config_digest", report.config_digest, Presence::kAdded);
     fields("readings", report.readings, Presence::kOptional);
     fields("maintenance", report.maintenance);
+    fields("idle_since", report.idle_since);
   }
 };
 

@@ -40,6 +40,8 @@ struct DaemonReport {
   Json readings = {};                      // only for DaemonTopic::kCluster
 
   std::optional<MaintenanceReport> maintenance = {};  // only for DaemonTopic::kCluster
+  // Only for DaemonTopic::kItself: the last scrape of any cluster, or else the daemon's start.
+  std::optional<WallTime> idle_since = {};
 };
 
 enum class DaemonTopic { kItself, kCluster };

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
 #include "exporter/base/process.h"
 #include "exporter/base/text.h"
@@ -132,6 +133,11 @@ Result<EtcdProgram> ChooseEtcd(const EtcdPrograms& programs, datadir::Target min
   return Status(Code::kNotFound, "there is no etcd " + std::string(datadir::TargetName(minimum)) +
                                      " or newer on this host for the drill (" + Join(others, "; ") +
                                      ")");
+}
+
+const char* AdviseOnMissingEtcd() {
+  if (RunsInChartPod()) return "to test startup too, set the etcd.image chart value";
+  return "to test startup too, install a suitable etcd in /usr/local/bin, or set `drill.etcd`";
 }
 
 }  // namespace warden::drill

@@ -24,8 +24,7 @@ std::function<Status(std::span<const std::byte>)> KeepBeginning(std::string& tex
 // `init` copies the program of the member to this place, where the service can run it.
 inline constexpr const char* kCopiedEtcd = "/usr/local/libexec/etcd-warden/etcd";
 // The remedy for drills without an etcd.
-inline constexpr const char* kGetEtcd =
-    "to test startup too, install a suitable etcd in /usr/local/bin, or set `drill.etcd`";
+const char* AdviseOnMissingEtcd();
 
 struct EtcdProgram {
   std::filesystem::path path;  // absolute

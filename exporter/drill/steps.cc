@@ -319,7 +319,7 @@ Result<DrillSteps::Found> DrillSteps::Start() {
     receipt_.offline = true;
     if (!request_.drill.etcd.empty()) return program_.error();
     receipt_.notes.push_back("the files are verified, but no etcd was started on them: " +
-                             program_.error().message() + "; " + kGetEtcd);
+                             program_.error().message() + "; " + AdviseOnMissingEtcd());
     return Found();
   }
   etcd_started_ = context_.env.clock.Steady();

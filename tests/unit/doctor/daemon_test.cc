@@ -62,6 +62,30 @@ TEST(DaemonCheck, TellsOfAlertsThatWereRefused) {
       check.advice.Format().ends_with("EtcdWardenWebhookRejecting, EtcdWardenAlertsDropped"));
 }
 
+TEST(DaemonCheck, APodIsOnlyOkAfterARecentSuccessfulScrape) {
+  const auto judge = [](const std::string& labels, int idle_seconds) {
+    const DaemonReport report{
+        .own_metrics = "etcdwarden_exporter_http_requests_total{" + labels + "} 4\n",
+        .idle_since = kAsked - Seconds(idle_seconds)};
+    return JudgePodScrapes(report, kAsked).severity;
+  };
+  EXPECT_EQ(judge(R"(code="200",handler="/metrics")", 20), Severity::kOk);
+  EXPECT_EQ(judge(R"(code="200",handler="/metrics")", 600), Severity::kWarning);
+  EXPECT_EQ(judge(R"(code="401",handler="/metrics")", 20), Severity::kNotChecked);
+  EXPECT_EQ(judge(R"(code="200",handler="/-/ready")", 20), Severity::kNotChecked);
+  EXPECT_EQ(judge(R"(code="200",handler="/-/ready")", 600), Severity::kWarning);
+}
+
+TEST(DaemonCheck, AnotherReplicaMayReceiveTheHeartbeat) {
+  const std::string silent = Metrics("0\n", At(Seconds(1200)));
+  EXPECT_EQ(JudgePodWebhook(silent, false, kAsked).severity, Severity::kWarning);
+  EXPECT_EQ(JudgePodWebhook(silent, true, kAsked).severity, Severity::kNotChecked);
+  const std::string rejected = silent + "etcdwarden_webhook_requests_total{code=\"401\"} 2\n";
+  EXPECT_EQ(JudgePodWebhook(rejected, true, kAsked).severity, Severity::kWarning);
+  const std::string well = Metrics(At(Seconds(60)), At(Seconds(1200)));
+  EXPECT_EQ(JudgePodWebhook(well, true, kAsked).severity, Severity::kOk);
+}
+
 TEST(DaemonCheck, SeparatesAStoppedDaemonFromOneThatCannotBeAsked) {
   testing::MemoryFiles files;
   for (const auto& [code, severity] : {std::pair(Code::kNotFound, Severity::kWarning),
