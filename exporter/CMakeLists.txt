@@ -350,11 +350,12 @@ warden_module(doctor
 
 warden_module(setup
   LAYER faces
-  USES backup base config datadir doctor drill etcd machine manual offsite recover workload
-  SOURCES alert_rules.cc rule_overrides.cc
+  USES backup base config datadir doctor drill etcd kubernetes machine manual offsite recover workload
+  SOURCES alert_rules.cc chart_files.cc node_tools.cc rule_overrides.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
           first_look.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
-          target.cc watcher_unit.cc)
+          target.cc watcher_unit.cc
+  LIBRARIES PkgConfig::CRYPT)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              ${service_files}/etcd-warden.service ${service_files}/sysusers.conf)
@@ -402,7 +403,7 @@ warden_module(cli
           output/screen_buffer.cc output/status_screen.cc output/visible_output.cc program.cc restore/check.cc
           restore/kubeadm.cc restore/plan.cc restore/recover.cc restore/run.cc restore/undo.cc
           service/check_config.cc service/init.cc service/ping.cc service/rules.cc service/serve.cc
-          service/watch_credentials.cc
+          service/install_node_tools.cc service/prepare_chart.cc service/watch_credentials.cc
           snapshot/diff.cc snapshot/get.cc snapshot/keys.cc snapshot/output.cc snapshot/restore.cc snapshot/save.cc
           snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc version.cc
   LIBRARIES CLI11::CLI11)

@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view kExamples = R"(
 sudo etcd-warden init --destination /mnt/backups
 sudo etcd-warden init --destination s3://bucket/prod --encrypt
+etcd-warden prepare-chart prod --destination s3://bucket/prod --control-plane-files
 etcd-warden serve --config.file etcd-warden.yaml
 etcd-warden serve --endpoints http://127.0.0.1:2379
 sudo etcd-warden doctor

@@ -30,8 +30,10 @@ constexpr std::string_view kFiles = "Snapshot file commands";
 constexpr std::string_view kEtcdctl = "etcdctl-compatible commands";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 66> kCommands = {{
+constexpr std::array<Command, 68> kCommands = {{
     {kSetUp, "init", "Generate the configuration and systemd unit", DeclareInit},
+    {kSetUp, "prepare-chart", "Generate the keys, Secrets and values for Helm",
+     DeclarePrepareChart},
     {kSetUp, "serve", "Run the exporter and scheduled backups", DeclareServe},
     {kSetUp, "doctor", "Check the installation and explain any problems", DeclareDoctor},
     {kSetUp, "check-config", "Validate a configuration file and the files it references",
@@ -118,6 +120,8 @@ constexpr std::array<Command, 66> kCommands = {{
     {"", "remote-agent", "Run the steps of `recover` on this machine", DeclareRemoteAgent},
     {"", "watch-credentials", "Restart the systemd service when its certificates are renewed",
      DeclareWatchCredentials},
+    {"", "install-node-tools", "Copy the recovery tools from the image to the node",
+     DeclareInstallNodeTools},
     {"", "man-commands", "Print the commands as a part of the manual page", DeclareManCommands},
 }};
 

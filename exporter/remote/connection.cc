@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/shell_word.h"
@@ -50,8 +51,14 @@ constexpr ErrorReason kHostUnreachable{"host_unreachable"};
 
 Result<OwnProgram> OwnProgram::Read(Files& files) {
   constexpr const char* kOwnFile = "/proc/self/exe";
-  WARDEN_ASSIGN_OR_RETURN(const Files::Path path, files.ReadLink(kOwnFile));
-  WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(kOwnFile, kProgramBytesMax));
+  // Behind a launcher, that link leads to the dynamic loader. The launcher also works on the other
+  // nodes, because the chart installs the same files there.
+  Files::Path path = GetVariable(kLauncherVariable);
+  WARDEN_ASSIGN_OR_RETURN(std::string bytes,
+                          files.ReadAll(path.empty() ? kOwnFile : path, kProgramBytesMax));
+  if (path.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(path, files.ReadLink(kOwnFile));
+  }
   Sha256 digest;
   digest.Add(bytes);
   return OwnProgram{path.string(), std::move(bytes), FormatHex(digest.Digest())};

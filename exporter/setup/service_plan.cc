@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/number.h"
 #include "exporter/base/service_manager.h"
 #include "exporter/base/text.h"
@@ -166,6 +167,10 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
                         "service would lock it out",
                         kStateDirectory),
             "keep using that instance, or uninstall it and run `init` again"};
+  }
+  if (!GetVariable(kCommandVariable).empty()) {
+    return {Code::kFailedPrecondition, "the Helm chart's recovery tools cannot run as a service",
+            "install the etcd-warden package, and use its binary"};
   }
   bool has_unit = false;
   for (const char* unit : {kUnitFile, "/usr/lib/systemd/system/etcd-warden.service",

@@ -60,7 +60,7 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
     EXPECT_FALSE(has("--config.file") && app->get_option("--config.file")->get_required());
     EXPECT_TRUE(!has("--ignore") || app->get_option("--ignore")->get_delimiter() == ',');
     for (const auto& [flag, type] : types) {
-      if (!has(flag.c_str()) || name == "init") continue;
+      if (!has(flag.c_str()) || name == "init" || name == "prepare-chart") continue;
       EXPECT_TRUE(app->get_option(flag)->get_type_name().starts_with(type)) << flag;
     }
   }
