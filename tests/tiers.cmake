@@ -29,7 +29,7 @@ set(warden_tier_ci
   "(alerts|checks|docs|released|systems)\\..*"
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses)"
-  "deploy\\.(dependencies|install|publish)"
+  "deploy\\.(dependencies|install|node_tools|publish)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
   "integration\\.(member_replace|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
   "integration\\.(init_service|routes)"

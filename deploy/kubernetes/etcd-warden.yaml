@@ -117,6 +117,7 @@ spec:
       annotations:
         # A changed configuration starts new pods.
         checksum/config: 1762f0d99f113d2862bd191866ee91801cea2a2141b6ce0644ca4a8b236e7a11
+        kubectl.kubernetes.io/default-container: etcd-warden
     spec:
       serviceAccountName: etcd-warden
       automountServiceAccountToken: false
@@ -144,6 +145,45 @@ spec:
                 matchLabels:
                   app.kubernetes.io/name: etcd-warden
                   app.kubernetes.io/instance: etcd-warden
+      initContainers:
+        - args:
+          - install-node-tools
+          - /opt/etcd-warden
+          command:
+          - etcd-warden
+          env:
+          - name: ETCD_WARDEN_CHART
+            value: "true"
+          - name: ETCD_WARDEN_NODE_TOOLS
+            value: /opt/etcd-warden
+          image: registry.example.com/etcd-warden:0.1.0
+          imagePullPolicy: IfNotPresent
+          name: install-node-tools
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+            runAsNonRoot: false
+            runAsUser: 0
+            seccompProfile:
+              type: RuntimeDefault
+          volumeMounts:
+          - mountPath: /opt/etcd-warden
+            name: warden-node-tools
+          - mountPath: /run/secrets/etcd-warden/web
+            name: secret-web
+            readOnly: true
+          - mountPath: /run/secrets/etcd-warden/webhook
+            name: secret-webhook
+            readOnly: true
       containers:
         - name: etcd-warden
           image: "registry.example.com/etcd-warden:0.1.0"
@@ -159,6 +199,11 @@ spec:
             - --web.health-without-auth
             - --log.level=info
             - --log.format=logfmt
+          env:
+            - name: ETCD_WARDEN_CHART
+              value: "true"
+            - name: ETCD_WARDEN_NODE_TOOLS
+              value: /opt/etcd-warden
           ports:
             - {name: http, containerPort: 12379, protocol: TCP}
           livenessProbe:
@@ -209,6 +254,8 @@ spec:
           hostPath: {path: /etc/kubernetes/pki/etcd, type: Directory}
         - name: warden-backups
           hostPath: {path: /var/lib/etcd-warden, type: DirectoryOrCreate}
+        - name: warden-node-tools
+          hostPath: {path: "/opt/etcd-warden", type: DirectoryOrCreate}
         - name: secret-web
           secret: {secretName: etcd-warden-web, defaultMode: 0440}
         - name: secret-webhook

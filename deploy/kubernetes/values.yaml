@@ -1,9 +1,12 @@
 # Chart values for three kubeadm control plane nodes, with one replica each; see docs/platforms/kubernetes.md.
 # `generate` renders the plain manifests from them. deploy/helm/etcd-warden/values.yaml lists all values.
-image:
-  repository: registry.example.com/etcd-warden  # replace with your image
-
+# For a new installation, `etcd-warden prepare-chart` generates a complete values file and its Secrets instead.
+# From a source checkout, also set image.repository.
 replicas: 3
+
+# Keep the recovery tools in /opt/etcd-warden on each node.
+nodeTools:
+  enabled: true
 
 config:
   clusters:

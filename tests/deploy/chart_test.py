@@ -29,6 +29,7 @@ from support import (
     template,
     tool,
     values,
+    values_flags,
 )
 
 
@@ -51,7 +52,7 @@ class Rendering(unittest.TestCase):
         for file in VALUES:
             with self.subTest(file.stem):
                 done = run(tool("helm"), "lint", "--strict", "--quiet", "--kube-version",
-                           VERSIONS[-1], CHART, f"--values={file}")  # fmt: skip
+                           VERSIONS[-1], CHART, *values_flags(file))  # fmt: skip
                 self.assertEqual((0, ""), (done.returncode, done.stdout + done.stderr))
 
     def test_every_object_is_as_its_schema_has_it(self) -> None:
@@ -130,7 +131,7 @@ class Notes(unittest.TestCase):
         text = self.notes("default", "storage.diskBudget=true")
         self.assertIn(f"-n {NAMESPACE} rollout status deployment/{deployment}\n", text)
         self.assertIn("--config.file /etc/etcd-warden/etcd-warden.yaml --cluster prod", text)
-        self.assertLessEqual(len(text.splitlines()), 10)
+        self.assertLessEqual(len(text.splitlines()), 13)
 
     def test_they_warn_if_backups_have_no_disk_budget(self) -> None:
         self.assertIn("storage.diskBudget", self.notes("default"))
@@ -188,7 +189,7 @@ class Pods(unittest.TestCase):
                     volumes |= {
                         each["metadata"]["name"] for each in stateful["volumeClaimTemplates"]
                     }
-                self.assertEqual(volumes, {each["name"] for each in mounts})
+                self.assertEqual(volumes - {"warden-node-tools"}, {each["name"] for each in mounts})
                 writable = {each["mountPath"] for each in mounts if not each.get("readOnly")}
                 self.assertLessEqual(writable, {"/tmp", "/var/lib/etcd-warden", "/var/lib/scratch"})
 

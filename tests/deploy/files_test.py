@@ -49,7 +49,7 @@ class Files(unittest.TestCase):
     def test_the_schema_knows_exactly_the_values(self) -> None:
         known = set(schema_keys(self.schema, self.schema["definitions"]))
         # `global` is Helm's own; the rest may be given and has no default.
-        optional = {"global", "resources.claims"}
+        optional = {"global", "enabled", "resources.claims"}
         optional |= {
             f"{kind}Probe.initialDelaySeconds" for kind in ("liveness", "readiness", "startup")
         }

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from support import (
     BINARY,
+    IMAGE_FLAG,
     KUBERNETES,
     ROOT,
     VERSIONS,
@@ -98,6 +99,7 @@ class Manifests(unittest.TestCase):
     def test_a_pod_of_a_node_is_the_deployment_s_container(self) -> None:
         deployed = one(objects("etcd-warden.yaml"), "Deployment")["spec"]["template"]["spec"]
         (wanted,) = deployed["containers"]
+        del wanted["env"]  # makes hints refer to chart values
         secrets = [each for each in wanted["volumeMounts"] if each["name"].startswith("secret-")]
         self.assertEqual(
             ["secret-web", "secret-webhook"], [each["name"] for each in secrets]
@@ -155,15 +157,16 @@ def commands() -> list[list[str]]:
     for block in re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
         text = re.sub(r"\$\([^)]*\)", "substituted", block.replace("\\\n", " "))
         found += [shlex.split(line.partition(" >")[0]) for line in text.splitlines() if line]
-    return found
+    # prepare_chart_test.py runs the commands that use generated files.
+    return [words for words in found if not any(each.startswith("~/") for each in words)]
 
 
 class WalkThrough(unittest.TestCase):
     def test_every_command_is_of_a_known_kind(self) -> None:
         programs = {words[0] for words in commands()}
         self.assertEqual(
-            {"amtool", "curl", "etcd-warden", "helm", "install", "kubeadm", "kubectl", "ls", "mv",
-             "openssl", "printf"},
+            {"amtool", "etcd-warden", "helm", "install", "kubeadm", "kubectl", "mv",
+             "openssl", "printf", "/opt/etcd-warden/recover"},
             programs,
         )  # fmt: skip
 
@@ -172,7 +175,7 @@ class WalkThrough(unittest.TestCase):
         self.assertEqual(5, len(found))
         for words in found:
             flags = [word for word in words[2:] if word != "--reuse-values"]
-            command = [tool("helm"), "template", *flags, f"--kube-version={VERSIONS[-1]}"]
+            command = [tool("helm"), "template", *flags, IMAGE_FLAG, f"--kube-version={VERSIONS[-1]}"]
             command = [f"{ROOT}/{each}" if each.startswith("deploy/") else each for each in command]
             with self.subTest(" ".join(words)):
                 done = run(*command)
@@ -216,7 +219,7 @@ class WalkThrough(unittest.TestCase):
         for words in commands():
             if "exec" in words:
                 found.append(words[words.index("--") + 1 :])
-        self.assertLessEqual(6, len(found))
+        self.assertLessEqual(4, len(found))
         for words in found:
             flags = [each for each in words if each.startswith("--")]
             subcommand = []

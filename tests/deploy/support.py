@@ -22,6 +22,7 @@ BINARY = Path(os.environ.get("WARDEN_BINARY", ROOT / "build" / "dev" / "etcd-war
 # The first and the last version of Kubernetes that the chart is for.
 VERSIONS = ("1.25.16", "1.37.2")
 NAMESPACE = "warden-system"
+IMAGE_FLAG = "--set=image.repository=registry.example.com/etcd-warden"
 
 Object = dict[str, Any]
 
@@ -64,12 +65,17 @@ def run(*command: str | Path, text: str = "") -> subprocess.CompletedProcess[str
         )  # fmt: skip
 
 
+def values_flags(values: Path) -> list[str]:
+    """The kubeadm values leave the image to a released chart."""
+    return [f"--values={values}", *([IMAGE_FLAG] if values.parent == KUBERNETES else [])]
+
+
 def template(
     values: Path, settings: Sequence[str] = (), version: str = VERSIONS[-1], chart: Path = CHART
 ) -> subprocess.CompletedProcess[str]:
     return run(
         tool("helm"), "template", "warden", chart, f"--namespace={NAMESPACE}",
-        f"--kube-version={version}", f"--values={values}",
+        f"--kube-version={version}", *values_flags(values),
         *(f"--set={setting}" for setting in settings),
     )  # fmt: skip
 

@@ -11,6 +11,10 @@
 # Use static-pod and the kubeadm sidecar only with `helm template`, never with `helm install`.
 mode: deployment
 
+# Set this to 2 for a new installation. It turns on storage.diskBudget, backups.retentionScope=cluster and
+# config.scrape.message_labels=false. The first two keep fewer backups, so an upgrade never changes it.
+defaultsVersion: 1
+
 nameOverride: ""
 fullnameOverride: ""
 
@@ -79,6 +83,22 @@ backups:
   drillsDecrypt: true
   putOnly: false  # true: never delete at the destination, and accept write-only credentials
   retention: [{keep_last: 24, daily: 30, monthly: 12}]  # off-site retention; ignored with putOnly
+  # Apply that retention to each replica's copies (host), or to all of them together (cluster). Default: see defaultsVersion.
+  retentionScope: ""
+
+# Copy etcd-warden, rclone, age and the non-secret storage settings to each pod's node, to recover without an API server.
+# Only for the deployment and statefulset modes, and pods that run as root. The files remain after `helm uninstall`.
+nodeTools:
+  enabled: false
+  hostPath: /opt/etcd-warden  # must allow execution; use one directory per release
+
+# Also back up each kubeadm node's PKI, manifests and encryption configuration; see docs/backup/control-plane-files.md.
+controlPlaneFiles:
+  enabled: false
+  # age public keys whose private keys are not in the cluster. With backups.drillsDecrypt=false, the default is
+  # backups.ageRecipients.
+  ageRecipients: []
+  paths: []  # more paths on the node, including an encryption configuration outside /etc/kubernetes
 
 # The etcd-warden configuration; see docs/reference/configuration.md. Lists are replaced, not merged. The default
 # suits kubeadm: it connects to the local member and discovers the others. Add the node addresses to `endpoints` if
@@ -137,8 +157,8 @@ tls:
 storage:
   type: hostPath
   hostPath: /var/lib/etcd-warden
-  # Recommended: keep space free for etcd and the kubelet, compress older backups, and keep fewer of them. It is off
-  # by default so that an upgrade deletes nothing. See "Disk space" in docs/platforms/kubernetes.md.
+  # Recommended: keep space free for etcd and the kubelet, compress older backups, and keep fewer of them. Always on
+  # with defaultsVersion 2. See "Disk space" in docs/platforms/kubernetes.md.
   diskBudget: false
   # Sidecars in a StatefulSet use the subdirectory etcd-warden of this volume in etcd's pod, unless type is none.
   sidecarVolume: data
@@ -235,6 +255,9 @@ networkPolicy:
 monitoring:
   # Labels that your Prometheus and Alertmanager select, for example {release: kube-prometheus-stack}.
   labels: {}
+  # Warn in the install notes if no Prometheus or Alertmanager selects these labels. Helm must be allowed to list both in
+  # all namespaces. The manifests do not depend on the result.
+  checkSelectors: false
   # Name of the scrape job. It must not contain "etcd", because the alerts of etcd's mixin count every target of a job like
   # ".*etcd.*" as a member. The rules of this chart select this name.
   jobName: warden
@@ -274,7 +297,11 @@ prometheusRule:
   # Labels for every alert. With alertmanagerConfig, the chart also adds the label `namespace`, which the operator needs for
   # its routes.
   alertLabels: {}
-  # The labels that tell sites apart in a shared Prometheus. Labels that are set for every alert are ignored.
+  # Where alerts link to; %s is the alert's name. Default: the runbooks of this release.
+  runbookURL: ""
+  # More target labels in which the pods differ, in addition to the usual ones such as instance, pod and node.
+  replicaLabels: []
+  # Only needed to match etcd's own metrics with a site, or to use a replica label such as zone for sites.
   siteLabels: [cluster, site, region, datacenter, env]
   # Overrides by alert name; see alerts/README.md. For example: {EtcdCertificateExpiring: {thresholds: {days: 30}}}
   alerts: {}

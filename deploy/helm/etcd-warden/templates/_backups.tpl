@@ -7,14 +7,18 @@
 {{- end }}
 {{- $backups := default dict .Values.backups }}
 {{- $key := "/run/secrets/backups/recovery.key" }}
+{{- $new := include "etcd-warden.newDefaults" . }}
 {{- range $clusters }}
 {{- with .backup }}
-{{- if $.Values.storage.diskBudget }}{{ include "etcd-warden.addDiskBudget" (list $ .) }}{{ end }}
+{{- if or $.Values.storage.diskBudget $new }}{{ include "etcd-warden.addDiskBudget" (list $ .) }}{{ end }}
 {{- if and ($backups.keySecret).name (not .manifest_key_file) }}
 {{- $_ := set . "manifest_key_file" $key }}
 {{- end }}
 {{- if $backups.destination }}
 {{- $destination := include "etcd-warden.destination" $backups | fromYaml }}
+{{- if and $destination.retention (or (eq (toString $backups.retentionScope) "cluster") (and $new (not $backups.retentionScope))) }}
+{{- $_ := set $destination.retention "scope" "cluster" }}
+{{- end }}
 {{- $_ := set . "destinations" (prepend (default list .destinations) $destination) }}
 {{- if and $backups.ageRecipients $backups.drillsDecrypt (hasKey . "drill") (dig "drill" "copies" true .) }}
 {{- $_ := set . "drill" (mergeOverwrite (dict "age_identity_file" $key) .drill) }}
@@ -24,6 +28,12 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if and (.Values.controlPlaneFiles).enabled (first $clusters).backup }}
+{{- $files := dict }}
+{{- with .Values.controlPlaneFiles.ageRecipients }}{{ $_ := set $files "age_recipients" . }}{{ end }}
+{{- with .Values.controlPlaneFiles.paths }}{{ $_ := set $files "paths" . }}{{ end }}
+{{- $_ := set (first $clusters).backup "files" $files }}
 {{- end }}
 {{- toYaml $clusters }}
 {{- end }}

@@ -2,6 +2,9 @@
 {{- define "etcd-warden.config" -}}
 {{- $config := deepCopy .Values.config }}
 {{- $_ := set $config "clusters" (include "etcd-warden.clusters" . | fromYamlArray) }}
+{{- if and (include "etcd-warden.newDefaults" .) (not (hasKey (default dict $config.scrape) "message_labels")) }}
+{{- $_ := set $config "scrape" (set (default dict $config.scrape) "message_labels" false) }}
+{{- end }}
 {{- range $section := list "webhook" "api" }}
 {{- with (index $.Values $section).tokenSecret }}
 {{- if .name }}
@@ -26,6 +29,8 @@
 {{- include "etcd-warden.checkBackups" . }}
 {{- include "etcd-warden.checkMonitoring" .Values }}
 {{- include "etcd-warden.checkReaders" . }}
+{{- include "etcd-warden.checkNodeTools" . }}
+{{- include "etcd-warden.checkControlPlaneFiles" . }}
 {{- if and (eq .Values.tls.source "secret") (not .Values.tls.secretName) }}
 {{- fail "tls.source=secret requires tls.secretName" }}
 {{- end }}

@@ -16,6 +16,13 @@
   {{- with (.Values.backups).endpoint }}
   {{- $env = prepend $env (dict "name" "AWS_ENDPOINT_URL" "value" .) }}
   {{- end }}
+  {{- /* With these, hints refer to chart values and to the node's tools. */}}
+  {{- if include "etcd-warden.hasConfigMap" . }}
+  {{- $env = append $env (dict "name" "ETCD_WARDEN_CHART" "value" "true") }}
+  {{- end }}
+  {{- with include "etcd-warden.nodeTools" . }}
+  {{- $env = append $env (dict "name" "ETCD_WARDEN_NODE_TOOLS" "value" .) }}
+  {{- end }}
   {{- with $env }}
   env: {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -9,8 +9,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* (list $ backup): adds the disk settings that `init` writes, in place. Keys that are already set win.
-This needs an explicit value, because `helm template` cannot tell an installation from an upgrade. */}}
+{{- /* (list $ backup): adds the disk settings that `init` writes, in place. Keys that are already set win. */}}
 {{- define "etcd-warden.addDiskBudget" }}
 {{- $backup := last . }}
 {{- $disk := printf "{min_free: %s, compress: true, when_full: thin}" (include "etcd-warden.minFree" (first .)) | fromYaml }}

@@ -59,3 +59,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- define "etcd-warden.runsPods" -}}
 {{- if has .Values.mode (list "deployment" "statefulset") }}true{{ end }}
 {{- end }}
+
+{{- /* "true" for the defaults of a new installation. They need a value, because `helm template` cannot tell an
+installation from an upgrade, and some of them keep fewer backups. */}}
+{{- define "etcd-warden.newDefaults" -}}
+{{- if ge (int .Values.defaultsVersion) 2 }}true{{ end }}
+{{- end }}

@@ -48,7 +48,8 @@ metadata:
     # A changed configuration starts new pods.
     checksum/config: {{ include "etcd-warden.config" . | sha256sum }}
     {{- $default := "kubectl.kubernetes.io/default-container" }}
-    {{- $several := or (.Values.etcd).image (include "etcd-warden.hasScratch" .) }}
+    {{- $several := or (.Values.etcd).image (include "etcd-warden.hasScratch" .) (include "etcd-warden.nodeTools" .)
+          (.Values.controlPlaneFiles).enabled }}
     {{- if and $several (not (hasKey (default dict .Values.podAnnotations) $default)) }}
     {{ $default }}: etcd-warden
     {{- end }}
@@ -73,13 +74,21 @@ spec:
   {{- with .Values.topologySpreadConstraints }}
   topologySpreadConstraints: {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- if include "etcd-warden.hasScratch" . }}
+  {{- if or (include "etcd-warden.hasScratch" .) (include "etcd-warden.nodeTools" .) }}
   initContainers:
+    {{- if include "etcd-warden.hasScratch" . }}
     {{- include "etcd-warden.scratchContainer" . | nindent 4 }}
+    {{- end }}
+    {{- with include "etcd-warden.nodeToolsContainer" . }}
+    {{- . | nindent 4 }}
+    {{- end }}
   {{- end }}
   containers:
     {{- include "etcd-warden.container" . | nindent 4 }}
     {{- with include "etcd-warden.drillContainer" . }}
+    {{- . | nindent 4 }}
+    {{- end }}
+    {{- with include "etcd-warden.sealContainer" . }}
     {{- . | nindent 4 }}
     {{- end }}
   volumes:

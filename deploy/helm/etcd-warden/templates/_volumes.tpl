@@ -25,6 +25,9 @@
 {{- if include "etcd-warden.hasScratch" . }}
 - {name: warden-backups, mountPath: /var/lib/scratch, subPath: .scratch}
 {{- end }}
+{{- if (.Values.controlPlaneFiles).enabled }}
+- {name: warden-sealed, mountPath: /run/etcd-warden-files, readOnly: true}
+{{- end }}
 {{- if include "etcd-warden.etcdSecrets" . }}
 - {name: warden-etcd, mountPath: /run/secrets/etcd, readOnly: true}
 {{- end }}
@@ -58,6 +61,7 @@
   secret: {secretName: {{ .Values.tls.secretName }}, defaultMode: 0440}
 {{- end }}
 {{- include "etcd-warden.backupVolume" . }}
+{{- include "etcd-warden.nodeVolumes" . }}
 {{- with include "etcd-warden.etcdSecrets" . }}
 - name: warden-etcd
   projected:

@@ -1,0 +1,119 @@
+{{- /* The node's directory for the recovery tools, or nothing. Only root can write there, and a release that runs
+without root may be in a namespace that forbids it. */}}
+{{- define "etcd-warden.nodeTools" -}}
+{{- if and (.Values.nodeTools).enabled (include "etcd-warden.runsPods" .) (eq (include "etcd-warden.runAsUser" .) "0") }}
+{{- default "/opt/etcd-warden" .Values.nodeTools.hostPath | clean }}
+{{- end }}
+{{- end }}
+
+{{- /* The first cluster's first destination, as YAML. A directory is skipped, because its path is the container's. */}}
+{{- define "etcd-warden.recoveryDestination" -}}
+{{- $remotes := list }}
+{{- range ((include "etcd-warden.clusters" . | fromYamlArray | first).backup).destinations }}
+{{- if not (hasPrefix "/" .remote) }}{{ $remotes = append $remotes . }}{{ end }}
+{{- end }}
+{{- with $remotes }}{{ toYaml (first .) }}{{ end }}
+{{- end }}
+
+{{- /* Root will run what this container writes, so it mounts nothing that the daemon can change. It gets the daemon's
+variables and read-only mounts, because the endpoint, region and CA can come from a Secret. */}}
+{{- define "etcd-warden.nodeToolsContainer" -}}
+{{- with $path := include "etcd-warden.nodeTools" . }}
+{{- $daemon := include "etcd-warden.container" $ | fromYamlArray | first }}
+{{- $args := list "install-node-tools" $path }}
+{{- with include "etcd-warden.recoveryDestination" $ | fromYaml }}
+{{- $args = append $args (print "--destination=" .remote) }}
+{{- range $key, $value := .storage }}{{ $args = concat $args (list "--storage" $key (toString $value)) }}{{ end }}
+{{- end }}
+{{- $mounts := list (dict "name" "warden-node-tools" "mountPath" $path) }}
+{{- range $daemon.volumeMounts }}
+{{- if and .readOnly (not (hasPrefix "warden-" .name)) }}{{ $mounts = append $mounts . }}{{ end }}
+{{- end }}
+{{- $shared := pick $daemon "image" "imagePullPolicy" "command" "env" "envFrom" "resources" "securityContext" }}
+{{- merge (dict "name" "install-node-tools" "args" $args "volumeMounts" $mounts) $shared | list | toYaml }}
+{{- end }}
+{{- end }}
+
+{{- /* The paths that only the seal-files container can read. */}}
+{{- define "etcd-warden.sealedPaths" -}}
+{{- $usual := list "/etc/kubernetes" "/var/lib/kubelet/pki" "/var/lib/kubelet/config.yaml" "/var/lib/kubelet/kubeadm-flags.env" }}
+{{- concat $usual (default list .Values.controlPlaneFiles.paths) | uniq | toYaml }}
+{{- end }}
+
+{{- define "etcd-warden.sealContainer" -}}
+{{- if (.Values.controlPlaneFiles).enabled -}}
+- name: seal-files
+  image: {{ include "etcd-warden.image" . | quote }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  command: [etcd-warden, files, seal, --watch, --config.file=/etc/etcd-warden/etcd-warden.yaml]
+  resources:
+    requests: {cpu: 1m, memory: 16Mi}
+    limits: {memory: 128Mi}
+  securityContext:
+    {{- /* With a shared process namespace, the extra capability also keeps the daemon out of /proc/PID/root. */}}
+    {{- $security := include "etcd-warden.securityContext" . | fromYaml }}
+    {{- $_ := set $security.capabilities "add" (list "DAC_READ_SEARCH") }}
+    {{- toYaml $security | nindent 4 }}
+  volumeMounts:
+    - {name: warden-config, mountPath: /etc/etcd-warden, readOnly: true}
+    - {name: warden-sealed, mountPath: /run/etcd-warden-files}
+    {{- range $index, $path := include "etcd-warden.sealedPaths" . | fromYamlArray }}
+    - {name: warden-files-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}
+    {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd-warden.nodeVolumes" -}}
+{{- with include "etcd-warden.nodeTools" . }}
+- name: warden-node-tools
+  hostPath: {path: {{ quote . }}, type: DirectoryOrCreate}
+{{- end }}
+{{- if (.Values.controlPlaneFiles).enabled }}
+- name: warden-sealed
+  hostPath: {path: /run/etcd-warden-files, type: DirectoryOrCreate}
+{{- range $index, $path := include "etcd-warden.sealedPaths" . | fromYamlArray }}
+- name: warden-files-{{ $index }}
+  {{- /* Without a type, the runtime would create a directory in place of a missing kubelet file. */}}
+  hostPath: {path: {{ quote $path }}{{ if regexMatch "\\.(ya?ml|env)$" $path }}, type: File{{ end }}}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd-warden.checkNodeTools" -}}
+{{- with $tools := include "etcd-warden.nodeTools" . }}
+{{- $writable := list }}
+{{- range include "etcd-warden.volumeMounts" $ | fromYamlArray }}
+{{- if not .readOnly }}{{ $writable = append $writable .name }}{{ end }}
+{{- end }}
+{{- range include "etcd-warden.volumes" $ | fromYamlArray }}
+{{- if and .hostPath (has .name $writable) }}
+{{- $path := print (clean .hostPath.path | trimSuffix "/") "/" }}
+{{- if or (hasPrefix $path (print $tools "/")) (hasPrefix (print $tools "/") $path) }}
+{{- fail (printf (print "the daemon can write to %s, so it could change the recovery tools that root runs; "
+      "choose another nodeTools.hostPath, or set nodeTools.enabled=false") .hostPath.path) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd-warden.checkControlPlaneFiles" -}}
+{{- if (.Values.controlPlaneFiles).enabled }}
+{{- $backup := (include "etcd-warden.clusters" . | fromYamlArray | first).backup }}
+{{- if not (and $backup (include "etcd-warden.runsPods" .) (include "etcd-warden.hostNetwork" .)
+      (eq (include "etcd-warden.runAsUser" .) "0")) }}
+{{- fail "controlPlaneFiles requires backups, and a Deployment or StatefulSet that runs as root on the nodes' network" }}
+{{- end }}
+{{- $own := .Values.controlPlaneFiles.ageRecipients }}
+{{- $shared := list }}
+{{- range $backup.destinations }}{{ $shared = concat $shared (default list .age_recipients) }}{{ end }}
+{{- $unsafe := not (or $own $shared) }}
+{{- if or ($backup.drill).age_identity_file (and (.Values.backups).ageRecipients .Values.backups.drillsDecrypt) }}
+{{- range default $shared $own }}{{ if has . $shared }}{{ $unsafe = true }}{{ end }}{{ end }}
+{{- end }}
+{{- if $unsafe }}
+{{- fail (print "controlPlaneFiles needs an age key that the daemon does not have: run age-keygen, add the private key to "
+      "your copy of recovery.key but not to the Secret, and put the public key in controlPlaneFiles.ageRecipients") }}
+{{- end }}
+{{- end }}
+{{- end }}
