@@ -136,6 +136,11 @@ clusters:
         compress: true                        # all backups except the newest
         when_full: thin                       # or refuse (the default), offload
       named_prefixes: [/vault/]               # prefixes to expose in metrics
+      files:                                  # the control plane's files; omit to disable
+        age_recipients:                       # default: those of the destinations
+          - age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
+        paths: [/etc/containerd]              # in addition to the discovered files
+        sealed_directory: /run/etcd-warden-files
       lock:                                   # only for multiple etcd-warden instances
         prefix: /etcd-warden
         ttl: 1m

@@ -47,6 +47,7 @@ warden_module(base
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc switch_user.cc system_roots.cc
           task_pool.cc tcp_probe.cc temporary_directory.cc terminal.cc text.cc text_file.cc tree.cc unified_diff.cc
           version.cc visible.cc wording.cc writable.cc write_back.cc x509.cc x509_chain.cc
+          file_tree.cc isolation.cc tar.cc
   LIBRARIES absl::strings absl::time fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto
             PkgConfig::ISAL Threads::Threads)
 
@@ -197,7 +198,13 @@ warden_module(offsite
           gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc offload.cc pack.cc recall.cc
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
+          file_versions.cc files_collection.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
+
+warden_module(host_files
+  LAYER stores
+  USES backup base config disk machine offsite
+  SOURCES collect.cc discover.cc extract.cc keeper.cc protection.cc repository.cc seal.cc store.cc)
 
 warden_module(deletions
   LAYER stores
@@ -281,7 +288,7 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis disk drill etcd machine metrics mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis disk drill etcd host_files machine metrics mvcc offsite snapshot upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
           backup_problems.cc incident_store.cc overview.cc)
 
@@ -341,7 +348,7 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base config diagnosis disk drill etcd health http machine manual offsite snapshot upkeep workload
+  USES archive backup base config diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
           disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
@@ -350,11 +357,11 @@ warden_module(doctor
 
 warden_module(setup
   LAYER faces
-  USES backup base config datadir doctor drill etcd kubernetes machine manual offsite recover workload
+  USES backup base config datadir doctor drill etcd host_files kubernetes machine manual offsite recover workload
   SOURCES alert_rules.cc chart_files.cc node_tools.cc rule_overrides.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
           first_look.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
-          target.cc watcher_unit.cc
+          files_service.cc target.cc watcher_unit.cc
   LIBRARIES PkgConfig::CRYPT)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
@@ -366,7 +373,7 @@ target_sources(warden_setup PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/shipped.cc)
 
 warden_module(app
   LAYER faces
-  USES archive backup base collector config diagnosis doctor drill etcd health http machine manual metrics offsite
+  USES archive backup base collector config diagnosis doctor drill etcd health host_files http machine manual metrics offsite
        page snapshot upkeep webhook
   SOURCES actions.cc alerts.cc archive.cc backups.cc bearer.cc build.cc describe.cc discovery.cc drills.cc
           reclaim_sources.cc
@@ -387,7 +394,7 @@ add_dependencies(warden_app warden_revision)
 
 warden_module(cli
   LAYER faces
-  USES app backup base config datadir diagnosis doctor drill etcd health history http keys kubernetes machine manual metrics
+  USES app backup base config datadir diagnosis doctor drill etcd health history host_files http keys kubernetes machine manual metrics
        mvcc offsite recover recovery_point restore salvage setup snapshot upkeep workload
   SOURCES backup/adopt.cc backup/assemble.cc backup/drill.cc backup/list.cc backup/offsite.cc backup/pin.cc
           backup/prune.cc backup/ranges.cc backup/release.cc backup/show.cc backup/take.cc backup/verify.cc
@@ -406,6 +413,7 @@ warden_module(cli
           service/install_node_tools.cc service/prepare_chart.cc service/watch_credentials.cc
           snapshot/diff.cc snapshot/get.cc snapshot/keys.cc snapshot/output.cc snapshot/restore.cc snapshot/save.cc
           snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc version.cc
+          files/seal.cc files/versions.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

@@ -85,7 +85,10 @@ ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
                                         env.files, config.backup->directory, env.log)
                                   : nullptr),
       endpoint_log(config.name),
-      disk(MakeDiskReader(*this, env)) {}
+      disk(MakeDiskReader(*this, env)),
+      files_keeper(config, env, [this] {
+        if (copier) copier->Wake();
+      }) {}
 
 collector::Observed ClusterRuntime::Observe(const Deadline& deadline, Sharing sharing) const {
   collector::Observed observed = observer->Observe(deadline, sharing);
@@ -265,6 +268,7 @@ void Runtime::Start(const Runtime* previous) {
       cluster->worker->Start(stop_token());
     }
     if (is_new && cluster->copier) cluster->copier->Start(stop_token());
+    if (is_new) cluster->files_keeper.Start(stop_token());
     if (!is_new || !cluster->archiver) continue;
     // Only one works in a catalogue.
     const auto before = previous != nullptr ? previous->FindCluster(cluster->config.name) : nullptr;

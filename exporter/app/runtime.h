@@ -25,6 +25,7 @@
 #include "exporter/drill/worker.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/health/disk_reader.h"
+#include "exporter/host_files/keeper.h"
 #include "exporter/offsite/copier.h"
 
 namespace warden::app {
@@ -65,7 +66,8 @@ struct ClusterRuntime {
   const std::unique_ptr<drill::DrillHistory> drill_history;  // null without a backup section
   EndpointLog endpoint_log;
   const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
-  Background idle_observer;                        // see idle_observer.h
+  host_files::Keeper files_keeper;
+  Background idle_observer;  // see idle_observer.h
 };
 
 // Thread-safe. Nothing of it waits for etcd but an observation.

@@ -17,11 +17,11 @@ namespace {
 
 constexpr std::string_view kManifestSuffix = ".json";
 // What else stands in the directory.
-constexpr std::array<std::string_view, 19> kOthers = {
+constexpr std::array<std::string_view, 20> kOthers = {
     kJobsName,        kRequestsName,  kCopiesName,    kSpoolName,     kDrillsName,
     kScratchName,     kSchedulesName, kRevisionsName, kHeartbeatName, kLockName,
     kChangesLockName, kRestoresName,  kArchiveName,   kSummaryName,   kLossName,
-    kIncidentsName,   kClaimsName,    kUnpinnedName,  kThinnedName};
+    kIncidentsName,   kClaimsName,    kUnpinnedName,  kThinnedName,   kFilesName};
 
 std::string WithPartialSuffix(std::string name) {
   return name.append(kPartialSuffix);

@@ -40,6 +40,10 @@ etcd-warden backup fetch 24ce8a4a --destination offsite
 etcd-warden backup rebuild --destination offsite
 etcd-warden backup assemble --at-time 2026-11-23T10:15:00Z
 etcd-warden backup adopt plan.json
+etcd-warden files list --destination s3://bucket/prod --key-file recovery.key
+sudo etcd-warden files seal --dry-run
+sudo etcd-warden files extract 24ce8a4a --identity recovery.key --output restored
+sudo etcd-warden files extract --destination s3://bucket/prod --key-file recovery.key --output /
 etcd-warden drill
 etcd-warden drill --destination offsite
 etcd-warden drill --history

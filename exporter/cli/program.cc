@@ -30,7 +30,7 @@ constexpr std::string_view kFiles = "Snapshot file commands";
 constexpr std::string_view kEtcdctl = "etcdctl-compatible commands";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 68> kCommands = {{
+constexpr std::array<Command, 71> kCommands = {{
     {kSetUp, "init", "Generate the configuration and systemd unit", DeclareInit},
     {kSetUp, "prepare-chart", "Generate the keys, Secrets and values for Helm",
      DeclarePrepareChart},
@@ -59,8 +59,12 @@ constexpr std::array<Command, 68> kCommands = {{
     {kBackups, "backup assemble", "Create a backup of an earlier point in time from the archive",
      DeclareBackupAssemble},
     {kBackups, "backup adopt", "Resume backups after the cluster ID changes", DeclareBackupAdopt},
+    {kBackups, "files list", "List the backups of the control plane's files", DeclareFilesList},
+    {kBackups, "files seal", "Encrypt the control plane's files for backup", DeclareFilesSeal},
     {kBackups, "drill", "Test a restore without touching the cluster", DeclareDrill},
     {kRestore, "recover", "Repair or restore the cluster", DeclareRecover},
+    {kRestore, "files extract", "Restore the PKI, encryption keys and manifests",
+     DeclareFilesExtract},
     {kRestore, "keys history", "Show when keys were created, changed and deleted",
      DeclareKeysHistory},
     {kRestore, "keys show", "Print a key or Kubernetes object at any point in time",
@@ -130,8 +134,10 @@ struct CommandGroup {
   const char* summary;
   const char* see_also;
 };
-constexpr std::array<CommandGroup, 8> kGroups = {{
+constexpr std::array<CommandGroup, 9> kGroups = {{
     {"backup", "Take, list and verify backups", "To restore a backup, use `etcd-warden recover`."},
+    {"files", "Back up and restore the control plane's files",
+     "To enable these backups, see `etcd-warden help control-plane-files`."},
     {"keys", "Browse key history and restore deleted keys",
      "To roll back the whole cluster, use `etcd-warden recover --at-time TIME`."},
     {"maintenance", "Reboot or upgrade a member without alerts",

@@ -103,6 +103,36 @@ constexpr Field<ArchiveConfig> kArchiveFields[] = {
      }},
 };
 
+// clusters[].backup.files
+
+constexpr Field<FilesConfig> kFilesFields[] = {
+    {"age_recipients", false,
+     [](Reading& reading, const TreeNode& node, FilesConfig& files) {
+       if (!IsEmptyList(node)) files.age_recipients = ReadAgeRecipients(reading, node);
+     }},
+    {"paths", false,
+     [](Reading& reading, const TreeNode& node, FilesConfig& files) {
+       if (IsEmptyList(node) || !Expect(reading, node, Kind::kList)) return;
+       for (const TreeNode& child : node.children)
+         ReadPathInto(reading, child, files.paths.emplace_back());
+     }},
+    {"sealed_directory", false,
+     [](Reading& reading, const TreeNode& node, FilesConfig& files) {
+       ReadPathInto(reading, node, files.sealed_directory);
+     }},
+};
+
+void InheritRecipients(Reading& reading, const TreeNode& node, BackupConfig& backup) {
+  if (!backup.files->age_recipients.empty()) return;
+  std::set<std::string> inherited;
+  for (const DestinationConfig& destination : backup.destinations)
+    inherited.insert(destination.age_recipients.begin(), destination.age_recipients.end());
+  backup.files->age_recipients.assign(inherited.begin(), inherited.end());
+  if (!inherited.empty()) return;
+  reading.Fail(node, "has no recipient, and these files are only stored encrypted",
+               "set age_recipients here or on a destination");
+}
+
 // clusters[].backup
 
 void ReadNamedPrefixes(Reading& reading, const TreeNode& node, BackupConfig& backup) {
@@ -156,6 +186,10 @@ constexpr Field<BackupConfig> kBackupFields[] = {
                     "move it to the retention of a destination");
      }},
     {"disk", false, ReadDisk},
+    {"files", false,
+     [](Reading& reading, const TreeNode& node, BackupConfig& backup) {
+       ReadMapping(reading, node, kFilesFields, backup.files.emplace());
+     }},
     {"destinations", false, ReadDestinations},
     {"drill", false, ReadDrill},
     {"archive", false,
@@ -173,6 +207,7 @@ constexpr Field<BackupConfig> kBackupFields[] = {
 void ReadBackup(Reading& reading, const TreeNode& node, ClusterConfig& cluster) {
   BackupConfig& backup = cluster.backup.emplace();
   ReadMapping(reading, node, kBackupFields, backup);
+  if (backup.files) InheritRecipients(reading, *node.Find("files"), backup);
   if (backup.drill) CheckDrill(reading, *node.Find("drill"), backup);
   if (backup.retention) {
     CheckClasses(reading, *node.Find("retention"), *backup.retention, backup.schedules);
@@ -199,6 +234,7 @@ void AppendBackupKeys(std::vector<std::string>& keys, const std::string& prefix)
   AppendKeys(keys, prefix + "archive.", kArchiveFields);
   AppendDestinationKeys(keys, prefix + "destinations[].");
   AppendDrillKeys(keys, prefix + "drill.");
+  AppendKeys(keys, prefix + "files.", kFilesFields);
   AppendKeys(keys, prefix + "lock.", kLockFields);
 }
 

@@ -219,6 +219,12 @@ Status CheckNoCredentials(std::string_view remote) {
   return {};
 }
 
+std::vector<std::string> ReadAgeRecipients(Reading& reading, const TreeNode& node) {
+  DestinationConfig destination;
+  ReadRecipients(reading, node, destination);
+  return destination.age_recipients;
+}
+
 void ReadDestinations(Reading& reading, const TreeNode& node, BackupConfig& backup) {
   if (IsEmptyList(node) || !Expect(reading, node, Kind::kList)) return;
   std::set<std::string> names;

@@ -143,10 +143,16 @@ Result<ValidConfig> Loader::Load(std::vector<std::string>& warnings) const {
 }
 
 Status Loader::CheckText(std::string_view text) const {
+  return ParseText(text).status();
+}
+
+Result<Config> Loader::ParseText(std::string_view text) const {
   Reading reading = MakeReading(false);
   const std::unique_ptr<const TreeNode> root = ReadYaml(text, reading.problems);
-  if (root != nullptr) ReadConfig(reading, *root);
-  return reading.problems.ToStatus(file_.string());
+  Config config;
+  if (root != nullptr) config = ReadConfig(reading, *root);
+  WARDEN_RETURN_IF_ERROR(reading.problems.ToStatus(file_.string()));
+  return config;
 }
 
 std::vector<std::string> KnownKeys() {

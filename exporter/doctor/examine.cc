@@ -24,6 +24,7 @@
 #include "exporter/etcd/reads.h"
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
+#include "exporter/host_files/protection.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/machine/installed.h"
 #include "exporter/snapshot/source.h"
@@ -86,6 +87,19 @@ Findings CheckKubernetes(const config::ClusterConfig& cluster, const etcd::Clust
     if (!*has_namespace.value) return {};
   }
   return {machine::NoteOnApiServer(server)};
+}
+
+// During `init`, nothing has had a chance to store the files.
+Findings CheckControlPlaneFiles(const config::ClusterConfig& cluster, const etcd::ClusterView& view,
+                                bool is_init, const Deadline& deadline, const Env& env) {
+  if (!cluster.backup) return {};
+  if (!cluster.backup->files) return CheckKubernetes(cluster, view, deadline, env);
+  Findings checks = host_files::CheckRecipients(*cluster.backup, deadline);
+  if (!is_init) Append(checks, host_files::CheckProtection(cluster, env.files, env.clock.Now()));
+  // With an external etcd, the API server's files are on other hosts.
+  if (!host_files::CoversApiServer(cluster, env.files))
+    Append(checks, CheckKubernetes(cluster, view, deadline, env));
+  return checks;
 }
 
 struct Database {
@@ -162,7 +176,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, upkeep::CheckReadiness(look, installed, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured
-  if (cluster.backup) Append(checks, CheckKubernetes(cluster, view, in_time(), env));
+  Append(checks, CheckControlPlaneFiles(cluster, view, kit != nullptr, in_time(), env));
   notice.reset();
   const Database database = FindDatabase(view);
   DestinationCheckOptions copies{

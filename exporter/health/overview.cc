@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/health/assess.h"
+#include "exporter/host_files/protection.h"
 
 namespace warden::health {
 namespace {
@@ -156,6 +157,8 @@ Findings SummarizeBackups(const Sources& sources) {
   if (facts.destinations.empty()) add("copies", {"no destination is configured"});
   add("drills",
       {DescribeLastDrill(assessed.backups ? assessed.backups->LastDrill() : nullptr, now)});
+  std::ranges::move(host_files::CheckProtection(sources.config, sources.files, now),
+                    std::back_inserter(lines));
   return lines;
 }
 

@@ -15,6 +15,10 @@ namespace {
 constexpr std::size_t kApiServerFileBytesMax = std::size_t{1} << 20;
 // Kubernetes publishes the certificate of its authority in this ConfigMap.
 constexpr std::string_view kPublishedCaKey = "/registry/configmaps/kube-system/kube-root-ca.crt";
+// A plan stores only the text of a finding, so this cannot be a Remedy.
+constexpr const char* kExtractHint =
+    ". If the control plane's files were backed up, `files extract` with the same backup ID or "
+    "time restores the matching ones";
 
 Finding WarnOfApiServer(std::string text) {
   return {.severity = Severity::kWarning, .subject = kKubernetesSubject, .found = std::move(text)};
@@ -38,7 +42,7 @@ void CheckClusterCa(const ApiServerFiles& server, std::string_view published, Fi
       (is_readable ? " is not the certificate authority of the snapshot" : " cannot be read") +
       "; without the old certificates, kubelets and service account tokens are rejected: restore "
       "the old files to " +
-      server.ca_file.parent_path().string()));
+      server.ca_file.parent_path().string() + kExtractHint));
 }
 
 Finding JudgeEncryption(const ApiServerFiles& server, const std::set<std::string>& used,
@@ -60,7 +64,8 @@ Finding JudgeEncryption(const ApiServerFiles& server, const std::set<std::string
   if (!server.failure.ok()) reason = "the API server manifest cannot be read";
   return WarnOfApiServer(
       needs + ", but " + reason +
-      "; an API server becomes ready only if its --encryption-provider-config contains these keys");
+      "; an API server becomes ready only if its --encryption-provider-config contains these keys" +
+      kExtractHint);
 }
 
 Result<Finding> CheckEncryptedValues(const ApiServerFiles& server, const mvcc::KeySpace& keys,
@@ -117,7 +122,7 @@ Finding NoteOnApiServer(const ApiServerFiles& server) {
           .subject = kKubernetesSubject,
           .found = "restoring Kubernetes also requires files that etcd backups do not contain: " +
                    needed,
-          .advice = "keep a copy of these files on another host, separately from the backups"};
+          .advice = Remedy("back them up too; see ", {"help", {"control-plane-files"}})};
 }
 
 Result<Findings> CheckApiServer(const ApiServerFiles& server, const mvcc::KeySpace& keys,
@@ -135,6 +140,7 @@ Result<Findings> CheckApiServer(const ApiServerFiles& server, const mvcc::KeySpa
   WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
   Findings findings = {NoteOnApiServer(server)};
   findings.front().advice = {};
+  if (!server.is_here) findings.front().found += kExtractHint;
   CheckClusterCa(server, published, findings);
   if (!has_encrypted) return findings;
   WARDEN_ASSIGN_OR_RETURN(Finding encryption, CheckEncryptedValues(server, keys, revision, stop));

@@ -12,6 +12,7 @@
 #include "exporter/base/text.h"
 #include "exporter/offsite/backup_collection.h"
 #include "exporter/offsite/copy_retention.h"
+#include "exporter/offsite/files_collection.h"
 #include "exporter/offsite/metadata_collection.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/offload.h"
@@ -150,6 +151,7 @@ std::string DestinationCopier::DigestLocalState(const backup::Summary& local) co
     digest.Add(each.id + std::to_string(each.version) + (each.pinned(now) ? "+" : "-"));
   }
   digest.Add(DumpJson(WriteRecord(source_.SettingsFor(destination_))));
+  digest.Add(DigestFileVersions(files, source_.directory));
   for (const Files::Path& path :
        {source_.directory / backup::kUnpinnedName, source_.directory / backup::kLossName,
         source_.manifest_key_file}) {
@@ -278,6 +280,8 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   const Status saved = backups.SaveExpected(local);
   const Status offloaded = ReconcileOffloaded(round);
   if (round.listing && !IsAboutDestination(converged.code())) ledger.scrubbed = scrub.to;
+  const Status files =
+      IsAboutDestination(converged.code()) ? Status() : ConvergeFiles(round, reconciled_.empty());
   if (backups.has_uploaded()) {
     state.last_success = round.now();
     state.failures = 0;
@@ -286,6 +290,7 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   WARDEN_RETURN_IF_ERROR(converged);
   WARDEN_RETURN_IF_ERROR(saved);
   WARDEN_RETURN_IF_ERROR(offloaded);
+  WARDEN_RETURN_IF_ERROR(files.WithContext("copy the control plane files"));
   return DropStaleEntries(local, round);
 }
 

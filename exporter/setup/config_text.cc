@@ -33,6 +33,16 @@ std::string FormatStorage(const config::StorageSettings& storage) {
   return text.empty() ? text : "          storage:\n" + text;
 }
 
+std::string FormatFilesSection(const config::FilesConfig& files) {
+  std::string text =
+      "      files:                      # see `etcd-warden help control-plane-files`\n";
+  text += Setting(8, "paths", std::vector<std::string>(files.paths.begin(), files.paths.end()));
+  if (!files.age_recipients.empty()) text += Setting(8, "age_recipients", files.age_recipients);
+  if (files.sealed_directory != config::FilesConfig().sealed_directory)
+    text += Setting(8, "sealed_directory", files.sealed_directory.string());
+  return text;
+}
+
 std::string FormatDestination(const BackupChoices& backups) {
   std::string text = "      destinations:\n        - name: offsite\n";
   text += Setting(10, "remote", backups.remote);
@@ -85,6 +95,7 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
       "        when_full: thin           # give up old backups rather than stop\n"
       "      drill: {every: 24h}         # test a restore with a real etcd\n";
   if (!backups.remote.empty()) text += FormatDestination(backups);
+  if (backups.files) text += FormatFilesSection(*backups.files);
   text += "scrape:\n  message_labels: false           # no sentences as label values\n";
   return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
 }

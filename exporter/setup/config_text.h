@@ -28,6 +28,7 @@ struct BackupChoices {
   std::string retention = {};  // of the destination, as YAML on one line; empty: the default
   config::StorageSettings storage = {};
   std::string min_free = "etcd";  // as YAML
+  std::optional<config::FilesConfig> files = {};
 };
 
 // The same with hourly backups, the archive, retention, drills and the webhook.

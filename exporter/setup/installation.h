@@ -28,9 +28,10 @@ struct InitOptions {
   Files::Path key_file = {};  // of an earlier installation; empty: new keys are made
   std::optional<offsite::SavedSettings> saved = {};  // of this installation
   std::optional<std::uint64_t> cluster_id = {};
-  bool is_named = false;                       // by a flag
-  std::optional<std::uint64_t> replaces = {};  // the id of the owner, for `adopts`
-  StorageAccess access = {};                   // set by ResolveDestination
+  bool is_named = false;                          // by a flag
+  std::optional<std::uint64_t> replaces = {};     // the id of the owner, for `adopts`
+  StorageAccess access = {};                      // set by ResolveDestination
+  std::optional<config::FilesConfig> files = {};  // without recipients: those of the destination
 };
 
 struct NewFile {

@@ -96,6 +96,14 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options) 
   plan.catalogue = backups / options.cluster.name;
   WARDEN_ASSIGN_OR_RETURN(BackupChoices choices, PlanCopies(files, options, plan));
   choices.directory = plan.catalogue;
+  choices.files = options.files;
+  if (choices.files && choices.files->age_recipients.empty() && choices.age_recipients.empty()) {
+    return Status(Code::kInvalidArgument, "--control-plane-files needs an encryption key",
+                  "add --files-recipient, or use an encrypted destination");
+  }
+  if (choices.files && !choices.files->age_recipients.empty())
+    plan.needed_with_key.emplace_back("the private key for --files-recipient");
+  if (choices.files && !is_system) choices.files->sealed_directory = directory / "sealed";
   choices.min_free = machine::SuggestMinFree(files, plan.catalogue);
   const std::string config = FormatFullConfig(options.cluster, choices);
   WARDEN_RETURN_IF_ERROR(config::Loader("the new configuration").CheckText(config));

@@ -20,7 +20,9 @@
 #include "exporter/machine/installed.h"
 #include "exporter/machine/processes.h"
 #include "exporter/recover/backup_setup.h"
+#include "exporter/setup/files_service.h"
 #include "exporter/setup/shipped.h"
+#include "exporter/setup/target.h"
 
 namespace warden::setup {
 namespace {
@@ -155,8 +157,10 @@ Result<std::vector<NewFile>> PlanServiceUpdate(Files& files) {
                   "upgrade the package or run `sudo install " + own.string() + " " + binary +
                       "`, and then repeat this command");
   }
-  if (service->starts_watcher) return std::vector<NewFile>();
-  return std::vector{WatcherDropIn(*service)};
+  const Path config = service->config_file.is_absolute() ? service->config_file : kInstalledConfig;
+  WARDEN_ASSIGN_OR_RETURN(auto missing, PlanFilesServiceUpdate(files, binary, config));
+  if (!service->starts_watcher) missing.push_back(WatcherDropIn(*service));
+  return missing;
 }
 
 Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
@@ -178,8 +182,9 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
     WARDEN_ASSIGN_OR_RETURN(has_unit, Exists(files, unit));
     if (has_unit) break;
   }
+  Path program;
   if (!has_unit) {
-    WARDEN_ASSIGN_OR_RETURN(Path program, files.ReadLink("/proc/self/exe"));
+    WARDEN_ASSIGN_OR_RETURN(program, files.ReadLink("/proc/self/exe"));
     if (!datadir::IsWithin(program, "/usr") && !datadir::IsWithin(program, "/opt")) {
       WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
       program = kProgramCopy;
@@ -210,6 +215,14 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
   const auto kept = doctor::ReadInstalledService(files).IgnoreError("`doctor` reports it");
   if (has_unit && !keys.empty() && kept && !kept->starts_watcher && kept->binary.is_absolute())
     plan.files.push_back(WatcherDropIn(*kept));
+  if (options.files) {
+    if (has_unit && kept) program = kept->binary;
+    if (!program.is_absolute()) {
+      return {Code::kFailedPrecondition, "cannot find the binary in the existing service unit",
+              "give ExecStart= an absolute path with `systemctl edit etcd-warden`"};
+    }
+    std::ranges::move(PlanFilesService(program, plan.config_file), std::back_inserter(plan.files));
+  }
   return PlanEtcdCopy(files, options.cluster, plan);
 }
 

@@ -56,6 +56,9 @@ WALK = """
 012 backup adopt --dry-run
 0 drill {backup}
 0 drill --history
+0 files list
+12 files seal --dry-run
+1 files extract --output extracted
 0 keys history
 0 keys history --deleted --prefix /registry/
 0 keys show {key} --at-revision {revision}

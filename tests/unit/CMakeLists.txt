@@ -269,6 +269,10 @@ warden_test(manual_test
           manual/values_test.cc
   DEPENDS warden_manual)
 
+warden_test(host_files_test
+  SOURCES host_files/extract_test.cc host_files/retention_test.cc
+  DEPENDS warden_host_files)
+
 warden_test(doctor_test
   SOURCES doctor/access_test.cc doctor/backups_test.cc doctor/cluster_test.cc doctor/credentials_test.cc
           doctor/daemon_test.cc doctor/failures_test.cc doctor/members_test.cc doctor/running_daemon_test.cc

@@ -14,6 +14,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/host_files/store.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
@@ -83,6 +84,12 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
     chosen.push_back(*named);
   }
   int exit_code = kSuccess;
+  if (cluster.backup->files && !flags.dry_run.given()) {
+    for (const Status& step : {host_files::MaintainVersions(cluster, command.env()),
+                               host_files::StoreSealed(cluster, command.env()).status()}) {
+      if (!step.ok()) exit_code = Fail(console, kFailed, step.WithContext("control plane files"));
+    }
+  }
   Json json = Json::array();
   for (const config::DestinationConfig* destination : chosen) {
     offsite::DestinationCopier copier(offsite->source, *destination, command.ForCopies());

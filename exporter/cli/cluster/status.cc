@@ -24,6 +24,7 @@
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
 #include "exporter/health/overview.h"
+#include "exporter/host_files/protection.h"
 #include "exporter/recover/daemon_store.h"
 
 namespace warden::cli {
@@ -317,6 +318,12 @@ int RunStatus(Console& console, const StatusFlags& flags) {
       PrintScreen(console, target.cluster, view, verdict, credentials, clock);
     } else {
       PrintMembers(console, format, verdict, down, view);
+      if (target.cluster.backup && target.cluster.backup->files) {
+        console.out.flush();  // the disk of the backups can hang
+        for (const Finding& each :
+             host_files::CheckProtection(target.cluster, MachineFiles(), clock.Now()))
+          Note(console, "control plane files: " + each.found);
+      }
       for (const Finding& each : credentials) {
         if (each.severity >= Severity::kNotChecked) Note(console, FormatFindingLine(console, each));
       }

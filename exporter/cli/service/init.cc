@@ -51,6 +51,9 @@ struct InitFlags {
   bool is_put_only = false;
   bool adopts = false;
   bool updates_service = false;
+  bool protects_files = false;
+  std::vector<std::string> files_paths;
+  std::vector<std::string> files_recipients;
 };
 
 Deadline InTime(const std::stop_token& stop) {
@@ -94,6 +97,22 @@ Status FindCluster(Console& console, const InitFlags& flags, setup::InitOptions&
                               options, {.stop = stop});
 }
 
+Status AddControlPlaneFiles(const InitFlags& flags, setup::InitOptions& options) {
+  config::FilesConfig& section = options.files.emplace();
+  section.age_recipients = flags.files_recipients;
+  for (const std::string& path : flags.files_paths) {
+    const Status found = MachineFiles().Stat(path).status();
+    WARDEN_RETURN_IF_ERROR(found.WithContext("--files-path")
+                               .WithCode(Code::kInvalidArgument)
+                               .WithRemedy("specify an existing file or directory"));
+    section.paths.push_back(std::filesystem::absolute(path));
+  }
+  const bool has_key =
+      !flags.files_recipients.empty() || !flags.age_recipients.empty() || !flags.key_file.empty();
+  if (!has_key && !options.destination.empty()) options.encrypts = true;
+  return {};
+}
+
 Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flags,
                                          const std::stop_token& stop) {
   setup::InitOptions options{.cluster = {},
@@ -134,7 +153,8 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
   WARDEN_RETURN_IF_ERROR(
       config::CheckNoCredentials(options.destination).WithContext("--destination"));
   WARDEN_RETURN_IF_ERROR(setup::ResolveDestination(files, flags.storage, options));
-  const bool may_encrypt = !options.destination.empty() && !flags.encrypts &&
+  if (flags.protects_files) WARDEN_RETURN_IF_ERROR(AddControlPlaneFiles(flags, options));
+  const bool may_encrypt = !options.destination.empty() && !options.encrypts &&
                            flags.age_recipients.empty() && flags.key_file.empty();
   if (flags.destination.empty() && may_encrypt && FindProgram("age-keygen")) {
     WARDEN_ASSIGN_OR_RETURN(options.encrypts, AskForEncryption(console, stop));
@@ -207,9 +227,18 @@ std::vector<InitStep> ListNextSteps(const InitFlags& flags, const setup::Install
       {fmt::format("Add {}/alertmanager.yml and its token file to Alertmanager.", directory)},
       {"Test recovery without changing anything: ",
        format({.command = "recover", .arguments = {"--dry-run"}, .needs_root = true})}};
+  if (flags.protects_files && !plan.has_service) {
+    steps.insert(steps.begin() + 1,
+                 InitStep{"Keep this running to encrypt the control plane's files: ",
+                          format({"files seal", {"--watch"}})});
+  }
   for (const Finding& check : checks) {
     if (check.subject != machine::kKubernetesSubject) continue;
-    steps.push_back({"Note that " + check.found + ". Back them up to another host."});
+    const char* const advice =
+        flags.protects_files ? ". They were not found on this host; see: "
+                             : ". Backing them up (--control-plane-files) is recommended; see: ";
+    steps.push_back(
+        {"Note that " + check.found + advice, FormatInvocation({"help", {"control-plane-files"}})});
   }
   if (flags.listen_address.starts_with("127.")) {
     steps.push_back({"The daemon listens on localhost only. For a remote Prometheus, see: ",
@@ -390,9 +419,21 @@ Run DeclareInit(CLI::App& app) {
   app.add_option("--web.listen-address", flags->listen_address,
                  "Address for the daemon to listen on")
       ->capture_default_str();
+  app.add_flag("--control-plane-files", flags->protects_files,
+               "Also back up the Kubernetes PKI, encryption keys and manifests, and etcd's "
+               "settings; implies --encrypt unless you provide a key");
+  app.add_option("--files-path", flags->files_paths,
+                 "Back up this file or directory with them; repeatable")
+      ->type_name("PATH")
+      ->needs("--control-plane-files");
+  app.add_option("--files-recipient", flags->files_recipients,
+                 "Encrypt those files only to this age public key; repeatable")
+      ->type_name("KEY")
+      ->needs("--control-plane-files");
   app.add_flag("--update-service", flags->updates_service,
-               "Add certificate reloading to an existing systemd unit and exit")
-      ->excludes("--destination", "--directory", "--key-file", "--web.listen-address");
+               "Add certificate reloading and the backup.files unit to an existing service")
+      ->excludes("--destination", "--directory", "--key-file", "--web.listen-address",
+                 "--control-plane-files");
   flags->endpoints.Declare(app);
   flags->dry_run.Declare(app, "Print the configuration and list the files");
   flags->format.Declare(app, kTextFormats);

@@ -35,7 +35,8 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
       "endpoint status", "keys diff",       "keys history",    "keys show",
       "keys export",     "keys top",        "member list",     "ping",
       "restore check",   "snapshot diff",   "snapshot get",    "snapshot keys",
-      "snapshot status", "snapshot verify", "status",          "version"};
+      "snapshot status", "snapshot verify", "status",          "version",
+      "files list"};
   const std::map<std::string, std::string> types = {{"--identity", "FILE"},
                                                     {"--ignore", "CHECK"},
                                                     {"--destination", "NAME"},

@@ -83,6 +83,7 @@ TEST_F(ApiServerTest, WarnsOfAnotherCertificateAuthority) {
   dir_.Write("ca.crt", "-----BEGIN CERTIFICATE-----\nsecond\n");
   const std::string foreign = Say(Severity::kWarning);
   ExpectPart(foreign, "ca.crt");
+  ExpectPart(foreign, "files extract");
   dir_.Write("ca.crt", "");
   ExpectPart(Say(Severity::kWarning), "ca.crt");
   EXPECT_NE(Say(Severity::kWarning), foreign);

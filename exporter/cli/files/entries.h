@@ -1,0 +1,21 @@
+// Lists files for `files seal` and `files extract`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/base/file_tree.h"
+
+namespace warden::cli {
+
+// Leaves out the directories.
+inline std::vector<std::string> ListEntryPaths(const std::vector<TreeEntry>& entries,
+                                               const Files::Path& root) {
+  std::vector<std::string> paths;
+  for (const TreeEntry& entry : entries) {
+    if (entry.kind != TreeEntry::Kind::kDirectory) paths.push_back(root / entry.path);
+  }
+  return paths;
+}
+
+}  // namespace warden::cli

@@ -1,0 +1,173 @@
+// `files list` and `files extract`: read the stored versions of the control plane's files.
+#include <fmt/core.h>
+
+#include <memory>
+#include <ostream>
+#include <string>
+
+#include "exporter/base/host.h"
+#include "exporter/base/interruption.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/command.h"
+#include "exporter/cli/files/entries.h"
+#include "exporter/cli/flags/dry_run.h"
+#include "exporter/cli/flags/source_flags.h"
+#include "exporter/host_files/extract.h"
+#include "exporter/host_files/repository.h"
+#include "exporter/recovery_point/lookup.h"
+
+namespace warden::cli {
+namespace {
+
+struct FileVersionFlags {
+  ConfigFlags config;
+  FormatFlag format;
+  std::string destination;
+  bool unproven = false;
+
+  void Declare(CLI::App& app) {
+    config.Declare(app);
+    app.add_option("--destination", destination,
+                   std::string("Off-site storage to read from") + kDestinationHelp)
+        ->type_name(kDestinationType);
+    DeclareKeyFile(app);
+    app.add_flag("--unproven", unproven, "Accept versions whose signature cannot be verified");
+  }
+};
+
+struct FilesExtractFlags {
+  FileVersionFlags source;
+  IdentityFlag identity;
+  DryRunFlag dry_run;
+  host_files::VersionQuery query;
+  std::string time;
+  std::string output;
+};
+
+// `use` has only the rights of the backup directory's owner.
+Status WithFileRepository(Console& console, const FileVersionFlags& flags,
+                          const std::function<Status(const host_files::Repository&)>& use) {
+  const Interruption interruption;
+  CommandEnv command(console);
+  WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.config, console));
+  const config::DestinationConfig* destination = nullptr;
+  if (!flags.destination.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(destination, recovery_point::ChooseDestination(
+                                             *target.cluster, flags.destination, "--destination"));
+  }
+  const auto unproven = flags.unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse;
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto repository,
+      host_files::Repository::Open(*target.cluster, destination, unproven,
+                                   {command.env(interruption.token()), command.instruments()}));
+  for (const Status& rejected : repository.stored().rejected)
+    Note(console, "warning: ignoring " + rejected.message());
+  return use(repository);
+}
+
+Json FileVersionToJson(const offsite::FileVersion& version) {
+  Json json = WriteRecord(version);
+  json.erase("stamps");
+  return json;
+}
+
+std::string ShortVersionId(const offsite::FileVersion& version) {
+  return version.id.substr(version.id.rfind('-') + 1);
+}
+
+Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
+  return WithFileRepository(console, flags, [&](const host_files::Repository& repository) {
+    std::vector<Row> rows;
+    Json json = Json::array();
+    for (const std::string& host : repository.stored().Hosts()) {
+      for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
+        rows.push_back({ShortVersionId(version), host, Absolute(version.since),
+                        std::to_string(version.file_count), FormatBytes(version.size_bytes),
+                        version.omitted.empty() ? "yes" : "no"});
+        json.push_back(FileVersionToJson(version));
+      }
+    }
+    if (rows.empty()) Note(console, "no control plane files are stored");
+    Print(console, flags.format.format(),
+          {"ID", "HOST", "SINCE (UTC)", "FILES", "SIZE", "COMPLETE"}, rows, json);
+    return Status();
+  });
+}
+
+Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
+  if (flags.output.empty())
+    return {Code::kInvalidArgument, "--output is empty", "specify a directory"};
+  host_files::VersionQuery query = flags.query;
+  if (query.host.empty()) query.host = HostName();
+  if (query.backup == recovery_point::kLatest) query.backup.clear();
+  if (!flags.time.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(query.time, ParseTime(flags.time));
+  }
+  if (!query.backup.empty() && query.time)
+    return {Code::kInvalidArgument, "a backup ID excludes --at-time", "remove one of them"};
+
+  host_files::ChosenVersion chosen;
+  std::vector<TreeEntry> entries;
+  const auto read = [&](const host_files::Repository& repository) -> Status {
+    WARDEN_ASSIGN_OR_RETURN(chosen, repository.Choose(query));
+    WARDEN_ASSIGN_OR_RETURN(entries, repository.Decrypt(chosen.version, flags.identity.file()));
+    return {};
+  };
+  WARDEN_RETURN_IF_ERROR(WithFileRepository(console, flags.source, read));
+  const offsite::FileVersion& version = chosen.version;
+  for (const std::string& warning : chosen.warnings) Note(console, "warning: " + warning);
+  for (const std::string& reason : version.omitted)
+    Note(console, "warning: this version is incomplete: " + reason);
+
+  const Files::Path root = std::filesystem::absolute(flags.output);
+  WARDEN_ASSIGN_OR_RETURN(const auto written,
+                          host_files::Extract(entries, root, flags.dry_run.given()));
+  const std::vector<std::string> paths = ListEntryPaths(written, root);
+  const Format format = flags.source.format.format();
+  if (format != Format::kJson && !paths.empty()) console.out << Join(paths, "\n") << "\n";
+  std::string what =
+      fmt::format("{} of {} from version {}, in effect since {} UTC", Count(paths.size(), "file"),
+                  version.host, ShortVersionId(version), Absolute(version.since));
+  if (paths.size() < version.file_count) what += "; the rest already exist";
+  flags.dry_run.Report(console, format, "extracted " + what, "extract " + what,
+                       {{"version", FileVersionToJson(version)}, {"files", paths}});
+  return {};
+}
+
+}  // namespace
+
+Run DeclareFilesList(CLI::App& app) {
+  auto flags = std::make_shared<FileVersionFlags>();
+  flags->Declare(app);
+  flags->format.Declare(app);
+  app.footer(
+      "The backup directory has this host's versions. A destination has those of all hosts.");
+  return [flags](Console& console) { return ExitCode(console, ListFileVersions(console, *flags)); };
+}
+
+Run DeclareFilesExtract(CLI::App& app) {
+  auto flags = std::make_shared<FilesExtractFlags>();
+  app.add_option("backup", flags->query.backup,
+                 "The ID of the backup that you restore; default: \"latest\", the newest files");
+  app.add_option("--output", flags->output, "Directory to write the files below")
+      ->type_name("DIR")
+      ->required();
+  app.add_option("--at-time", flags->time, "Extract the files as of this time")->type_name("TIME");
+  app.add_option("--host", flags->query.host, "Extract this host's files; default: the local host")
+      ->type_name("NAME");
+  app.add_option("--id", flags->query.id, "Extract this version from `files list`")
+      ->type_name("ID")
+      ->excludes("backup", "--at-time", "--host");
+  flags->source.Declare(app);
+  flags->identity.Declare(app);
+  flags->dry_run.Declare(app, "Decrypt and list the files");
+  flags->source.format.Declare(app, kTextFormats);
+  app.footer(
+      "Files keep their paths and modes, and their owners if you are root. Nothing is written if\n"
+      "a file already exists with different contents.");
+  return
+      [flags](Console& console) { return ExitCode(console, ExtractFileVersion(console, *flags)); };
+}
+
+}  // namespace warden::cli
