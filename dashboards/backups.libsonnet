@@ -4,19 +4,16 @@ local duration = import '../alerts/duration.libsonnet';
 local q = import 'queries.libsonnet';
 
 function(c, b, p)
-  local newest = q.perCluster('backup_last_success_timestamp_seconds');
+  local newest = q.max('backup_last_success_timestamp_seconds');
   local age = 'time() - (%s > 0)' % newest;
   local maxAge = duration.seconds(c.backup.maxAge);
   local share = q.backupShare(maxAge);
-  local destination(metric) = 'max by (etcd_cluster, destination) (%s)' % q.of(metric);
-  local increase(metric, labels, matchers='') =
-    'sum by (%s) (increase(%s[5m])) > 0' % [labels, q.of(metric, matchers)];
-  local drill = q.minPerCluster('drill_last_result');
-  local restoreShare = '%s / (%s > 0)' % [q.perCluster('drill_last_duration_seconds'), q.perCluster('drill_objective_seconds')];
-  local behind = '%s - on (etcd_cluster) group_right () (%s > 0)' % [newest, destination('backup_copy_last_success_timestamp_seconds')];
-  local covered = q.perCluster('archive_covered_timestamp_seconds');
+  local drill = q.min('drill_last_result');
+  local restoreShare = '%s / (%s > 0)' % [q.max('drill_last_duration_seconds'), q.max('drill_objective_seconds')];
+  local behind = '%s - ignoring (destination) group_right () (%s > 0)' % [newest, q.max('backup_copy_last_success_timestamp_seconds')];
+  local covered = q.max('archive_covered_timestamp_seconds');
   local archiveBehind = 'clamp_min(time() - (%s > 0), 0)' % covered;
-  local archiveCopyBehind = 'clamp_min(time() - (%s > 0), 0)' % destination('archive_copy_covered_timestamp_seconds');
+  local archiveCopyBehind = 'clamp_min(time() - (%s > 0), 0)' % q.max('archive_copy_covered_timestamp_seconds');
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
   local quiet(steps) = p.thresholds(steps, 'transparent');
@@ -40,7 +37,7 @@ function(c, b, p)
       b.annotation(
         'Failed',
         'a backup failed',
-        'sum by (etcd_cluster, stage) (%s) > 0' % q.changes(q.of('backup_failures_total')),
+        'sum without () (%s) > 0' % q.changes(q.of('backup_failures_total')),
         '{{etcd_cluster}}: {{stage}}',
         'red'
       ),
@@ -49,8 +46,8 @@ function(c, b, p)
       p.row('Now', [
         p.stat(
           'Alerts firing',
-          'Firing critical and warning alerts for backups, copies and drills.',
-          [p.query('count(ALERTS{alertstate="firing", alertname=~"Etcd(Backup|Restore).+", severity=~"critical|warning"}) or vector(0)')],
+          'Firing alerts for backups, copies and drills, except informational ones.',
+          [p.query(q.orZero('count(%s)' % q.firing('alertname=~"Etcd(Backup|Restore).+"')))],
           thresholds=warn
         ),
         p.stat(
@@ -68,7 +65,7 @@ function(c, b, p)
         p.stat(
           'Verification',
           'Lowest verification level among the latest backups. bytes: checksum matches. pages: all pages are intact. records: all records are valid. quorum: hash verified by a quorum.',
-          [p.query('min(%s)' % q.minPerCluster('backup_verification_level'))],
+          [p.query('min(%s)' % q.min('backup_verification_level'))],
           mappings=p.mappings([[0, 'bytes', 'orange'], [1, 'pages', 'orange'], [2, 'records', 'green'], [3, 'quorum', 'green']]),
           thresholds=p.thresholds([[c.backup.level, 'green']], 'orange'),
           empty='no backup'
@@ -76,7 +73,7 @@ function(c, b, p)
         p.stat(
           'Copies failing',
           'Destinations whose last upload failed. See the etcd-warden log for the cause.',
-          [p.query(q.orZero('count(min by (etcd_cluster, destination) (%s) == 0)' % q.of('backup_copy_up')))],
+          [p.query(q.orZero('count(min without () (%s) == 0)' % q.of('backup_copy_up')))],
           thresholds=warn
         ),
         p.stat(
@@ -88,7 +85,7 @@ function(c, b, p)
         p.stat(
           'Unusable',
           'Damaged backups, which are missing a file, and quarantined backups, which failed a hash comparison or a drill.',
-          [p.query(q.orZero('sum(%s + %s)' % [q.perCluster('backup_damaged'), q.perCluster('backup_quarantined')]))],
+          [p.query(q.orZero('sum(%s + %s)' % [q.max('backup_damaged'), q.max('backup_quarantined')]))],
           thresholds=warn
         ),
         p.stat(
@@ -96,7 +93,7 @@ function(c, b, p)
           'How many more backups fit on disk, for the cluster with the least space.',
           [
             p.query(
-              'min(%s / (%s > 0))' % [q.minPerCluster('backup_store_free_bytes'), q.perCluster('backup_last_success_size_bytes')]
+              'min(%s / (%s > 0))' % [q.min('backup_store_free_bytes'), q.max('backup_last_success_size_bytes')]
             ),
           ],
           thresholds=p.thresholds([[c.backup.free, 'green']], 'orange'),
@@ -111,17 +108,17 @@ function(c, b, p)
           [
             p.now(share),
             p.now(age),
-            p.now(q.perCluster('backup_revisions_at_risk')),
-            p.now(q.minPerCluster('backup_verification_level')),
+            p.now(q.max('backup_revisions_at_risk')),
+            p.now(q.min('backup_verification_level')),
             p.now(drill),
             p.now(restoreShare),
-            p.now('clamp_min(%s - time(), 0)' % q.minPerCluster('backup_next_run_timestamp_seconds')),
-            p.now(q.perCluster('backup_stored')),
-            p.now('time() - (%s > 0)' % q.minPerCluster('backup_oldest_timestamp_seconds')),
-            p.now(q.perCluster('backup_last_success_size_bytes')),
-            p.now(q.perCluster('backup_stored_bytes')),
-            p.now(q.minPerCluster('backup_store_free_bytes')),
-            p.now(q.perCluster('backup_pinned')),
+            p.now('clamp_min(%s - time(), 0)' % q.min('backup_next_run_timestamp_seconds')),
+            p.now(q.max('backup_stored')),
+            p.now('time() - (%s > 0)' % q.min('backup_oldest_timestamp_seconds')),
+            p.now(q.max('backup_last_success_size_bytes')),
+            p.now(q.max('backup_stored_bytes')),
+            p.now(q.min('backup_store_free_bytes')),
+            p.now(q.max('backup_pinned')),
           ],
           'etcd_cluster',
           [
@@ -166,14 +163,14 @@ function(c, b, p)
         p.events(
           'Failures by stage',
           'connect, auth: etcd was unreachable or rejected the user. stream: the transfer was interrupted. write: local disk error. verify: corrupt data. upload, prune: failures after the backup.',
-          [p.query(increase('backup_failures_total', 'etcd_cluster, stage'), '{{etcd_cluster}} {{stage}}')]
+          [p.query('sum without () (increase(%s[5m])) > 0' % q.of('backup_failures_total'), '{{etcd_cluster}} {{stage}}')]
         ),
         p.lines(
           'Stage duration, p90',
           'Duration of each stage, for the backups of the last six hours.',
           [
             p.query(
-              'histogram_quantile(0.9, sum by (stage, le) (increase(%s[6h]))) > 0' % q.of('backup_stage_duration_seconds_bucket'),
+              'histogram_quantile(0.9, sum without (etcd_cluster) (increase(%s[6h]))) > 0' % q.of('backup_stage_duration_seconds_bucket'),
               '{{stage}}'
             ),
           ],
@@ -183,7 +180,7 @@ function(c, b, p)
         p.lines(
           'Latest backup size',
           'Backup size follows the database file, which only shrinks after defragmentation.',
-          [p.query('topk(10, %s)' % q.perCluster('backup_last_success_size_bytes'), '{{etcd_cluster}}')],
+          [p.query('topk(10, %s)' % q.max('backup_last_success_size_bytes'), '{{etcd_cluster}}')],
           unit='bytes'
         ),
         p.events(
@@ -191,7 +188,7 @@ function(c, b, p)
           'Webhook decisions. capped, rejected and truncated mean that an alert failed to trigger a backup.',
           [
             p.query(
-              'sum by (decision) (increase(etcdwarden_webhook_decisions_total{%s, decision!="heartbeat"}[5m])) > 0' % q.scrape,
+              'sum without (etcd_cluster) (increase(etcdwarden_webhook_decisions_total{%s, decision!="heartbeat"}[5m])) > 0' % q.scrape,
               '{{decision}}'
             ),
           ]
@@ -203,7 +200,7 @@ function(c, b, p)
           'Destinations whose last upload failed.',
           [
             p.query(
-              'min by (etcd_cluster, destination) (%s) == 0' % q.of('backup_copy_up'),
+              'min without () (%s) == 0' % q.of('backup_copy_up'),
               '{{etcd_cluster}}: {{destination}}'
             ),
           ],
@@ -232,7 +229,7 @@ function(c, b, p)
         p.stat(
           'Time since the last heartbeat',
           'The always-firing Watchdog alert confirms delivery from Prometheus through Alertmanager to etcd-warden.',
-          [p.query('time() - min(max by () (etcdwarden_webhook_last_heartbeat_timestamp_seconds{%s}) > 0)' % q.scrape)],
+          [p.query('time() - min(max without () (etcdwarden_webhook_last_heartbeat_timestamp_seconds{%s}) > 0)' % q.scrape)],
           unit='s',
           decimals=0,
           width=8,
@@ -242,7 +239,7 @@ function(c, b, p)
         p.stat(
           'Time since the last good drill',
           'For the cluster whose last successful drill is the oldest.',
-          [p.query('max(time() - (%s > 0))' % q.perCluster('drill_last_success_timestamp_seconds'))],
+          [p.query('max(time() - (%s > 0))' % q.max('drill_last_success_timestamp_seconds'))],
           unit='s',
           decimals=0,
           width=8,
@@ -262,12 +259,12 @@ function(c, b, p)
           'Highest lag first. Lag: period of writes a restore would lose. At risk: revisions not yet archived. Gaps: unrecoverable periods. Quarantined: parts that differ from a backup. Holes: missing or damaged files, locally or at the worst destination.',
           [
             p.now(archiveBehind),
-            p.now(q.minPerCluster('archive_revisions_at_risk')),
-            p.now(q.perCluster('archive_gaps')),
-            p.now(q.perCluster('archive_quarantined')),
-            p.now(q.perCluster('archive_holes')),
-            p.now(q.perCluster('archive_copy_holes')),
-            p.now(q.perCluster('archive_stored_bytes')),
+            p.now(q.min('archive_revisions_at_risk')),
+            p.now(q.max('archive_gaps')),
+            p.now(q.max('archive_quarantined')),
+            p.now(q.max('archive_holes')),
+            p.now(q.max('archive_copy_holes', 'destination')),
+            p.now(q.max('archive_stored_bytes')),
           ],
           'etcd_cluster',
           [
@@ -296,14 +293,14 @@ function(c, b, p)
         p.lines(
           'Archive size',
           'Compressed changes in the backup directories, without the backups.',
-          [p.query('topk(10, %s)' % q.perCluster('archive_stored_bytes'), '{{etcd_cluster}}')],
+          [p.query('topk(10, %s)' % q.max('archive_stored_bytes'), '{{etcd_cluster}}')],
           unit='bytes',
           empty='no archive'
         ),
         p.lines(
           'Segments pending upload',
           'Each segment holds about ten seconds of changes. Pending segments are at risk if the host is lost.',
-          [p.query('topk(10, %s)' % destination('archive_copy_pending'), '{{etcd_cluster}}: {{destination}}')],
+          [p.query('topk(10, %s)' % q.max('archive_copy_pending'), '{{etcd_cluster}}: {{destination}}')],
           empty='no archive'
         ),
       ]),

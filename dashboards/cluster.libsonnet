@@ -5,41 +5,34 @@ local q = import 'queries.libsonnet';
 
 function(c, b, p)
   local native = (import 'native.libsonnet')(b, p);
-  local member(metric, matchers='') = p.query(q.member(metric, matchers), q.memberLegend);
-  local behind(newest, own) = q.named(|||
-    clamp_min(
-      %s
-      - on (etcd_cluster) group_right ()
-        %s, 0)
-  ||| % [q.perCluster(newest), q.perMember(own)]);
+  local member(metric) = p.query(q.member(metric), q.memberLegend);
   local quotaSteps = p.thresholds([[c.quota.high, 'orange'], [c.quota.critical, 'red']]);
-  local used = '%s / (%s > 0)' % [q.perMember('member_db_bytes'), q.perMember('member_quota_bytes')];
+  local used = '%s / (%s > 0)' % [q.max('member_db_bytes'), q.max('member_quota_bytes')];
   // Seconds until the straight line through the data in use meets the quota.
   local full = |||
     min((%(quota)s - %(inUse)s)
-    / (max by (etcd_cluster, member_id) (deriv(%(series)s[%(window)s])) > 0))
+    / (max without () (deriv(%(series)s[%(window)s])) > 0))
   ||| % {
-    quota: q.perMember('member_quota_bytes'),
-    inUse: q.perMember('member_db_in_use_bytes'),
+    quota: q.max('member_quota_bytes'),
+    inUse: q.max('member_db_in_use_bytes'),
     series: q.of('member_db_in_use_bytes'),
     window: c.quota.projectedWindow,
   };
-  local level(name) = 'max by (member, cause, peer) (%s)' % q.of('finding', 'level="%s"' % name);
+  local level(name) = q.max('finding', 'member_id, level, alert', 'level="%s"' % name);
   local findings = '2 * %s or %s or 0 * %s' % [level('critical'), level('warning'), level('unknown')];
   local yesNo = [[0, 'no', 'transparent'], [1, 'yes', 'green']];
   local bad = p.thresholds([[1, 'red']]);
   // The value is the failure tolerance, which gives the colour; the label `text` is shown. A cluster of one
   // or two voters can never survive a failure, so it counts as tolerant while all of them answer.
-  local reachable = q.perCluster('cluster_voters_working');
-  local listed = q.perCluster('cluster_members', 'role="voter"');
+  local reachable = q.max('cluster_voters_working');
   local voters = |||
     label_join(
-      (%(tolerated)s and on (etcd_cluster) %(listed)s > 2 or 0 * (%(listed)s > 2) or on (etcd_cluster) 2 * (%(reachable)s - %(listed)s) + 1)
-      * on (etcd_cluster) group_left (reachable) count_values by (etcd_cluster) ("reachable", %(reachable)s)
-      * on (etcd_cluster) group_left (voters) count_values by (etcd_cluster) ("voters", %(listed)s),
+      (%(tolerated)s and %(listed)s > 2 or 0 * (%(listed)s > 2) or 2 * (%(reachable)s - %(listed)s) + 1)
+      * ignoring (reachable) group_left (reachable) count_values without () ("reachable", %(reachable)s)
+      * ignoring (reachable, voters) group_left (voters) count_values without () ("voters", %(listed)s),
       "text", " of ", "reachable", "voters"
     )
-  ||| % { tolerated: q.tolerated, reachable: reachable, listed: listed };
+  ||| % { tolerated: q.tolerated, reachable: reachable, listed: q.voters };
 
   b.board(
     c,
@@ -60,14 +53,14 @@ function(c, b, p)
       b.annotation(
         'Leader change',
         'the Raft term increased',
-        'changes(max by (etcd_cluster) (%s)[1m:15s]) > 0' % q.of('member_raft_term'),
+        'changes(max without (member_id) (%s)[1m:15s]) > 0' % q.of('member_raft_term'),
         'New term',
         'purple'
       ),
       b.annotation(
         'Alarm raised',
         'etcd raised an alarm',
-        'sum by (alarm) (%s) > 0' % q.of('member_alarm'),
+        'sum without (member_id) (%s) > 0' % q.of('member_alarm'),
         '{{alarm}}',
         'red'
       ),
@@ -84,8 +77,8 @@ function(c, b, p)
       p.row('Now', [
         p.stat(
           'Alerts firing',
-          'Firing critical and warning alerts for this cluster. The Fleet dashboard lists them.',
-          [p.query('count(%s) or vector(0)' % q.firing('etcd_cluster=~"$cluster"'))],
+          'Firing alerts for this cluster, except informational ones. The Fleet dashboard lists them.',
+          [p.query(q.orZero('count(%s)' % q.firing('etcd_cluster=~"$cluster"')))],
           thresholds=p.thresholds([[1, 'orange']])
         ),
         p.stat(
@@ -98,7 +91,7 @@ function(c, b, p)
         p.stat(
           'Quorum read',
           'Whether a linearizable read succeeded, which confirms quorum.',
-          [p.query(q.perCluster('cluster_quorum_read_success'))],
+          [p.query(q.max('cluster_quorum_read_success'))],
           mappings=p.mappings([[0, 'failed', 'red'], [1, 'ok', 'green']]),
           color='background',
           empty='unreachable'
@@ -106,7 +99,7 @@ function(c, b, p)
         p.stat(
           'Alarms',
           'Members with a NOSPACE or CORRUPT alarm. The cluster rejects writes until it is disarmed.',
-          [p.query(q.orZero('sum(%s)' % q.perMember('member_alarm')))],
+          [p.query(q.orZero('sum(%s)' % q.max('member_alarm', 'alarm')))],
           thresholds=bad
         ),
         p.stat(
@@ -141,31 +134,19 @@ function(c, b, p)
           'Conflicting member lists and cluster IDs. If this stays above 0, a member missed a change or an endpoint belongs to another cluster.',
           [
             p.query('%s + %s - 2' % [
-              q.perCluster('cluster_distinct_member_lists'),
-              q.perCluster('cluster_distinct_cluster_ids'),
+              q.max('cluster_distinct_member_lists'),
+              q.max('cluster_distinct_cluster_ids'),
             ]),
           ],
           thresholds=bad
         ),
-        p.table(
+        p.timeline(
           'Incidents',
-          'Recent incidents from the status page. An incident without a duration is ongoing.',
-          [
-            p.now('max by (incident, began, severity, summary) (%s)' % q.of('incident_began_timestamp_seconds')),
-            p.now('max by (incident) (%s - ignoring (severity, began, summary) %s)' % [
-              q.of('incident_ended_timestamp_seconds'),
-              q.of('incident_began_timestamp_seconds'),
-            ]),
-          ],
-          'incident',
-          [
-            { field: 'began', name: 'Started (UTC)', unit: 'string', width: 180 },
-            { field: 'Value #B', name: 'Duration', unit: 's', decimals: 0, width: 120 },
-            { field: 'severity', name: 'Severity', unit: 'string', width: 100 },
-            { field: 'summary', name: 'What happened', unit: 'string' },
-          ],
+          'When each alert fired. The status page has the evidence for recent incidents.',
+          [p.query('max without () (%s)' % q.firing('etcd_cluster=~"$cluster"'), '{{alertname}} {{member}} {{severity}}')],
+          [[1, 'firing', 'orange']],
           height=5,
-          first='Started (UTC)'
+          empty='no alert'
         ),
         p.timeline(
           'Findings',
@@ -191,16 +172,16 @@ function(c, b, p)
           'Members',
           'Current state of each member. Unreachable members show only their name. Maintenance: time left in the window.',
           [
-            p.now('topk by (member_id) (1, max by (member_id, member, etcd_endpoint, version) (last_over_time(%s[1d])))' % q.of('member_info')),
-            p.now('max by (member_id) (%s)' % q.of('member_working')),
-            p.now('max by (member_id) (%s)' % q.of('member_is_leader')),
-            p.now('max by (member_id) (%s)' % q.of('member_listed_as_learner')),
-            p.now('sum by (member_id) (%s)' % q.perMember('member_alarm')),
-            p.now('max by (member_id) (%s / (%s > 0))' % [q.perMember('member_db_bytes'), q.perMember('member_quota_bytes')]),
-            p.now('max by (member_id) (%s)' % q.of('member_db_bytes')),
-            p.now('max by (member_id) (%s)' % behind('member_raft_index', 'member_raft_applied_index')),
-            p.now('max by (member_id) (%s)' % q.of('member_revision')),
-            p.now('max by (member_id) %s' % q.maintenance),
+            p.now(q.withInfo(q.max('member_up'), 'member, etcd_endpoint, version')),
+            p.now(q.max('member_working')),
+            p.now(q.max('member_is_leader')),
+            p.now(q.max('member_listed_as_learner')),
+            p.now(q.max('member_alarm', 'alarm')),
+            p.now(used),
+            p.now(q.max('member_db_bytes')),
+            p.now(q.lag),
+            p.now(q.max('member_revision')),
+            p.now('%s and %s' % [q.maintenance, q.max('member_up')]),
           ],
           'member_id',
           [
@@ -223,7 +204,7 @@ function(c, b, p)
         p.timeline(
           'State',
           'Whether each member responded and served a read.',
-          [p.query(q.named('(0 * %s + 3 or %s + %s)' % [q.maintenance, q.perMember('member_up'), q.perMember('member_working')]), q.memberLegend)],
+          [p.query(q.named('(0 * %s + 3 or %s + %s)' % [q.maintenance, q.max('member_up'), q.max('member_working')]), q.memberLegend)],
           [[0, 'unreachable', 'red'], [1, 'unhealthy', 'orange'], [2, 'works', 'green'], [3, 'maintenance', 'blue']],
           width=8
         ),
@@ -237,7 +218,7 @@ function(c, b, p)
         p.timeline(
           'Alarms',
           'NOSPACE blocks writes until space is reclaimed and the alarm is disarmed. CORRUPT means that members have inconsistent data.',
-          [p.query('(%s) > 0' % q.named('max by (etcd_cluster, alarm, member_id) (%s)' % q.of('member_alarm')), '{{alarm}} {{member}}')],
+          [p.query('(%s) > 0' % q.named(q.max('member_alarm'), ['alarm']), '{{alarm}} {{member}}')],
           [[1, 'raised', 'red']],
           width=8,
           empty='no alarm'
@@ -247,7 +228,7 @@ function(c, b, p)
         p.lines(
           'Apply lag',
           'Raft entries not yet applied. A small lag is normal under load, because members are sampled milliseconds apart.',
-          [p.query(behind('member_raft_index', 'member_raft_applied_index'), q.memberLegend)],
+          [p.query(q.named(q.lag), q.memberLegend)],
           decimals=0,
           softMax=c.lag.entries,
           thresholds=p.thresholds([[c.lag.entries, 'orange']])
@@ -257,7 +238,7 @@ function(c, b, p)
           'Committed raft entries: writes, lease renewals and member changes.',
           [
             p.query(
-              'max by (etcd_cluster) (deriv(%s[$__rate_interval]))' % q.of('member_raft_index'),
+              'max without (member_id) (deriv(%s[$__rate_interval]))' % q.of('member_raft_index'),
               'entries per second'
             ),
           ]
@@ -265,7 +246,7 @@ function(c, b, p)
         p.stat(
           'Inconsistent members',
           'Members that differed in the last consistency check, which compares all keys at one revision.',
-          [p.query(q.perCluster('hashkv_mismatched_members'))],
+          [p.query(q.max('hashkv_mismatched_members'))],
           thresholds=bad,
           width=4,
           height=8,
@@ -274,7 +255,7 @@ function(c, b, p)
         p.stat(
           'Last consistency check',
           'Time since the members were compared.',
-          [p.query('time() - (%s > 0)' % q.perCluster('hashkv_last_success_timestamp_seconds'))],
+          [p.query('time() - (%s > 0)' % q.max('hashkv_last_success_timestamp_seconds'))],
           unit='s',
           decimals=0,
           width=4,
@@ -296,9 +277,9 @@ function(c, b, p)
           'Database',
           'Total and in-use database size of the largest member. Defragmentation reclaims the difference.',
           [
-            p.query('max by (etcd_cluster) (%s)' % q.of('member_db_bytes'), 'file'),
-            p.query('max by (etcd_cluster) (%s)' % q.of('member_db_in_use_bytes'), 'in use'),
-            p.query('min by (etcd_cluster) (%s)' % q.of('member_quota_bytes'), 'quota'),
+            p.query('max without (member_id) (%s)' % q.of('member_db_bytes'), 'file'),
+            p.query('max without (member_id) (%s)' % q.of('member_db_in_use_bytes'), 'in use'),
+            p.query('min without (member_id) (%s)' % q.of('member_quota_bytes'), 'quota'),
           ],
           unit='bytes',
           colors={ quota: 'red' }
@@ -308,7 +289,7 @@ function(c, b, p)
           'Earliest expiry by certificate type. TLS connections fail once a certificate expires.',
           [
             p.query(
-              '(min by (use) (%s) - time()) / 86400' % q.of('certificate_not_after_timestamp_seconds'),
+              '(min without (etcd_endpoint) (%s) - time()) / 86400' % q.of('certificate_not_after_timestamp_seconds'),
               '{{use}}'
             ),
           ],
@@ -322,21 +303,21 @@ function(c, b, p)
         p.lines(
           'Largest resources',
           'Size in the latest backup, including old revisions. Non-Kubernetes keys appear as other unless listed in backup.named_prefixes.',
-          [p.query('topk(10, max by (resource) (%s))' % q.of('backup_resource_bytes'), '{{resource}}')],
+          [p.query('topk(10, max without () (%s))' % q.of('backup_resource_bytes'), '{{resource}}')],
           unit='bytes',
           empty='no backup'
         ),
         p.lines(
           'Written bytes by resource',
           'Write throughput seen by the archive. Run `etcd-warden keys top` for namespaces and keys.',
-          [p.query('topk(10, max by (resource) (rate(%s[$__rate_interval])))' % q.of('archive_change_bytes_total'), '{{resource}}')],
+          [p.query('topk(10, max without () (rate(%s[$__rate_interval])))' % q.of('archive_change_bytes_total'), '{{resource}}')],
           unit='Bps',
           empty='no archive'
         ),
         p.lines(
           'Deletions per second',
           'Deleted keys by resource. `etcd-warden keys history --deleted` groups them into incidents.',
-          [p.query('topk(10, max by (resource) (rate(%s[$__rate_interval])))' % q.of('archive_changes_total', 'operation="delete"'), '{{resource}}')],
+          [p.query('topk(10, max without (operation) (rate(%s[$__rate_interval])))' % q.of('archive_changes_total', 'operation="delete"'), '{{resource}}')],
           empty='no archive'
         ),
       ]),
@@ -360,7 +341,7 @@ function(c, b, p)
         p.lines(
           'Revisions since compaction',
           'Revisions retained by each member. Without compaction, the database grows until it reaches its quota.',
-          [p.query(q.named('clamp_min(%s - %s, 0)' % [q.perMember('member_revision'), q.perMember('member_compact_revision')]), q.memberLegend)],
+          [p.query(q.named('clamp_min(%s - %s, 0)' % [q.max('member_revision'), q.max('member_compact_revision')]), q.memberLegend)],
           decimals=0,
           empty='no member metrics'
         ),
@@ -371,7 +352,7 @@ function(c, b, p)
           'Status RPC latency per endpoint. This call does not read from disk.',
           [
             p.query(
-              'max by (etcd_endpoint) (%s)' % q.of('endpoint_rpc_duration_seconds', 'rpc="status"'),
+              'max without () (%s)' % q.of('endpoint_rpc_duration_seconds', 'rpc="status"'),
               '{{etcd_endpoint}}'
             ),
           ],
@@ -382,7 +363,7 @@ function(c, b, p)
           'Failed RPCs by endpoint and reason. unauthenticated and permission_denied mean that etcd is up but rejects the user.',
           [
             p.query(
-              'sum by (etcd_endpoint, reason) (rate(%s[$__rate_interval])) > 0' % q.of('rpc_failures_total'),
+              'sum without (rpc) (rate(%s[$__rate_interval])) > 0' % q.of('rpc_failures_total'),
               '{{etcd_endpoint}} {{reason}}'
             ),
           ],
@@ -394,7 +375,7 @@ function(c, b, p)
         p.timeline(
           'Endpoints',
           'Whether each endpoint responded before the scrape timeout.',
-          [p.query('max by (etcd_endpoint) (%s)' % q.of('endpoint_up'), '{{etcd_endpoint}}')],
+          [p.query('max without () (%s)' % q.of('endpoint_up'), '{{etcd_endpoint}}')],
           [[0, 'down', 'red'], [1, 'up', 'green']],
           width=8,
           height=8

@@ -3,7 +3,7 @@ local q = import 'queries.libsonnet';
 
 function(c, b, p)
   local of(metric, matchers='') = 'etcdwarden_%s{%s%s}' % [metric, q.scrape, if matchers == '' then '' else ', ' + matchers];
-  local rate(metric, labels, matchers='') = 'sum by (%s) (rate(%s[$__rate_interval]))' % [labels, of(metric, matchers)];
+  local rate(metric, without='') = 'sum without (%s) (rate(%s[$__rate_interval]))' % [without, of(metric)];
   // process_* of etcd-warden, and of nobody else whom the job variable lets through.
   local process(metric) = '%s{%s} and on (job, instance) %s' % [metric, q.scrape, of('exporter_build_info')];
   local processRate(metric) = 'rate(%s{%s}[$__rate_interval]) and on (job, instance) %s' % [metric, q.scrape, of('exporter_build_info')];
@@ -63,7 +63,7 @@ function(c, b, p)
         p.stat(
           'Monitored clusters',
           'Number of configured clusters.',
-          [p.query('count(count by (etcd_cluster) (%s))' % of('up'))],
+          [p.query('count(count without () (%s))' % of('up'))],
           width=4,
           height=6
         ),
@@ -74,7 +74,7 @@ function(c, b, p)
           'Scrape duration as a percentage of the timeout (top ten clusters). A hung member uses the full timeout and is reported as down.',
           [
             p.query(
-              'topk(10, max by (etcd_cluster) (%s / %s))' % [of('scrape_duration_seconds'), of('scrape_timeout_seconds')],
+              'topk(10, max without () (%s / %s))' % [of('scrape_duration_seconds'), of('scrape_timeout_seconds')],
               '{{etcd_cluster}}'
             ),
           ],
@@ -87,7 +87,7 @@ function(c, b, p)
           'timeout, connect: network problem or member down. tls: certificate problem. unauthenticated, permission_denied: etcd rejected the user.',
           [
             p.query(
-              rate('rpc_failures_total', 'etcd_cluster, reason') + ' > 0',
+              rate('rpc_failures_total', 'etcd_endpoint, rpc') + ' > 0',
               '{{etcd_cluster}} {{reason}}'
             ),
           ],
@@ -100,7 +100,7 @@ function(c, b, p)
           'Rejected and shared scrapes',
           'shared: reused a concurrent scrape. overload: exceeded scrape.max_concurrent. Other reasons indicate an unknown or forbidden target.',
           [
-            p.query(rate('exporter_scrapes_rejected_total', 'reason') + ' > 0', '{{reason}}'),
+            p.query(rate('exporter_scrapes_rejected_total') + ' > 0', '{{reason}}'),
             p.query('sum(rate(%s[$__rate_interval])) > 0' % of('exporter_scrapes_coalesced_total'), 'shared'),
           ],
           unit='ops',
@@ -111,7 +111,7 @@ function(c, b, p)
         p.lines(
           'Connections to etcd',
           'gRPC channels by state. Channels in transient_failure are waiting to reconnect.',
-          [p.query('sum by (state) (%s) > 0' % of('exporter_grpc_channels'), '{{state}}')],
+          [p.query('sum without () (%s) > 0' % of('exporter_grpc_channels'), '{{state}}')],
           stack=true,
           decimals=0
         ),
@@ -120,7 +120,7 @@ function(c, b, p)
           'Time between the first and last response in a scrape. Writes during this time can make member values differ.',
           [
             p.query(
-              'topk(10, max by (etcd_cluster) (%s))' % of('scrape_sample_skew_seconds'),
+              'topk(10, max without () (%s))' % of('scrape_sample_skew_seconds'),
               '{{etcd_cluster}}'
             ),
           ],
@@ -129,7 +129,7 @@ function(c, b, p)
         p.lines(
           'Logins to etcd',
           'Each login writes a Raft entry. Logins should be rare, because tokens are reused until etcd rejects them.',
-          [p.query(rate('auth_token_refreshes_total', 'etcd_cluster') + ' > 0', '{{etcd_cluster}}')],
+          [p.query(rate('auth_token_refreshes_total') + ' > 0', '{{etcd_cluster}}')],
           unit='ops',
           empty='none'
         ),
@@ -138,7 +138,7 @@ function(c, b, p)
         p.lines(
           'Requests',
           'HTTP requests by handler and status code.',
-          [p.query(rate('exporter_http_requests_total', 'handler, code') + ' > 0', '{{handler}} {{code}}')],
+          [p.query(rate('exporter_http_requests_total') + ' > 0', '{{handler}} {{code}}')],
           unit='reqps',
           width=12
         ),
@@ -147,7 +147,7 @@ function(c, b, p)
           'Latency by handler. For /metrics, this is mostly time spent waiting for etcd.',
           [
             p.query(
-              'histogram_quantile(0.99, sum by (handler, le) (rate(%s[$__rate_interval])))' % of('exporter_http_request_duration_seconds_bucket'),
+              'histogram_quantile(0.99, sum without () (rate(%s[$__rate_interval])))' % of('exporter_http_request_duration_seconds_bucket'),
               '{{handler}}'
             ),
           ],

@@ -1,14 +1,13 @@
 // All clusters at once: is everything all right, and if not, where?
 local duration = import '../alerts/duration.libsonnet';
-local text = import '../alerts/text.libsonnet';
 local q = import 'queries.libsonnet';
 
 function(c, b, p)
   local maxAge = duration.seconds(c.backup.maxAge);
   // Leaves out short-lived certificates until they are due for renewal, or they would always be red.
   local days = |||
-    min by (etcd_cluster) (%(left)s unless (
-      %(left)s < %(warning)d unless %(left)s < %(share)g * %(lifetime)s and on (etcd_cluster) %(lifetime)s
+    min without (etcd_endpoint, use) (%(left)s unless (
+      %(left)s < %(warning)d unless %(left)s < %(share)g * %(lifetime)s and ignoring (etcd_endpoint, use) %(lifetime)s
     )) / 86400
   ||| % {
     left: '%s - time()' % q.of('certificate_not_after_timestamp_seconds'),
@@ -16,22 +15,17 @@ function(c, b, p)
     warning: c.certificate.warningDays * 86400,
     share: c.certificate.warningShare,
   };
-  local lag = |||
-    max by (etcd_cluster) (clamp_min(
-      %s
-      - on (etcd_cluster) group_right ()
-        %s, 0))
-  ||| % [q.perCluster('member_raft_index'), q.perMember('member_raft_applied_index')];
   // One row for each cluster, also while two members hold themselves to be its leader.
-  local leader = |||
-    topk by (etcd_cluster) (1, max by (etcd_cluster, member) (
-      %s == 1
-    ))
-  ||| % text.content(q.named(q.perMember('member_is_leader')));
+  local leader = 'topk without (member) (1, max without (member_id) (%s == 1))' % q.member('member_is_leader');
   // The version of most members: during an upgrade there are two.
-  local version = 'topk by (etcd_cluster) (1, count by (etcd_cluster, version) (max by (etcd_cluster, member_id, version) (%s)))' % q.of('member_info');
+  local version = 'topk without (version) (1, count without (member_id) (%s))' % q.withInfo(q.max('member_up'), 'version');
+  // Rules and overrides add arbitrary labels to alerts, so only the known labels can match them.
+  local firing = '0 * %(up)s + on (etcd_cluster) group_left () %(alerts)s or 0 * %(up)s or on (etcd_cluster) %(alerts)s' % {
+    up: q.max('up'),
+    alerts: 'count by (etcd_cluster) (%s)' % q.firing('etcd_cluster=~"$cluster"'),
+  };
   // A cluster of one or two voters can never survive a failure: only larger ones are judged.
-  local tolerance = '%s and on (etcd_cluster) %s > 2' % [q.tolerated, q.perCluster('cluster_members', 'role="voter"')];
+  local tolerance = '%s and %s > 2' % [q.tolerated, q.voters];
   local count(expr) = q.orZero('count(%s)' % expr);
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
@@ -75,7 +69,7 @@ function(c, b, p)
       b.annotation(
         'Alarm raised',
         'etcd raised an alarm',
-        'sum by (etcd_cluster, alarm) (%s) > 0' % q.of('member_alarm'),
+        'sum without (member_id) (%s) > 0' % q.of('member_alarm'),
         '{{alarm}} in {{etcd_cluster}}',
         'red'
       ),
@@ -84,14 +78,14 @@ function(c, b, p)
       p.row('Now', [
         p.stat(
           'Alerts firing',
-          'Firing critical and warning alerts. See the tables below for details.',
-          [p.query('count(%s) or vector(0)' % q.firing())],
+          'Firing alerts, except informational ones. See the tables below for details.',
+          [p.query(count(q.firing()))],
           thresholds=warn
         ),
         p.stat(
           'Unreachable',
           'Clusters with no reachable endpoint. If every cluster is affected, check connectivity from etcd-warden first.',
-          [p.query(count('%s == 0' % q.perCluster('up')))],
+          [p.query(count('%s == 0' % q.max('up')))],
           thresholds=bad
         ),
         p.stat(
@@ -99,10 +93,10 @@ function(c, b, p)
           'Clusters rejecting writes because too few voting members respond or a linearizable read failed.',
           [
             p.query(
-              count('(%s < 0 unless on (etcd_cluster) %s == 1) or %s == 0' % [
+              count('(%s < 0 unless %s == 1) or %s == 0' % [
                 q.tolerated,
-                q.perCluster('cluster_quorum_read_success'),
-                q.perCluster('cluster_quorum_read_success'),
+                q.max('cluster_quorum_read_success'),
+                q.max('cluster_quorum_read_success'),
               ])
             ),
           ],
@@ -117,7 +111,7 @@ function(c, b, p)
         p.stat(
           'Alarms',
           'Members with a NOSPACE or CORRUPT alarm. Their clusters reject writes.',
-          [p.query(q.orZero('sum(%s)' % q.perMember('member_alarm')))],
+          [p.query(q.orZero('sum(%s)' % q.max('member_alarm', 'alarm')))],
           thresholds=bad
         ),
         p.stat(
@@ -135,7 +129,7 @@ function(c, b, p)
           [
             p.query(count('(%s) > 1 or %s == 0' % [
               q.backupShare(maxAge),
-              q.perCluster('backup_last_success_timestamp_seconds'),
+              q.max('backup_last_success_timestamp_seconds'),
             ])),
           ],
           thresholds=bad
@@ -143,7 +137,7 @@ function(c, b, p)
         p.stat(
           'Monitored clusters',
           'Number of configured clusters.',
-          [p.query('count(%s)' % q.perCluster('up'))]
+          [p.query('count(%s)' % q.max('up'))]
         ),
       ]),
       p.row('Clusters', [
@@ -152,16 +146,16 @@ function(c, b, p)
           'Clusters with firing alerts come first. Tolerance: member failures the cluster can survive. Maintenance: time left in the window. Backup age: percentage of the objective. Lag: Raft entries pending on the slowest member. Click a cluster for details.',
           [
             p.now(version),
-            p.now('count by (etcd_cluster) (%s) or 0 * %s' % [q.firing('etcd_cluster=~"$cluster"'), q.perCluster('up')]),
+            p.now(firing),
             p.now(q.tolerated),
-            p.now('sum by (etcd_cluster) (%s)' % q.perMember('member_alarm')),
+            p.now('sum without (member_id) (%s)' % q.max('member_alarm', 'alarm')),
             p.now(q.quotaShare),
             p.now(q.backupShare(maxAge)),
-            p.now(q.minPerCluster('drill_last_result')),
+            p.now(q.min('drill_last_result')),
             p.now(days),
-            p.now(lag),
+            p.now('max without (member_id) (%s)' % q.lag),
             p.now(leader),
-            p.now('max by (etcd_cluster) %s' % q.maintenance),
+            p.now('max without (member_id) %s' % q.maintenance),
           ],
           'etcd_cluster',
           columns,
@@ -200,7 +194,7 @@ function(c, b, p)
         p.events(
           'Elections',
           'New Raft terms per five minutes (top ten clusters). Frequent elections indicate slow disks, network problems or CPU starvation.',
-          [p.query('topk(10, max by (etcd_cluster) (changes(%s[5m])) > 0)' % q.of('member_raft_term'), '{{etcd_cluster}}')],
+          [p.query('topk(10, max without (member_id) (changes(%s[5m])) > 0)' % q.of('member_raft_term'), '{{etcd_cluster}}')],
           width=12
         ),
         p.lines(

@@ -3,12 +3,12 @@
 // without a value Grafana shows the closed headings only, and asks nothing.
 local q = import 'queries.libsonnet';
 
-local by = 'member_id, member';
+local allButMethod = 'member_id, member, grpc_service, grpc_type';
 local legend = '{{member}}';
 local rate(metric, matchers='') = 'rate(%s[$__rate_interval])' % q.native(metric, matchers);
-local sum(metric, matchers='', labels=by) = 'sum by (%s) (%s)' % [labels, rate(metric, matchers)];
-local quantile(share, histogram, labels=by, matchers='') =
-  'histogram_quantile(%g, sum by (%s, le) (%s))' % [share, labels, rate(histogram + '_bucket', matchers)];
+local sum(metric, matchers='', without='') = 'sum without (%s) (%s)' % [without, rate(metric, matchers)];
+local quantile(share, histogram, without='', matchers='') =
+  'histogram_quantile(%g, sum without (%s) (%s))' % [share, without, rate(histogram + '_bucket', matchers)];
 
 function(b, p) {
   variable:: b.variable(
@@ -54,7 +54,7 @@ function(b, p) {
           'Late heartbeats between members cause elections.',
           [
             p.query(
-              quantile(0.99, 'etcd_network_peer_round_trip_time_seconds', by + ', To'),
+              quantile(0.99, 'etcd_network_peer_round_trip_time_seconds'),
               '{{member}} to {{To}}'
             ),
           ],
@@ -66,7 +66,7 @@ function(b, p) {
           'If the receiver is up, this indicates a network problem between the two members.',
           [
             p.query(
-              sum('etcd_network_peer_sent_failures_total', labels=by + ', To'),
+              sum('etcd_network_peer_sent_failures_total'),
               '{{member}} to {{To}}'
             ),
           ],
@@ -75,7 +75,7 @@ function(b, p) {
         p.lines(
           'Traffic between peers',
           'Bytes that each member sends to the others.',
-          [p.query(sum('etcd_network_peer_sent_bytes_total'), legend)],
+          [p.query(sum('etcd_network_peer_sent_bytes_total', without='To'), legend)],
           unit='Bps'
         ),
         p.lines(
@@ -83,7 +83,7 @@ function(b, p) {
           'Leader changes per hour, from the member that saw the most.',
           [
             p.query(
-              'max by (etcd_cluster) (increase(%s[1h]))' % q.native('etcd_server_leader_changes_seen_total'),
+              'max without (member_id, member) (increase(%s[1h]))' % q.native('etcd_server_leader_changes_seen_total'),
               'leader changes'
             ),
           ],
@@ -92,7 +92,7 @@ function(b, p) {
         p.lines(
           'Proposals pending',
           'Writes waiting for consensus.',
-          [p.query('max by (%s) (%s)' % [by, q.native('etcd_server_proposals_pending')], legend)],
+          [p.query('max without () (%s)' % q.native('etcd_server_proposals_pending'), legend)],
           thresholds=p.thresholds([[n.pendingProposals, 'orange']])
         ),
         p.lines(
@@ -108,7 +108,7 @@ function(b, p) {
           'Completed gRPC calls by method.',
           [
             p.query(
-              sum('grpc_server_handled_total', 'grpc_type="unary"', 'grpc_method') + ' > 0',
+              sum('grpc_server_handled_total', 'grpc_type="unary"', allButMethod + ', grpc_code') + ' > 0',
               '{{grpc_method}}'
             ),
           ],
@@ -119,7 +119,7 @@ function(b, p) {
           'Excludes streams, because a Watch fails whenever its client disconnects.',
           [
             p.query(
-              sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', 'grpc_method, grpc_code') + ' > 0',
+              sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', allButMethod) + ' > 0',
               '{{grpc_method}} {{grpc_code}}'
             ),
           ],
@@ -132,7 +132,7 @@ function(b, p) {
           'etcd measures the duration only with --metrics=extensive.',
           [
             p.query(
-              quantile(0.99, 'grpc_server_handling_seconds', 'grpc_method', 'grpc_type="unary"') + ' > 0',
+              quantile(0.99, 'grpc_server_handling_seconds', allButMethod, 'grpc_type="unary"') + ' > 0',
               '{{grpc_method}}'
             ),
           ],
@@ -153,7 +153,7 @@ function(b, p) {
         p.lines(
           'Memory',
           'Resident memory of each etcd process.',
-          [p.query('max by (%s) (%s)' % [by, q.native('process_resident_memory_bytes')], legend)],
+          [p.query('max without () (%s)' % q.native('process_resident_memory_bytes'), legend)],
           unit='bytes'
         ),
         p.lines(
@@ -167,7 +167,7 @@ function(b, p) {
           'Open file descriptors as a percentage of the limit. At 100%, the member cannot accept connections.',
           [
             p.query(
-              'max by (%s) (%s / %s)' % [by, q.native('process_open_fds'), q.native('process_max_fds')],
+              'max without () (%s / %s)' % [q.native('process_open_fds'), q.native('process_max_fds')],
               legend
             ),
           ],

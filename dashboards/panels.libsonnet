@@ -168,11 +168,16 @@ local color(name) = { mode: 'fixed', fixedColor: name };
     },
   }],
 
-  // A table of instant queries, joined by `key`. `columns` are in order: { field, name, unit,
-  // thresholds, mappings, links, width }; what is not among them is hidden. The rows with the largest
-  // value in the column `first` are at the top.
+  // A table of instant queries, joined on all their labels. `columns` are in order: { field, name, unit,
+  // thresholds, mappings, links, width }. The user's target labels follow as further columns. The rows
+  // with the largest value in the column `first` are at the top.
   table(title, description, targets, key, columns, width=24, height=9, first=null)::
     local named = self.panel('table', title, description, targets, 'short', width, height);
+    local shown = [column.field for column in columns];
+    local operatorLabels = ['container', 'endpoint', 'service'];
+    local hidden = ['Time', key, 'etcd_cluster'] + operatorLabels + ['Value #' + target.refId for target in named.targets];
+    // Grafana would give an empty cell the color of the lowest threshold.
+    local missing = { type: 'special', options: { match: 'null', result: { color: 'transparent', index: 9 } } };
     named {
       options: {
         showHeader: true,
@@ -181,14 +186,11 @@ local color(name) = { mode: 'fixed', fixedColor: name };
         [if first != null then 'sortBy']: [{ displayName: first, desc: true }],
       },
       transformations: [
-        { id: 'joinByField', options: { byField: key, mode: 'outer' } },
-        {
-          id: 'filterFieldsByName',
-          options: { include: { names: [column.field for column in columns] } },
-        },
+        { id: 'merge', options: {} },
         {
           id: 'organize',
           options: {
+            excludeByName: { [field]: true for field in hidden if !std.member(shown, field) },
             indexByName: { [columns[i].field]: i for i in std.range(0, std.length(columns) - 1) },
             renameByName: { [column.field]: column.name for column in columns },
           },
@@ -205,7 +207,9 @@ local color(name) = { mode: 'fixed', fixedColor: name };
                    { id: 'thresholds', value: column.thresholds },
                    { id: 'custom.cellOptions', value: { type: 'color-background', mode: 'basic' } },
                  ] else [])
-              + (if std.objectHas(column, 'mappings') then [{ id: 'mappings', value: $.mappings(column.mappings) }] else [])
+              + (if std.objectHas(column, 'thresholds') || std.objectHas(column, 'mappings') then [
+                   { id: 'mappings', value: $.mappings(std.get(column, 'mappings', [])) + [missing] },
+                 ] else [])
               + (if std.objectHas(column, 'width') then [{ id: 'custom.width', value: column.width }] else [])
               + (if std.objectHas(column, 'links') then [{ id: 'links', value: column.links }] else []),
           }

@@ -1,15 +1,19 @@
-// Keeps sites apart. The dashboards are written for one site; these wrappers add the site labels to
-// every selector, `by`, `on`, legend and table. `max by () (x)` is therefore per site, unlike `max(x)`.
+// Merges replicas and keeps sites apart. These wrappers add the replica labels to every `without` and
+// `ignoring`, so all other target labels survive. `max without () (x)` is therefore per site, unlike `max(x)`.
+// Variables, legends, `by` and `on` need label names, and get those of `clusterLabels`.
 local q = import 'queries.libsonnet';
 
 function(config)
   local labels = [label for label in config.clusterLabels if label != 'etcd_cluster'];
   local grouping = std.join('', [label + ', ' for label in labels]);
+  local replicas = std.join('', [label + ', ' for label in config.replicaLabels if !std.member(labels, label)]);
   local matchers = std.join('', ['%s=~"$site_%s", ' % [label, label] for label in labels]);
 
   local perSite(expr) = std.foldl(
     function(text, edit) std.strReplace(text, edit[0], edit[1]),
     [
+      [' without (', ' without (' + replicas],
+      [' ignoring (', ' ignoring (' + replicas],
       [' by (', ' by (' + grouping],
       [' on (', ' on (' + grouping],
       [q.scrape, matchers + q.scrape],
@@ -51,18 +55,10 @@ function(config)
         expr: 'max without (' + std.join(', ', labels) + ') (' + displayed(target.expr, 'site_name') + ')',
       },
 
-      // A table joins on a single label, and each other label may come from only one query. The queries
-      // therefore share `row`, and an extra one supplies the key and the site of every row.
+      // `row` identifies a row even if some sites lack a label that others have.
       table(title, description, targets, key, columns, width=24, height=9, first=null)::
-        local withRow(expr) = joined(expr, 'row', [key]);
-        local values = [
-          target { expr: 'max without (' + grouping + key + ') (' + withRow(target.expr) + ')' }
-          for target in targets
-        ];
-        local anyValue = std.join('\nor ', ['(' + target.expr + ')' for target in targets]);
-        local shownKey = [key for column in columns if column.field == key];
-        local names = p.now('group by (' + std.join(', ', ['row', 'site_name'] + shownKey) + ') (' + displayed(withRow(anyValue), 'site_name') + ')');
+        local rows = [self.withSiteColumn(target { expr: joined(target.expr, 'row', [key]) }) for target in targets];
         local site = { field: 'site_name', name: 'Site', unit: 'string' };
-        p.table(title, description, values + [names], 'row', columns[:1] + [site] + columns[1:], width, height, first),
+        p.table(title, description, rows, 'row', columns[:1] + [site] + columns[1:], width, height, first),
     },
   }

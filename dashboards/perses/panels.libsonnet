@@ -142,7 +142,12 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
     local shown = { [$.field(column.field)]: column for column in columns };
     local labels = [column.field for column in columns if !std.startsWith(column.field, 'Value #')];
     local values = ['value #%d' % i for i in std.range(1, std.length(targets))];
-    self.panel('Table', title, description, targets, {
+    // Perses joins only on named labels. Sites that they do not separate share a row, with the worst value.
+    local worst(i) =
+      local thresholds = std.get(std.get(shown, values[i], {}), 'thresholds', $.neutral);
+      local aggregation = if std.member(['red', 'orange'], base(thresholds)) then 'min' else 'max';
+      targets[i] { expr: aggregation + ' by (' + std.join(', ', [key] + labels) + ') (' + super.expr + ')' };
+    self.panel('Table', title, description, std.makeArray(std.length(targets), worst), {
       density: 'compact',
       defaultColumnWidth: 'auto',
       transforms: [{ kind: 'MergeIndexedColumns', spec: { column: label } } for label in std.set([key] + labels)]

@@ -7,6 +7,12 @@ endforeach()
 # In the words of schema_test.py.
 warden_skips(dashboards.schema "TypeScript is not here")
 
+set(tables ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tables_test.py --verbose)
+warden_add_test(dashboards.queries COMMAND ${tables} Queries)
+warden_add_test(dashboards.tables COMMAND ${tables} Tables)
+set_tests_properties(dashboards.queries dashboards.tables PROPERTIES LABELS slow)
+warden_skips(dashboards.tables "@grafana/data is not here")
+
 if(WARDEN_THOROUGH)
   warden_add_test(dashboards.import
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/import_test.py --verbose)

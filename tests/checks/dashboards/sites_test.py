@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from lint_test import BOARDS, filled
-from linter import panels, targets
+from linter import targets
 from promql import selectors
 
 
@@ -28,27 +28,6 @@ class Sites(unittest.TestCase):
                     self.assertIn(("env", "=~", "$site_env"), selector.matchers, panel["title"])
                 for labels in re.findall(r"\b(?:by|on) ?\((.*?)\)", expression):
                     self.assertTrue({"env", "row"} & set(labels.split(", ")), panel["title"])
-
-    def test_the_fleet_table_has_one_row_per_site(self):
-        fleet = panels(BOARDS["etcd-warden-fleet.json"])
-        [table] = (panel for panel in fleet if panel["title"] == "Clusters")
-        common = 'etcd_cluster="prod", job="warden"'
-        series = [
-            {
-                "series": f'etcdwarden_up{{{common}, site="{site}", instance="{host}"}}',
-                "values": "1",
-            }
-            for site in ("eu", "us")
-            for host in "ab"
-        ]
-        check = {
-            "expr": f"count by (site_name) ({filled(table['targets'][-1]['expr'])})",
-            "exp_samples": [
-                {"labels": '{site_name="eu"}', "value": 1},
-                {"labels": '{site_name="us"}', "value": 1},
-            ],
-        }
-        evaluate(series, check)
 
     def test_a_recent_heartbeat_does_not_hide_a_silent_site(self):
         metric = "etcdwarden_webhook_last_heartbeat_timestamp_seconds"
