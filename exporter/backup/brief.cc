@@ -13,7 +13,7 @@ namespace {
 
 // The file is only a cache for one machine, so numbers are stored as they are in memory. Change
 // this text together with the fields.
-constexpr std::string_view kBriefsMagic = "EWSUM1\r\n";
+constexpr std::string_view kBriefsMagic = "EWSUM2\r\n";
 constexpr const char* kCompactRevisionField = "compact_revision";
 
 template <typename Value>
@@ -25,7 +25,7 @@ void CodeBrief(Coder& code, AnyBrief& brief) {
        brief.started, brief.created, brief.size_bytes, brief.stored_bytes, brief.is_encrypted,
        brief.verification_level, brief.is_assembled, brief.came_over_http, brief.attestation,
        brief.quarantined, brief.backup_class, brief.asked_by, brief.holds, brief.database_digest,
-       brief.members_digest, brief.inode, brief.version);
+       brief.members_digest, brief.inode, brief.version, brief.votes);
 }
 
 class BriefWriter {
@@ -53,6 +53,10 @@ class BriefWriter {
   void Add(const std::vector<Hold>& holds) {
     Add(static_cast<std::uint32_t>(holds.size()));
     for (const Hold& hold : holds) (*this)(hold.by, hold.since, hold.until, hold.reason);
+  }
+  void Add(const std::vector<snapshot::MemberVote>& votes) {
+    Add(static_cast<std::uint32_t>(votes.size()));
+    for (const snapshot::MemberVote& vote : votes) (*this)(vote.member_id, vote.agrees);
   }
 
   std::string bytes_;
@@ -104,6 +108,13 @@ class BriefReader {
       (*this)(hold.by, hold.since, hold.until, hold.reason);
     }
   }
+  void Take(std::vector<snapshot::MemberVote>& votes) {
+    std::uint32_t count = 0;
+    for (Take(count); count > 0 && !is_cut_short_; --count) {
+      snapshot::MemberVote& vote = votes.emplace_back();
+      (*this)(vote.member_id, vote.agrees);
+    }
+  }
 
   std::string_view rest_;
   bool is_cut_short_ = false;
@@ -139,6 +150,7 @@ Brief Brief::Of(const Manifest& manifest) {
   } else {
     brief.attestation = snapshot::Describe(manifest.attestation);
     brief.attestation.shrink_to_fit();
+    brief.votes = manifest.attestation.votes;
     brief.asked_by = manifest.trigger.Describe();
   }
   brief.database_digest =

@@ -89,6 +89,13 @@ std::optional<drill::DrillPlan> PlanOfDrills(const Sources& sources) {
   return plan;
 }
 
+snapshot::Vote VoteOf(const backup::Brief& attested, std::uint64_t member_id) {
+  if (attested.votes.empty()) return snapshot::FindVote(attested.attestation, member_id);
+  const auto vote = std::ranges::find(attested.votes, member_id, &snapshot::MemberVote::member_id);
+  if (vote == attested.votes.end()) return snapshot::Vote::kNone;
+  return vote->agrees ? snapshot::Vote::kSame : snapshot::Vote::kOther;
+}
+
 // Each backup compares the hashes of the followers, too. A member keeps its result while later
 // backups leave it out.
 bool DiffersFromBackups(std::uint64_t member_id, const backup::Summary& backups, WallTime since) {
@@ -96,7 +103,7 @@ bool DiffersFromBackups(std::uint64_t member_id, const backup::Summary& backups,
   for (const backup::Brief& each : backups.backups) {
     if (each.created < since) break;
     if (each.verification_level < kConfirmedByQuorum) continue;
-    const snapshot::Vote vote = snapshot::FindVote(each.attestation, member_id);
+    const snapshot::Vote vote = VoteOf(each, member_id);
     if (vote != snapshot::Vote::kNone) return vote == snapshot::Vote::kOther;
   }
   return false;

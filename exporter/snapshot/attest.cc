@@ -204,6 +204,7 @@ Attestation Attest(const AttestContext& context, const mvcc::KeySpace& keys, std
     }
     std::string why_not;
     const Vote vote = trial.Ask(voter, why_not);
+    if (vote != Vote::kNone) attestation.votes.push_back({voter.member.id, vote == Vote::kSame});
     if (vote == Vote::kSame) ++attestation.agreed;
     if (vote == Vote::kOther) attestation.differing.push_back(etcd::Describe(voter.member));
     if (vote == Vote::kNone) reasons.push_back(etcd::Describe(voter.member) + ": " + why_not);

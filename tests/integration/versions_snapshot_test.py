@@ -143,6 +143,7 @@ class Contents(StagedTest):
             with self.subTest(name):
                 attestation = dict(stage.saved["attestation"])
                 self.assertIn("attest: followers", attestation.pop("reason"))
+                self.assertEqual([True] * 2, [vote["agrees"] for vote in attestation.pop("votes")])
                 self.assertEqual({"verdict": "attested", "agreed": 2, "voters": 3}, attestation)
                 self.assertEqual(3, stage.saved["level"])
                 is_about_alarm = ["CORRUPT" in note for note in stage.saved["notes"]]

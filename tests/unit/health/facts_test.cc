@@ -52,6 +52,22 @@ TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
   add_backup(3, leave_out(follower));
   EXPECT_FALSE(judge().Find(follower)->is_healthy());
   EXPECT_TRUE(judge().Find(leader)->is_healthy());
+
+  // Recorded votes survive the manifest and the summary cache, and the wording no longer matters.
+  const auto add_votes = [&](const std::vector<snapshot::MemberVote>& votes) {
+    const Json stored = WriteRecord(snapshot::Attestation{.reason = "any text", .votes = votes});
+    backup::Manifest manifest;
+    manifest.created = clock.Now();
+    manifest.verification_level = 3;
+    manifest.attestation = *ReadRecord<snapshot::Attestation>(*ParseJson(DumpJson(stored)));
+    const std::string cache = backup::EncodeBriefs({backup::Brief::Of(manifest)});
+    backups->backups.insert(backups->backups.begin(), backup::DecodeBriefs(cache).at(0));
+  };
+  add_votes({{leader, false}});
+  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  add_votes({{follower, true}});
+  EXPECT_TRUE(judge().Find(follower)->is_healthy());
+  EXPECT_FALSE(judge().Find(leader)->is_healthy());
 }
 
 }  // namespace

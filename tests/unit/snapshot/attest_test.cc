@@ -58,6 +58,15 @@ TEST_F(AttestTest, AQuorumOutweighsTheVotersThatDiffer) {
   EXPECT_EQ(all.differing, std::vector<std::string>{"m3 (a5c40fe21b7d396)"});
 }
 
+TEST_F(AttestTest, RecordsTheVoteOfEachMemberThatWasCompared) {
+  SayAll(WholeHash());
+  Say(3, Answer(3, kOtherHash));
+  Refuse(1, "connection reset");
+  EXPECT_EQ(WriteRecord(Ask())["votes"].dump(),
+            R"([{"member_id":"a5c40fe21b7d396","agrees":false},)"
+            R"({"member_id":"91bc3c398fb3c146","agrees":true}])");
+}
+
 // A follower holds other data, so the policy of sparing the leader no longer holds.
 TEST_F(AttestTest, TheLeaderIsAskedWhereAFollowerDiffers) {
   SayAll(WholeHash());
