@@ -6,6 +6,7 @@
 #include <string>
 
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/data_loss.h"
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/diagnosis/endpoints.h"
 #include "tests/unit/support/has_parts.h"
@@ -110,6 +111,27 @@ TEST_F(States, ThreeKindsOfSilenceHaveThreeCauses) {
   EXPECT_EQ(cause_of(Reason::kTimeout, false), "no_connection");
   EXPECT_EQ(cause_of(Reason::kTls, false), "handshake_refused");
   EXPECT_EQ(cause_of(Reason::kTimeout, true), "call_hangs");
+}
+
+TEST_F(States, ALaggingMemberIsNotDataLoss) {
+  const DataMark before = MarkOf(Now(), view_.started).value();
+  for (const std::size_t lagging : {0U, 1U, 2U}) {
+    view_ = testing::MakeView();
+    StatusOf(lagging).revision -= 100;
+    StatusOf(lagging).raft_index = StatusOf(lagging).raft_applied_index -= 100;
+    EXPECT_FALSE(FindLoss(before, MarkOf(Now(), view_.started).value())) << lagging;
+  }
+  StatusOf(0).revision = StatusOf(1).revision = StatusOf(2).revision;
+  EXPECT_TRUE(FindLoss(before, MarkOf(Now(), view_.started).value()));
+}
+
+TEST_F(States, OnlyAQuorumOverrulesTheAlarmOfAnUnhealthyMember) {
+  StatusOf(2).alarms = {{kMemberIds[3], etcd::AlarmType::kCorrupt}};
+  FailRead(view_.endpoints[2]);
+  EXPECT_FALSE(Now().Has(Cause::kAlarmCorrupt));
+  FailStatus(view_.endpoints[0]);
+  FailStatus(view_.endpoints[1]);
+  EXPECT_TRUE(Now().Has(Cause::kAlarmCorrupt));
 }
 
 TEST_F(States, AnAlarmStopsTheWritesOfEveryMember) {
