@@ -28,6 +28,27 @@ Status SocketTimeout() {
   return {Code::kDeadlineExceeded, "the server did not respond in time"};
 }
 
+// The kernel accepts only an address of this host as the source of multicast packets.
+bool HasNoInterface(const sockaddr_in& address) {
+  const Socket socket(AF_INET, SOCK_DGRAM);
+  const in_addr& source = address.sin_addr;
+  return ::setsockopt(socket.get(), IPPROTO_IP, IP_MULTICAST_IF, &source, sizeof(source)) < 0 &&
+         errno == EADDRNOTAVAIL;
+}
+
+// An address of this host is its own source address (RFC 6724, rule 1). Connecting a UDP socket
+// sends no packet.
+bool HasNoInterface(const sockaddr_in6& address) {
+  if (IN6_IS_ADDR_UNSPECIFIED(&address.sin6_addr)) return false;
+  const Socket socket(AF_INET6, SOCK_DGRAM);
+  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) < 0)
+    return errno == ENETUNREACH || errno == EHOSTUNREACH || errno == EADDRNOTAVAIL;
+  sockaddr_in6 source{};
+  socklen_t size = sizeof(source);
+  return ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&source), &size) == 0 &&
+         std::memcmp(&source.sin6_addr, &address.sin6_addr, sizeof(in6_addr)) != 0;
+}
+
 }  // namespace
 
 bool Socket::BindUnix(std::string_view path) const {
@@ -87,7 +108,10 @@ bool IsForeignAddress(const IpAddress& address) {
   const int bound = IsIpv4(address)
                         ? ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv4), sizeof(ipv4))
                         : ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv6), sizeof(ipv6));
-  return bound < 0 && errno == EADDRNOTAVAIL;
+  if (bound < 0) return errno == EADDRNOTAVAIL;
+  // With ip_nonlocal_bind, which is common next to keepalived, any address can be bound.
+  // getifaddrs would need netlink, which the systemd unit forbids.
+  return IsIpv4(address) ? HasNoInterface(ipv4) : HasNoInterface(ipv6);
 }
 
 }  // namespace warden

@@ -60,6 +60,7 @@ warden_test(base_test
           base/openssl_lifetime_test.cc base/process_test.cc base/prompt_test.cc base/record_store_test.cc
           base/record_test.cc base/redact_test.cc base/resolver_test.cc base/result_test.cc
           base/service_manager_test.cc base/sha256_test.cc base/task_pool_test.cc base/tcp_probe_test.cc
+          base/socket_test.cc
           base/text_file_test.cc base/text_test.cc base/tree_test.cc base/unified_diff_test.cc base/visible_test.cc
           base/wait_notice_test.cc base/wording_test.cc base/x509_chain_test.cc base/x509_test.cc
           base/write_back_test.cc
