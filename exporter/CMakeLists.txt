@@ -358,7 +358,7 @@ warden_module(doctor
 warden_module(setup
   LAYER faces
   USES backup base config datadir doctor drill etcd host_files kubernetes machine manual offsite recover workload
-  SOURCES alert_rules.cc chart_files.cc node_tools.cc rule_overrides.cc
+  SOURCES alert_rules.cc chart_files.cc node_tools.cc rule_overrides.cc template_check.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
           first_look.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
           files_service.cc target.cc watcher_unit.cc

@@ -12,6 +12,7 @@
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/config/fields.h"
+#include "exporter/setup/template_check.h"
 
 namespace warden::setup {
 namespace {
@@ -108,6 +109,11 @@ class RuleEditor {
     }
   }
 
+  void CheckTemplateOf(const TreeNode& node) {
+    const Status checked = CheckTemplate(node.text);
+    if (!checked.ok()) reading_.Fail(node, checked.cause(), checked.remedy());
+  }
+
   RuleStrings ReadLabels(const TreeNode& parent) {
     RuleStrings labels;
     for (const TreeNode& label : Entries(parent, "labels")) {
@@ -117,6 +123,7 @@ class RuleEditor {
                       "set it in the scrape job, or set site_labels to a list without it");
       }
       config::ReadTextInto(reading_, label, labels[label.key]);
+      CheckTemplateOf(label);
     }
     return labels;
   }
@@ -127,6 +134,7 @@ class RuleEditor {
       CheckName(annotation, annotation.key);
       if (config::Expect(reading_, annotation, config::Kind::kText)) {
         annotations[annotation.key] = annotation.text;
+        CheckTemplateOf(annotation);
       }
     }
     return annotations;

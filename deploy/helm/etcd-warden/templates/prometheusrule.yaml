@@ -1,4 +1,5 @@
 {{- if include "etcd-warden.monitors" (list . "PrometheusRule") }}
+{{- include "etcd-warden.checkTemplates" (list . "prometheusRule" .Values.prometheusRule) }}
 {{- $labels := include "etcd-warden.alertLabels" . | fromYaml }}
 {{- $sites := include "etcd-warden.siteLabels" . | splitList ", " }}
 {{- $jobs := printf "%s|%[1]s-clusters" .Values.monitoring.jobName }}
