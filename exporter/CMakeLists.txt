@@ -348,9 +348,9 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base config diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
+  USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
-          disk_budget.cc
+          data_disk.cc disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc directory_access.cc down_members.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc)

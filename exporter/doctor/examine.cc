@@ -13,6 +13,7 @@
 #include "exporter/doctor/backups.h"
 #include "exporter/doctor/cluster.h"
 #include "exporter/doctor/credentials.h"
+#include "exporter/doctor/data_disk.h"
 #include "exporter/doctor/destinations.h"
 #include "exporter/doctor/installed_service.h"
 #include "exporter/doctor/members.h"
@@ -173,6 +174,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckSettings(gathered.local_members));
   const upkeep::Look look{.view = view,
                           .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
+  Append(checks, CheckDataDisks(env.files, installed, look.members));
   Append(checks, upkeep::CheckReadiness(look, installed, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return checks;  // by hand: nothing is configured

@@ -81,7 +81,7 @@ constexpr Transport kTransport[] = {
     {"TSI_", {Reason::kTls, "the TLS handshake failed", kCheckTls}},
     {"onnection refused",
      {Reason::kConnect, "connection refused",
-      "check that etcd is running and that its --listen-client-urls includes this address"}},
+      "if etcd is down, check its log and disk space; otherwise check --listen-client-urls"}},
     {"o route to host", {Reason::kConnect, "there is no route to the server", kCheckNetwork}},
     {"unreachable", {Reason::kConnect, "the network is unreachable", kCheckNetwork}},
     {"http1.x server",

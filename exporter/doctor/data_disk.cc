@@ -1,0 +1,44 @@
+#include "exporter/doctor/data_disk.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+
+#include "exporter/base/text.h"
+#include "exporter/datadir/wal.h"
+#include "exporter/machine/preflight.h"
+
+namespace warden::doctor {
+
+Findings CheckDataDisks(Files& files, const std::vector<machine::InstalledEtcd>& installed,
+                        const etcd::MemberList& members) {
+  Findings findings;
+  for (const machine::InstalledEtcd& etcd : installed) {
+    const auto member = std::ranges::find_if(members, [&](const etcd::Member& each) {
+      return std::ranges::find_first_of(each.peer_urls, etcd.peer_urls) != each.peer_urls.end();
+    });
+    if (member == members.end() || etcd.data_dir.empty()) continue;
+    const std::set<Files::Path> directories = {etcd.data_dir, etcd.wal_dir.value_or(etcd.data_dir)};
+    for (const Files::Path& directory : directories) {
+      const std::string subject = "disk of " + member->name;
+      const auto free = files.FreeBytes(machine::NearestDirectory(files, directory));
+      if (!free.ok()) {
+        findings.push_back({.severity = Severity::kNotChecked,
+                            .subject = subject,
+                            .found = free.error().message()});
+      } else if (*free < datadir::kWalFileBytes) {
+        findings.push_back(
+            {.severity = Severity::kWarning,
+             .subject = subject,
+             .found = fmt::format("the disk is {}full: {} free in {}", *free > 0 ? "almost " : "",
+                                  FormatBytes(*free), directory.string()),
+             .advice = "etcd exits when a write fails; enlarge the disk or delete other files, but "
+                       "none in the member directory"});
+      }
+    }
+  }
+  return findings;
+}
+
+}  // namespace warden::doctor

@@ -1,0 +1,17 @@
+// The free space of the etcd members on this host. etcd exits when its disk is full.
+#pragma once
+
+#include <vector>
+
+#include "exporter/base/files.h"
+#include "exporter/base/finding.h"
+#include "exporter/etcd/view.h"
+#include "exporter/machine/installed.h"
+
+namespace warden::doctor {
+
+// Warns about each data or WAL directory of `members` that has less space than one WAL file.
+Findings CheckDataDisks(Files& files, const std::vector<machine::InstalledEtcd>& installed,
+                        const etcd::MemberList& members);
+
+}  // namespace warden::doctor
