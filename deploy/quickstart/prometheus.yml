@@ -13,12 +13,12 @@ alerting:
         - targets: ['${alertmanager}']
 
 scrape_configs:
-  # No "etcd" in the name: the alerts of etcd's own mixin select their targets with job=~".*etcd.*".
+  # No "etcd" in the names: the alerts of etcd's own mixin select their targets with job=~".*etcd.*".
   - job_name: warden
     static_configs:
       - targets: ['${warden}']
   # The members' own metrics; etcd-warden knows who they are.
-  - job_name: etcd
+  - job_name: warden-members
     scheme: https
     tls_config: {ca_file: pki/ca.crt, cert_file: pki/client.crt, key_file: pki/client.key}
     http_sd_configs: [{url: 'http://${warden}/sd/native', refresh_interval: 10s}]

@@ -49,10 +49,13 @@ std::string PrometheusSnippet(const Served& served,
   } else {
     text += "  - job_name: warden\n" + scheme + Security(served, "    ") + itself;
   }
-  // The rules for etcd's own metrics read this job.
-  text += "  - job_name: etcd\n" + scheme + Security(served, "    ") +
-          "    http_sd_configs:   # the members' own metrics\n      - url: " + Scheme(served) +
-          "://" + served.address + "/sd/members\n" + Security(served, "        ");
+  // The rules for etcd's own metrics read this job. /sd/members sets job="etcd", which existing
+  // configurations rely on.
+  text += "  - job_name: warden-members\n" + scheme + Security(served, "    ") +
+          "    # The upstream etcd alerts would misread these targets as job \"etcd\".\n"
+          "    relabel_configs: [{target_label: job, replacement: warden-members}]\n"
+          "    http_sd_configs:   # the members' own metrics\n      - url: " +
+          Scheme(served) + "://" + served.address + "/sd/members\n" + Security(served, "        ");
   if (!std::ranges::all_of(clusters, [](const auto& each) { return each.member_metrics.proxy; })) {
     text +=
         "        # It lists only clusters with `member_metrics: {proxy: true}` in the "

@@ -111,6 +111,19 @@ class Jobs(unittest.TestCase):
             )
             self.assertIn(line, page)
 
+    def test_member_metrics_feed_our_rules_but_not_the_stock_ones(self) -> None:
+        rules = (ROOT / "alerts" / "etcd-native.rules.yml").read_text()
+        ours = re.search(r'etcd_server_has_leader\{job=~"(.*?)"', rules)[1]
+        for method, path in (("proxy", "/sd/members"), ("direct", "/sd/native")):
+            objects = rendered(values("default"), f"scrapeConfig.memberMetrics={method}")
+            scrape = one(objects, "ScrapeConfig")["spec"]
+            self.assertIn(path, scrape["httpSDConfigs"][0]["url"])
+            job = job_of(scrape, "etcd" if method == "proxy" else scrape["jobName"])
+            selectors = (ours, STOCK_SELECTOR, WARDEN_SELECTOR)
+            self.assertEqual([ours], [each for each in selectors if re.fullmatch(each, job)])
+            config = one(objects, "ConfigMap")["data"]["etcd-warden.yaml"]
+            self.assertEqual(method == "proxy", "proxy: true" in config)
+
     def test_the_members_can_be_scraped_through_etcd_warden(self) -> None:
         objects = rendered(values("default"), "scrapeConfig.members.enabled=true")
         scrape = one(objects, "ScrapeConfig")["spec"]

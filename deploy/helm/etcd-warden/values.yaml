@@ -279,13 +279,18 @@ scrapeConfig:
     # A separate scrape for each cluster. Only for one replica, because the scrapes use the Service. The ServiceMonitor then
     # scrapes only the metrics of the process.
     enabled: false
+  # Scrape etcd's own metrics as the job `warden-members`, which the stock etcd alerts ignore.
+  #   proxy:  through etcd-warden. This needs no etcd changes and no client certificate in Prometheus. It also sets
+  #           member_metrics.proxy for each cluster in `config`.
+  #   direct: with the scheme, port and tlsConfig under `native`. kubeadm's etcd serves them as plain text on port 2381
+  #           of 127.0.0.1: add the address of the node to --listen-metrics-urls.
+  # It has no effect while one of the deprecated switches below is on.
+  memberMetrics: ""
   members:
-    # Proxy etcd's own metrics through etcd-warden as the `etcd` job. This needs no etcd changes and no client certificate
-    # in Prometheus. It also sets member_metrics.proxy for each cluster in `config`.
+    # Deprecated. Like `memberMetrics: proxy`, but as the job `etcd`, so the stock quorum alert pages for one member.
     enabled: false
   native:
-    # Scrape the members' own metrics directly instead. kubeadm's etcd serves them as plain text on port 2381 of 127.0.0.1:
-    # add the address of the node to --listen-metrics-urls.
+    # `enabled` and `jobName` are deprecated. Like `memberMetrics: direct`, but with this job name.
     enabled: false
     jobName: etcd
     scheme: http

@@ -82,7 +82,7 @@ def check_silence(world: World) -> set[str]:
     members = 1 if is_hidden else len(world.cluster.members)
 
     def count_scraped() -> int:
-        return len(world.monitoring.query('etcd_server_has_leader{job="etcd"}'))
+        return len(world.monitoring.query('etcd_server_has_leader{job="warden-members"}'))
 
     with suppress(LabError):  # Prometheus finds its targets, and scrapes them, only in rounds
         wait_until(lambda: count_scraped() == members, SETTLE_LIMIT, "", interval=1)

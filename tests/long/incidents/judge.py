@@ -218,7 +218,7 @@ def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
     if not incident.hurts and incident.cause != "no_new_connections":
         wait_until(
             lambda: (
-                len(world.monitoring.query('etcd_server_id{job="etcd", member!=""}'))
+                len(world.monitoring.query('etcd_server_id{job="warden-members", member!=""}'))
                 == incident.size
             ),
             LIMIT,

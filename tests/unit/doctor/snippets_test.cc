@@ -16,8 +16,7 @@ TEST(Snippets, KeepEtcdOutOfTheNameOfTheJob) {
                                                std::vector<config::ClusterConfig>(clusters));
     EXPECT_TRUE(Has(text, "- job_name: warden\n")) << text;
     EXPECT_TRUE(Has(text, "targets: ['node-1:12379']")) << text;
-    EXPECT_EQ(text.find("job_name: etcd"), text.find("job_name: etcd\n    http_sd_configs"))
-        << text;
+    EXPECT_FALSE(Has(text, "job_name: etcd")) << text;
     EXPECT_EQ(Has(text, "url: http://node-1:12379/sd\n"), clusters > kClustersOnOnePage) << text;
   }
 }

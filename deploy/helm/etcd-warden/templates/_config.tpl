@@ -14,7 +14,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if (default dict .Values.scrapeConfig.members).enabled }}
+{{- if eq (include "etcd-warden.memberMetrics" .) "proxy" }}
 {{- range $config.clusters }}
 {{- $_ := set . "member_metrics" (mergeOverwrite (dict "proxy" true) (default dict .member_metrics)) }}
 {{- end }}

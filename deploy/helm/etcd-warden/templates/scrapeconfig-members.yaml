@@ -1,4 +1,4 @@
-{{- if and (include "etcd-warden.inCluster" .) (default dict .Values.scrapeConfig.members).enabled }}
+{{- if and (include "etcd-warden.inCluster" .) (eq (include "etcd-warden.memberMetrics" .) "proxy") }}
 {{- $monitoring := .Values.monitoring }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: ScrapeConfig
@@ -8,7 +8,14 @@ metadata:
   labels:
     {{- include "etcd-warden.monitoringLabels" . | nindent 4 }}
 spec:
+  {{- if (default dict .Values.scrapeConfig.members).enabled }}
   jobName: etcd
+  {{- else }}
+  jobName: warden-members
+  # /sd/members sets job="etcd", which the stock etcd alerts would select.
+  relabelings:
+    - {action: replace, targetLabel: job, replacement: warden-members}
+  {{- end }}
   scheme: {{ upper .Values.web.scheme }}
   scrapeInterval: {{ $monitoring.interval }}
   scrapeTimeout: {{ $monitoring.scrapeTimeout }}

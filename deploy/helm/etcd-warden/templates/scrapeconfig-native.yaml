@@ -1,6 +1,6 @@
 {{- $native := .Values.scrapeConfig.native }}
 {{- $query := printf "scheme=%s&port=%v" $native.scheme $native.port }}
-{{- if and (include "etcd-warden.inCluster" .) $native.enabled }}
+{{- if and (include "etcd-warden.inCluster" .) (eq (include "etcd-warden.memberMetrics" .) "direct") }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: ScrapeConfig
 metadata:
@@ -9,7 +9,7 @@ metadata:
   labels:
     {{- include "etcd-warden.monitoringLabels" . | nindent 4 }}
 spec:
-  jobName: {{ $native.jobName }}
+  jobName: {{ if $native.enabled }}{{ $native.jobName }}{{ else }}warden-members{{ end }}
   scheme: {{ upper $native.scheme }}
   scrapeInterval: {{ .Values.monitoring.interval }}
   scrapeTimeout: {{ .Values.monitoring.scrapeTimeout }}
