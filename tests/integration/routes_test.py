@@ -10,17 +10,12 @@ import subprocess
 import unittest
 
 import yaml
+from harness.stack import OWN_RECEIVERS, OWN_ROUTES, PLACEHOLDER
 from harness.support import ROOT, LabTest, cluster_section, write_config
 
 from lab import ports
 
 WEBHOOK = "etcd-warden"
-PLACEHOLDER = "    # Your own routes go here."
-OWN_ROUTES = [
-    {"matchers": ['alertname="Watchdog"'], "receiver": "dead-mans-switch"},
-    {"matchers": ['team="dba"'], "receiver": "dba"},
-]
-OWN_RECEIVERS = [{"name": name} for name in ("on-call", "dba", "dead-mans-switch")]
 FOR_WEBHOOK = (
     "alertname=Watchdog severity=none",
     "alertname=EtcdQuorumLost severity=critical backup=true etcd_cluster=prod",
@@ -51,7 +46,8 @@ def receivers(config: str, alert: str) -> list[str]:
 
 def existing_config(routes: list) -> str:
     route = {"receiver": "on-call", "routes": routes}
-    return json.dumps({"route": route, "receivers": [*OWN_RECEIVERS, {"name": WEBHOOK}]})
+    names = (*OWN_RECEIVERS, WEBHOOK)
+    return json.dumps({"route": route, "receivers": [{"name": name} for name in names]})
 
 
 class Routes(LabTest):
