@@ -111,6 +111,7 @@ class ExistingStack(StackTest):
         self.keep_running(30)
         silenced = get_json(f"{url}/api/v2/alerts?active=false")
         self.assertIn("EtcdWardenDown", [each["labels"]["alertname"] for each in silenced])
+        self.await_delivery("Watchdog")
         self.assertEqual([("dead-mans-switch", "Watchdog")], self.delivered())
 
     def test_a_full_database_pages_despite_the_label_limit(self):
