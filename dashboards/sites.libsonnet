@@ -1,6 +1,6 @@
 // Merges replicas and keeps sites apart. These wrappers add the replica labels to every `without` and
 // `ignoring`, so all other target labels survive. `max without () (x)` is therefore per site, unlike `max(x)`.
-// Variables, legends, `by` and `on` need label names, and get those of `clusterLabels`.
+// Variables, legends, `by` and `on` need label names, and use `clusterLabels`.
 local q = import 'queries.libsonnet';
 
 function(config)

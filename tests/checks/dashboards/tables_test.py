@@ -71,8 +71,8 @@ def open_metrics():
     return "\n".join([*lines, "# EOF\n"])
 
 
-def find_panel(board, title):
-    every = panels(BOARDS[f"etcd-warden-{board}.json"])
+def find_panel(dashboard, title):
+    every = panels(BOARDS[f"etcd-warden-{dashboard}.json"])
     return next(panel for panel in every if panel["title"] == title)
 
 
@@ -97,14 +97,14 @@ class Case(unittest.TestCase):
 
 
 class Queries(Case):
-    def samples(self, board, title, at=NOW):
-        found = self.query(find_panel(board, title)["targets"][0]["expr"], at)
+    def samples(self, dashboard, title, at=NOW):
+        found = self.query(find_panel(dashboard, title)["targets"][0]["expr"], at)
         return [each["metric"] | {"value": each["value"][1]} for each in found]
 
     def test_no_query_fails_or_shows_a_replica(self):
-        for name, board in BOARDS.items():
-            for title, expression in expressions(board):
-                with self.subTest(title, board=name):
+        for name, dashboard in BOARDS.items():
+            for title, expression in expressions(dashboard):
+                with self.subTest(title, dashboard=name):
                     found = [each for each in self.query(expression) if "pod" in each["metric"]]
                     self.assertTrue(title.startswith("variable") or not found, found)
 
@@ -116,9 +116,9 @@ class Queries(Case):
         )
 
     def test_custom_severities_are_counted_and_no_data_is_not_zero(self):
-        for board in ("fleet", "cluster", "backups"):
-            self.assertEqual([{"value": "2"}], self.samples(board, "Alerts firing"))
-            self.assertEqual([], self.samples(board, "Alerts firing", at=NOW + 3600))
+        for dashboard in ("fleet", "cluster", "backups"):
+            self.assertEqual([{"value": "2"}], self.samples(dashboard, "Alerts firing"))
+            self.assertEqual([], self.samples(dashboard, "Alerts firing", at=NOW + 3600))
         self.assertEqual(2, len(self.samples("cluster", "Incidents")))
 
     def test_a_former_member_is_not_listed(self):
@@ -132,8 +132,8 @@ class Tables(Case):
         text = json.dumps({"panel": panel, "results": results})
         return json.loads(subprocess.check_output(["node", RENDERER], input=text, text=True))
 
-    def rows(self, board, title):
-        panel = find_panel(board, title)
+    def rows(self, dashboard, title):
+        panel = find_panel(dashboard, title)
         return self.render(panel, [self.query(target["expr"]) for target in panel["targets"]])
 
     def test_fleet(self):
@@ -164,7 +164,7 @@ class Tables(Case):
         )
 
     def test_no_table_colors_a_missing_value(self):
-        every = [panel for board in BOARDS.values() for panel in panels(board)]
+        every = [panel for dashboard in BOARDS.values() for panel in panels(dashboard)]
         for panel in (panel for panel in every if panel["type"] == "table"):
             # Each query has a row of its own, in which the other columns are missing.
             results = [[{"metric": {"row": t["refId"]}, "value": [0, 1]}] for t in panel["targets"]]
