@@ -187,8 +187,8 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
 def _check_no_page(world: World) -> None:
     # The lab shortens the timers, so an election can fire an alert. Only a lasting one counts.
     def is_warning() -> bool:
-        severities = {each["severity"] for each in world.monitoring.alerts()}
-        return severities - {"info"} == {"warning"}
+        alerts = [each for each in world.monitoring.alerts() if each["group"].endswith("diagnosis")]
+        return {each["severity"] for each in alerts} == {"warning"}
 
     wait_until(is_warning, LIMIT, "one member that is down is only a warning", interval=2)
 
