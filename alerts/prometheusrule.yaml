@@ -292,7 +292,7 @@ spec:
           {{- if eq $value 3.0 }} check the expiry, names and CA of the server and client certificates.
           {{- else if eq $value 4.0 }} etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the member's log.
           {{- else if eq $value 14.0 }} renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm certs renew etcd-peer`.
-          {{- else }} check that the host is up and etcd is running, then check its log.
+          {{- else }} check that the host is up and etcd is running, then check its log and disk space.
           {{- end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
     - alert: EtcdMemberUnreachable
@@ -312,7 +312,7 @@ spec:
           {{- if eq $value 3.0 }} check the expiry, names and CA of the server and client certificates.
           {{- else if eq $value 4.0 }} etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the member's log.
           {{- else if eq $value 14.0 }} renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm certs renew etcd-peer`.
-          {{- else }} check that the host is up and etcd is running, then check its log.
+          {{- else }} check that the host is up and etcd is running, then check its log and disk space.
           {{- end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
     - alert: EtcdMemberUnstarted

@@ -67,7 +67,7 @@ constexpr auto kAlertTable = std::to_array<AlertKind>({
     Failure("EtcdRevisionDivergence", 10min, kData, Urgency::kCritical, kWrongAnswers, kReplace),
     Failure("EtcdMemberNotWorking", 30s, kMembers, Urgency::kCritical, kMemberAway, kReadLog),
     Failure("EtcdMemberUnreachable", 2min, kMembers, Urgency::kRises, kMemberAway,
-            {"check that the host is up and etcd is running, then check its log"}),
+            {"check that the host is up and etcd is running, then check its log and disk space"}),
     Failure(
         "EtcdMemberUnstarted", 5min, kMembers, Urgency::kRises,
         "The member is not serving clients. Unless it is a learner, it affects the quorum size.",
