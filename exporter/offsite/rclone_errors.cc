@@ -135,6 +135,15 @@ Sign Classify(int exit_code, std::string_view words) {
   return {words, exit_code == 5 ? Code::kUnavailable : Code::kUnknown};
 }
 
+// rclone 1.60 can have the status in an earlier line than its last message.
+bool IsTooLargeForProxy(std::string_view errors) {
+  const std::string lower = ToLower(errors);
+  for (const char* sign : {"status code: 413", "statuscode: 413", "request entity too large"}) {
+    if (lower.find(sign) != std::string::npos) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Status StatusOf(const Ended& ended) {
@@ -181,6 +190,14 @@ Status StatusOf(const Ended& ended) {
         "recorded in recovery.key, set NO_PROXY='*'";
   } else if (sign.reason.name == kRemoteRegion.name) {
     remedy = "set the bucket's region, with AWS_REGION or the `region` storage setting";
+  } else if (IsTooLargeForProxy(ended.errors)) {
+    remedy =
+        "the server or a proxy rejected the upload as too large (HTTP 413). Raise its request size "
+        "limit, such as proxy-body-size in ingress-nginx";
+  } else if (words.find("but have <html>") != std::string::npos) {
+    remedy =
+        "a proxy or ingress responded instead of the storage. If only large uploads fail, raise "
+        "its request size limit (HTTP 413), such as proxy-body-size in ingress-nginx";
   }
   return {sign.code, "rclone: " + words, std::move(remedy), sign.reason};
 }

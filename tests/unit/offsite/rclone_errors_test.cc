@@ -144,6 +144,14 @@ TEST(RcloneErrors, TellOfATokenThatCannotBeKept) {
   EXPECT_FALSE(status.remedy().empty());
 }
 
+TEST(RcloneErrors, ExplainTheSizeLimitOfAProxy) {
+  for (const char* words : {"expected element type <Error> but have <html>",
+                            "https response error StatusCode: 413, RequestID: "}) {
+    const Status status = StatusOf({.program = "rclone", .exit_code = 1, .errors = words});
+    EXPECT_TRUE(testing::HasParts(status.message(), {"HTTP 413", "proxy-body-size"}));
+  }
+}
+
 TEST(RcloneErrors, AreNoneAfterASuccessWhateverItWrote) {
   // Hashes that a destination does not know are errors to it.
   EXPECT_TRUE(
