@@ -60,8 +60,23 @@ Result<Offsite> Prepare(const BackupOffsiteFlags& flags, CommandEnv& command,
       .deadline = {.at = command.clock().Steady() + timeout, .stop = interruption.token()}};
 }
 
-Result<std::size_t> CopyAndCount(offsite::DestinationCopier& copier, const Deadline& deadline) {
-  WARDEN_RETURN_IF_ERROR(copier.CopyPending(deadline));
+// Right after `backup take`, the daemon is usually uploading that backup.
+Status CopyAfterOtherProcess(Console& console, offsite::DestinationCopier& copier,
+                             const Deadline& deadline) {
+  for (bool is_first = true;; is_first = false) {
+    Status copied = copier.CopyPending(deadline);
+    if (copied.code() != Code::kFailedPrecondition) return copied;
+    if (SystemClock().Steady() >= deadline.at || deadline.stop.stop_requested()) {
+      return copied.WithRemedy("try again later, or raise --timeout");
+    }
+    if (is_first && console.is_screen()) Note(console, "waiting: " + copied.cause());
+    Pause(Milliseconds(500), deadline.stop);
+  }
+}
+
+Result<std::size_t> CopyAndCount(Console& console, offsite::DestinationCopier& copier,
+                                 const Deadline& deadline) {
+  WARDEN_RETURN_IF_ERROR(CopyAfterOtherProcess(console, copier, deadline));
   WARDEN_ASSIGN_OR_RETURN(const auto copies, copier.store().List());
   return copies.size();
 }
@@ -95,7 +110,7 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
     offsite::DestinationCopier copier(offsite->source, *destination, command.ForCopies());
     const bool is_preview = flags.dry_run.given();
     const Result<std::size_t> count = is_preview ? copier.CountPending(offsite->deadline)
-                                                 : CopyAndCount(copier, offsite->deadline);
+                                                 : CopyAndCount(console, copier, offsite->deadline);
     if (!count.ok()) {
       exit_code =
           Fail(console, kFailed, count.error().WithContext("destination " + destination->name));
