@@ -199,6 +199,7 @@ warden_module(offsite
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
+          host_exchange.cc hosts.cc sharing.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files
@@ -220,7 +221,7 @@ warden_module(archive
           follower.cc history.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
           retention.cc segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
-          scrub.cc segment_collection.cc write_moment.cc)
+          scrub.cc segment_collection.cc shared.cc write_moment.cc)
 
 warden_module(recovery_point
   LAYER stores

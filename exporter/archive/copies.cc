@@ -173,6 +173,10 @@ void SegmentCopier::Maintain(const ArchiveDestination& there, CopiedArchive& sta
       std::min<Nanoseconds>(kCheckInterval, kMergesForOneReplacement * context_.merge_after);
   // A full destination needs the room soon.
   if (!checked.ok() || !takes_copies) pause = std::min<Nanoseconds>(pause, kCheckDelay);
+  // The other hosts' records of the time of this restart arrive a little later.
+  if (!state.shared.empty() && now - started_ < kIdleRecordIntervalMax) {
+    pause = std::min<Nanoseconds>(pause, kBilledRecordInterval);
+  }
   if (checked.ok() && *has_more) pause = kMergePauseMin;
   // New segments get at least half of the time.
   next_check_ = now + std::max<Nanoseconds>(pause, now - begun);
@@ -458,7 +462,9 @@ Result<bool> SegmentCopier::Check(const ArchiveDestination& there, CopiedArchive
   if (const std::optional<Kept> kept = context_.board.Get().kept) {
     suspects.insert(suspects.end(), kept->lost.begin(), kept->lost.end());
   }
+  state.shared.clear();
   WARDEN_ASSIGN_OR_RETURN(CheckReport report, there.Check(state, options, deadline));
+  state.shared = std::move(report.shared);
   for (const std::string& repair : report.repairs) {
     context_.env.log.Log(LogLevel::kWarn, "an archive file was missing or damaged",
                          {{"etcd_cluster", context_.cluster}, {"repair", repair}});

@@ -3,6 +3,7 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/archive/segment_collection.h"
+#include "exporter/archive/shared.h"
 #include "exporter/backup/changes.h"
 #include "exporter/offsite/inspect.h"
 #include "exporter/offsite/rebuild.h"
@@ -38,6 +39,15 @@ Status CheckCopyOfBase(const backup::Manifest& copy, const config::DestinationCo
   if (file == sizes.end()) return {Code::kDataLoss, "is missing"};
   if (file->second != copy.stored->size_bytes) return {Code::kDataLoss, "has another size"};
   return offsite::CheckCopy(copy, destination, reads, deadline);
+}
+
+std::vector<backup::Manifest> WithoutUnusableCopies(std::vector<backup::Manifest> copies,
+                                                    const offsite::Ledger& ledger) {
+  std::erase_if(copies, [&](const backup::Manifest& copy) {
+    return ledger.lost.contains(copy.id) || ledger.lost_by_others.contains(copy.id) ||
+           !ledger.WithMarks(backup::Brief::Of(copy)).verified();
+  });
+  return copies;
 }
 
 }  // namespace
@@ -76,7 +86,8 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
                           store.summary().Read(backup::Freshness::kNames));
   WARDEN_ASSIGN_OR_RETURN(const offsite::Claims claims, store.ReadClaims());
   std::vector<backup::Manifest> copies = SelectRelevant(archive, *summary);
-  // An earlier host's archive is never pruned, so its bases must not be downloaded forever.
+  report.shared = FindSharedWindows(archive, WithoutUnusableCopies(copies, store.ReadLedger()));
+  // An earlier host's archive may never be pruned, so its bases must not be downloaded forever.
   std::erase_if(copies, [&](const auto& copy) { return !claims.uploaded.contains(copy.id); });
   const std::vector<Range> ranges = FindCoverage(archive, copies).ranges;
   for (const backup::Manifest& listed : copies) {
@@ -113,6 +124,9 @@ Result<CheckReport> ArchiveDestination::Check(CopiedArchive state, const CheckOp
   offsite::Names expired;
   if (options.prunes) {
     WARDEN_ASSIGN_OR_RETURN(expired, ListExpired(state, *there));
+    WARDEN_ASSIGN_OR_RETURN(const offsite::Names abandoned,
+                            ListAbandonedFiles(store_.files(), catalogue_, state, *there));
+    expired.insert(expired.end(), abandoned.begin(), abandoned.end());
   }
   SegmentCollection segments({*this, archive, *there, state, options, expired, deadline, report});
   WARDEN_RETURN_IF_ERROR(offsite::Converge({&segments}, abilities()));

@@ -6,24 +6,29 @@
 #include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/copy_retention.h"
+#include "exporter/offsite/host_exchange.h"
 
 namespace warden::offsite {
 namespace {
 
-// Returns "" if this host has claimed every copy.
-std::string FindNewestUnclaimed(const Round& round) {
-  for (auto each = round.copies.rbegin(); each != round.copies.rend(); ++each) {
-    if (!round.claims.Has(each->first)) return each->first;
-  }
-  return "";
+bool ShouldStillExist(const Round& round, const Sharing& sharing, const backup::Summary& local,
+                      const backup::Brief& copy) {
+  if (!sharing.Manages(copy.id) || sharing.WasPruned(copy.id)) return false;
+  // Without retention, lifecycle rules delete old copies. So can a later writer without a record.
+  if (round.config().retention && copy.id > sharing.newest_unrecorded()) return true;
+  return !ExplainHold(round, sharing, local, copy).empty();
 }
 
-bool ShouldStillExist(const Round& round, const backup::Summary& local, const backup::Brief& copy,
-                      const std::string& newest_unclaimed) {
-  if (!round.claims.Has(copy.id)) return false;
-  // Without retention, lifecycle rules delete old copies. So can the writer of a later copy.
-  if (round.config().retention && copy.id > newest_unclaimed) return true;
-  return !ExplainHold(round, local, copy).empty();
+// Whether another host can have pruned a missing copy although no record says so.
+bool MayBePrunedUnannounced(const Round& round, const Sharing& sharing,
+                            const backup::Summary& local, const backup::Brief& copy) {
+  const HostTable& hosts = *round.hosts;
+  // Until it was upgraded, a host that is new here announced nothing.
+  if (round.claims.uploaded.contains(copy.id)) {
+    return hosts.has_new_host && ExplainHold(round, sharing, local, copy).empty();
+  }
+  // A record has only the recent deletions.
+  return hosts.has_new_host || (!hosts.others.empty() && !round.claims.expected.contains(copy.id));
 }
 
 }  // namespace
@@ -125,7 +130,17 @@ Status BackupCollection::HandleFault(CopyFault& fault, const backup::Summary& lo
   if (copy == round_.copies.end()) return {};
   const backup::Brief* backup = local.Find(fault.id);
   const bool can_upload = CanUpload(backup) && round_.destination.abilities().can_repair;
-  const bool is_needed = ShouldStillExist(round_, local, copy->second, FindNewestUnclaimed(round_));
+  const Sharing sharing(round_);
+  if (const KnownHost* owner = sharing.FindOwner(fault.id); owner != nullptr && backup == nullptr) {
+    fault.fault += "; " + owner->record.name + " uploaded it, and replaces or reports it";
+    LogFault(fault);
+    StopExpecting({fault.id});
+    round_.ledger.lost.erase(fault.id);
+    return round_.Forget(fault.id);
+  }
+  const bool is_managed = sharing.Manages(fault.id);
+  const bool is_needed = ShouldStillExist(round_, sharing, local, copy->second) &&
+                         !MayBePrunedUnannounced(round_, sharing, local, copy->second);
   const bool is_lost = !can_upload && (!fault.is_missing || is_needed);
   // If Forget fails, this still keeps a damaged copy from displacing a good one.
   round_.ledger.lost[fault.id] = fault.fault;
@@ -143,7 +158,7 @@ Status BackupCollection::HandleFault(CopyFault& fault, const backup::Summary& lo
   } else {
     fault.fault += is_lost ? "; it cannot be uploaded again" : "; its record is removed";
   }
-  if (fault.is_missing && !round_.claims.Has(fault.id)) return {};  // its own host pruned it
+  if (fault.is_missing && !is_managed) return {};  // its own host pruned it
   LogFault(fault);
   return {};
 }
@@ -185,12 +200,12 @@ std::vector<CopyFault> BackupCollection::ReportUncachedLosses(const backup::Summ
 
 Status BackupCollection::SaveExpected(const backup::Summary& local) {
   if (!round_.listing) return {};
-  const std::string newest_unclaimed = FindNewestUnclaimed(round_);
+  const Sharing sharing(round_);
   for (const auto& [id, copy] : round_.copies) {
     if (!round_.CheckListed(copy).ok()) continue;
     // Even without retention, the newest copy tells a lost cache from an unused destination.
-    const bool is_newest = id == round_.copies.rbegin()->first && round_.claims.Has(id);
-    if (is_newest || ShouldStillExist(round_, local, copy, newest_unclaimed)) {
+    const bool is_newest = id == round_.copies.rbegin()->first && sharing.Manages(id);
+    if (is_newest || ShouldStillExist(round_, sharing, local, copy)) {
       round_.claims.expected.insert(id);
     } else {
       round_.claims.expected.erase(id);
@@ -255,15 +270,24 @@ Status BackupCollection::Delete(const Names& ids) {
             "no copies were deleted, because the pins in meta/ cannot be read",
             "allow the credentials to list and read " + round_.config().remote};
   }
-  StopExpecting(ids);
-  for (const std::string& id : ids) {
+  // A full destination takes no record, but must still be pruned. Other hosts would miss only the
+  // copies that they have adopted too.
+  Status announced = PublishHostRecord(round_, ids);
+  if (IsAboutDestination(announced.code())) return announced;
+  Names deletable = ids;
+  if (!announced.ok() && !round_.ledger.other_hosts.empty()) {
+    std::erase_if(deletable,
+                  [&](const std::string& id) { return !round_.claims.uploaded.contains(id); });
+  }
+  StopExpecting(deletable);
+  for (const std::string& id : deletable) {
     WARDEN_RETURN_IF_ERROR(DeleteOne(id).WithContext("delete the copy of backup " + id));
     round_.context.env.log.Log(LogLevel::kInfo, "deleted a copy that no retention rule keeps",
                                {{"etcd_cluster", round_.destination.source().cluster},
                                 {"destination", round_.config().name},
                                 {"backup", id}});
   }
-  return {};
+  return deletable.size() < ids.size() ? announced : Status();
 }
 
 }  // namespace warden::offsite

@@ -13,6 +13,7 @@
 #include "exporter/offsite/backup_collection.h"
 #include "exporter/offsite/copy_retention.h"
 #include "exporter/offsite/files_collection.h"
+#include "exporter/offsite/host_exchange.h"
 #include "exporter/offsite/metadata_collection.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/offload.h"
@@ -28,6 +29,8 @@ constexpr Seconds kRetryLast{3600};
 constexpr Seconds kOtherProcessPause{2};
 constexpr Seconds kLockPatience{60};
 constexpr std::chrono::hours kListingInterval{1};
+// Nothing else tells this host about the other hosts' backups.
+constexpr std::chrono::minutes kSharedListingInterval{5};
 constexpr std::chrono::hours kRejectionInterval{24};
 
 std::optional<std::uint64_t> ClusterOf(const backup::Summary& local) {
@@ -163,8 +166,11 @@ std::string DestinationCopier::DigestLocalState(const backup::Summary& local) co
 
 bool DestinationCopier::IsRoundDue(const std::string& local_state, std::size_t cached) const {
   if (local_state != reconciled_ || cached != cached_ || store_.State().failures > 0) return true;
-  const std::optional<WallTime> listed = store_.ReadLedger().inspected;
-  return !listed || std::chrono::abs(context_.env.clock.Now() - *listed) >= kListingInterval;
+  const Ledger ledger = store_.ReadLedger();
+  const bool is_shared = ledger.can_read && (source_.has_lock || !ledger.other_hosts.empty());
+  const Seconds interval = is_shared ? kSharedListingInterval : kListingInterval;
+  return !ledger.inspected ||
+         std::chrono::abs(context_.env.clock.Now() - *ledger.inspected) >= interval;
 }
 
 Result<bool> DestinationCopier::HasUploads(const backup::Summary& local) const {
@@ -178,7 +184,7 @@ Status DestinationCopier::CopyPending(const Deadline& deadline) {
   const std::string local_state = DigestLocalState(*local);
   if (const auto cached = store_.summary().Read(backup::Freshness::kNames); cached.ok()) {
     const std::size_t count = (*cached)->backups.size();
-    const bool is_unused = count == 0 && store_.State().failures == 0 &&
+    const bool is_unused = count == 0 && !source_.has_lock && store_.State().failures == 0 &&
                            std::ranges::none_of(local->backups, &backup::Brief::verified) &&
                            !MayExpectCopies(store_);
     if (is_unused || !IsRoundDue(local_state, count)) return {};
@@ -249,7 +255,9 @@ Status DestinationCopier::ListAndClaim(const backup::Summary& local, bool is_pre
   }
   WARDEN_RETURN_IF_ERROR(round.List({.updates_cache = !is_preview, .ignored = rejected_}));
   for (const auto& [id, reason] : round.rejected) {
-    if (!IsAboutDestination(reason.code()) && !round.claims.Has(id)) rejected_.insert(id);
+    const bool may_be_repaired =
+        round.claims.Has(id) || round.hosts->FindOther(&HostRecord::uploaded, id) != nullptr;
+    if (!IsAboutDestination(reason.code()) && !may_be_repaired) rejected_.insert(id);
   }
   // A renamed destination has copies of this host's backups, but no claims.
   for (const backup::Brief& each : local.backups) {
@@ -259,6 +267,7 @@ Status DestinationCopier::ListAndClaim(const backup::Summary& local, bool is_pre
   }
   const auto inherited = FindInheritedCopies(round, local).IgnoreError("the copies are then kept");
   if (inherited) round.claims.adopted.insert(inherited->begin(), inherited->end());
+  InheritFromRetiredHosts(round);
   return is_preview ? Status() : store_.SaveClaims(round.claims);
 }
 
@@ -279,6 +288,8 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   const Status converged = Converge({&backups, &metadata}, round.destination.abilities());
   const Status saved = backups.SaveExpected(local);
   const Status offloaded = ReconcileOffloaded(round);
+  const Status published =
+      IsAboutDestination(converged.code()) ? Status() : PublishHostRecord(round);
   if (round.listing && !IsAboutDestination(converged.code())) ledger.scrubbed = scrub.to;
   const Status files =
       IsAboutDestination(converged.code()) ? Status() : ConvergeFiles(round, reconciled_.empty());
@@ -291,6 +302,7 @@ Status DestinationCopier::Work(const backup::Summary& local, CopyState& state, R
   WARDEN_RETURN_IF_ERROR(saved);
   WARDEN_RETURN_IF_ERROR(offloaded);
   WARDEN_RETURN_IF_ERROR(files.WithContext("copy the control plane files"));
+  WARDEN_RETURN_IF_ERROR(published);
   return DropStaleEntries(local, round);
 }
 
@@ -302,7 +314,8 @@ Result<CopyInspection> DestinationCopier::Verify(std::uint64_t bytes_max,
       Round round,
       ReadDestination(source_, destination_, {.updates_cache = true}, context_, deadline));
   Result<CopyInspection> inspection = InspectCopies(
-      source_, destination_, {.bytes_max = bytes_max, .after = round.ledger.last_read},
+      source_, destination_,
+      {.bytes_max = bytes_max, .after = round.ledger.last_read, .is_cache_current = true},
       context_.env.files, round.Limit(bytes_max));
   if (!inspection.ok() && !IsRefused(inspection.error())) return inspection;
   round.ledger.can_read = inspection.ok();
@@ -349,6 +362,8 @@ Status DestinationCopier::ForgetOtherLocation(const backup::Summary& local, cons
     WARDEN_RETURN_IF_ERROR(round.destination.Describe(*cluster_id, false, round.Limit()));
   round.claims.expected.clear();
   WARDEN_RETURN_IF_ERROR(store_.SaveClaims(round.claims));
+  *round.hosts = {};
+  WARDEN_RETURN_IF_ERROR(round.hosts->Save(round.files(), source_.directory, destination_.name));
   round.ledger = {};
   for (const auto& copy : round.copies) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.first));
   round.copies.clear();

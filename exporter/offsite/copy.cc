@@ -100,7 +100,9 @@ CopySource CopySourceOf(const config::ClusterConfig& cluster) {
           .archive_keep_within = backup.archive ? backup.archive->keep_within : Seconds(0),
           .endpoints = cluster.endpoints,
           .tls = cluster.tls,
-          .min_free = backup.disk.min_free};
+          .min_free = backup.disk.min_free,
+          .has_lock = backup.lock.has_value(),
+          .may_offload = backup.disk.when_full != config::WhenFull::kRefuse};
 }
 
 SavedSettings CopySource::SettingsFor(const config::DestinationConfig& destination) const {

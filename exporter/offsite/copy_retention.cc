@@ -50,6 +50,21 @@ bool MayBeOffloaded(const Round& round, const backup::Summary& local, const std:
   return Exists(round.files(), marker).IgnoreError("the copy is then kept").value_or(true);
 }
 
+bool IsQuarantinedOnlyHere(const backup::Brief* here, const backup::Brief& marked) {
+  return here != nullptr && !Marks::Of({}, here->quarantined).quarantined.empty() &&
+         marked.quarantined.empty();
+}
+
+// Why this host does not delete a copy that no rule keeps, or "".
+std::string ExplainDeferral(const Round& round, const Sharing& sharing, const std::string& id) {
+  if (const KnownHost* owner = sharing.FindOwner(id)) {
+    return "not kept by any rule, but left to " + owner->record.name + ", which uploaded it";
+  }
+  // It is what the other hosts compare their history with, and it outlives their mistakes.
+  const bool is_newest = sharing.newest_own() != nullptr && sharing.newest_own()->id == id;
+  return is_newest && IsClusterWide(round.config()) ? "the newest copy from this host" : "";
+}
+
 }  // namespace
 
 bool CanUpload(const backup::Brief* local) {
@@ -57,39 +72,47 @@ bool CanUpload(const backup::Brief* local) {
          local->local.form != backup::LocalForm::kOffloaded;
 }
 
-std::string ExplainHold(const Round& round, const backup::Summary& local,
+bool IsHeldByThisHost(const Round& round, const backup::Summary& local, const backup::Brief& copy) {
+  const backup::Brief* here = local.Find(copy.id);
+  if (here == nullptr && !round.claims.uploaded.contains(copy.id)) return false;
+  const backup::Brief marked = round.ledger.WithMarks(copy);
+  const bool is_pinned_there = Marks::Of(marked.holds, "").IsPinned(round.now());
+  return (!is_pinned_there && IsPinnedAnywhere(round, local, marked)) ||
+         MayBeOffloaded(round, local, copy.id) || IsQuarantinedOnlyHere(here, marked);
+}
+
+std::string ExplainHold(const Round& round, const Sharing& sharing, const backup::Summary& local,
                         const backup::Brief& copy) {
-  if (!round.claims.Has(copy.id)) {
-    return "uploaded by another host; `backup rebuild` puts it under retention";
-  }
-  // The other host's archive holds are unknown here. It takes a new base backup after at most
-  // 1.25 times `keep_within`.
+  if (std::string reason = sharing.ExplainExemption(copy.id); !reason.empty()) return reason;
+  // Without a record, the other host's archive holds are unknown here. It takes a new base backup
+  // after at most 1.25 times `keep_within`.
   const Seconds window = round.destination.source().archive_keep_within;
   const bool may_be_base = window > Seconds(0) && round.now() < copy.created + window / 4 * 9;
-  if (may_be_base && !round.claims.uploaded.contains(copy.id)) {
+  const bool has_owner = sharing.FindOwner(copy.id) != nullptr;
+  if (may_be_base && !has_owner && !round.claims.uploaded.contains(copy.id)) {
     return "the previous host's archive may need it as a base backup";
   }
   if (round.destination.records().HasUnknownMarks(copy.id)) return "its pins cannot be read";
-  const backup::Brief marked = round.ledger.WithMarks(copy);
+  backup::Brief marked = round.ledger.WithMarks(copy);
+  // The owner's record is more recent than the local holds that it uploaded with the manifest.
+  if (has_owner) marked.holds = Marks::Of(marked.holds, "").holds;
   if (IsPinnedAnywhere(round, local, marked)) return "pinned";
   if (CanHoldOffloaded(round.config()) && MayBeOffloaded(round, local, copy.id)) {
     return "the local backup is stored only off-site";
   }
   // Held copies count toward no rule, so this one cannot displace a good copy.
-  const backup::Brief* here = local.Find(copy.id);
-  const bool is_quarantined_here =
-      here != nullptr && !Marks::Of({}, here->quarantined).quarantined.empty();
-  return is_quarantined_here && marked.quarantined.empty() ? "quarantined on this host only" : "";
+  return IsQuarantinedOnlyHere(local.Find(copy.id), marked) ? "quarantined on this host only" : "";
 }
 
 std::vector<backup::RetentionDecision> DecideOnCopies(const Round& round,
                                                       const backup::Summary& local) {
   if (!round.config().retention) return {};
+  const Sharing sharing(round);
   std::map<std::string, std::string> holds;
   Candidates all;
   Candidates complete;
   for (const auto& [id, copy] : round.copies) {
-    holds[id] = ExplainHold(round, local, copy);
+    holds[id] = ExplainHold(round, sharing, local, copy);
     all.push_back(CandidateOfCopy(round, copy, !holds[id].empty()));
     if (round.CheckListed(copy).ok()) complete.push_back(all.back());
   }
@@ -99,8 +122,9 @@ std::vector<backup::RetentionDecision> DecideOnCopies(const Round& round,
 
   std::vector<backup::RetentionDecision> decisions;
   for (auto each = by_id.rbegin(); each != by_id.rend(); ++each) {
-    decisions.push_back(each->second);
-    if (!holds[each->first].empty()) decisions.back().reason = holds[each->first];
+    const auto& [id, decision] = *each;
+    const std::string reason = decision.keep ? holds[id] : ExplainDeferral(round, sharing, id);
+    decisions.push_back(reason.empty() ? decision : backup::RetentionDecision{id, true, reason});
   }
   return decisions;
 }
@@ -115,12 +139,26 @@ Names ListPendingBackups(const Round& round, const backup::Summary& local) {
     candidates.push_back(backup::ToCandidate(each, round.now()));
   }
   if (pending.empty() || !round.config().retention) return pending;
+  const Sharing sharing(round);
   for (const auto& [id, copy] : round.copies) {
     if (!round.CheckListed(copy).ok()) continue;
-    candidates.push_back(CandidateOfCopy(round, copy, !ExplainHold(round, local, copy).empty()));
+    candidates.push_back(
+        CandidateOfCopy(round, copy, !ExplainHold(round, sharing, local, copy).empty()));
   }
   const auto decisions = DecideById(round, std::move(candidates));
-  std::erase_if(pending, [&](const std::string& id) { return !decisions.at(id).keep; });
+  const backup::Brief* newest = sharing.newest_own();
+  // Hosts stop counting each other's copies for a while after every restore. Uploading what those
+  // have displaced would only load the disk at a bad time.
+  const bool is_undercounted = IsClusterWide(round.config()) && !sharing.CountsEveryHost();
+  std::erase_if(pending, [&](const std::string& id) {
+    const bool becomes_newest = local.newest_good && local.newest_good->id == id &&
+                                !local.newest_good->is_assembled() &&
+                                (newest == nullptr || newest->id < id);
+    if (becomes_newest && IsClusterWide(round.config())) return false;
+    const bool stays_pruned =
+        is_undercounted && sharing.WasPruned(id) && !local.Find(id)->pinned(round.now());
+    return stays_pruned || !decisions.at(id).keep;
+  });
   return pending;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "exporter/backup/changes.h"
+#include "exporter/offsite/hosts.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/rebuild.h"
 
@@ -72,15 +73,22 @@ Result<CopyInspection> InspectCopies(const CopySource& source,
   if (copies->backups.empty() && claims.expected.empty()) return inspection;
   WARDEN_RETURN_IF_ERROR(CheckIsMounted(destination, store, files));
   WARDEN_ASSIGN_OR_RETURN(const SizesByName sizes, ListDestination(destination, deadline));
+  WARDEN_ASSIGN_OR_RETURN(const HostTable hosts,
+                          HostTable::Load(files, source.directory, destination.name));
+  const auto is_of_other_host = [&](const std::string& id) {
+    if (hosts.others.empty() || claims.uploaded.contains(id)) return false;
+    return hosts.FindOther(&HostRecord::uploaded, id) != nullptr || copies->Find(id) == nullptr;
+  };
   for (const auto& [name, size] : sizes) {
     const std::string id = IdOfManifest(name);
-    if (!id.empty() && !claims.Has(id)) ++inspection.unclaimed;
+    if (!id.empty() && !claims.Has(id) && !is_of_other_host(id)) ++inspection.unclaimed;
     // The copier may have made the copy since the records were read.
     if (id.empty() || copies->Find(id) != nullptr || store.Find(id).ok()) continue;
     ++inspection.unknown;
   }
   const auto add_fault = [&](const std::string& id, const Status& fault) {
     if (store.Find(id).status().code() == Code::kNotFound) return;  // retention has just deleted it
+    if (fault.Is(kCopyMissing) && !options.is_cache_current && is_of_other_host(id)) return;
     inspection.faults.push_back({id, fault.message(), fault.Is(kCopyMissing)});
   };
   std::vector<const backup::Brief*> present;

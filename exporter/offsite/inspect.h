@@ -21,6 +21,8 @@ struct InspectOptions {
   // after this id.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   std::string after = {};
+  // Otherwise, other hosts may have pruned their copies since the last round.
+  bool is_cache_current = false;
 };
 
 struct CopyFault {

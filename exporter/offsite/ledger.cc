@@ -36,6 +36,8 @@ void Ledger::ListFields(RecordFields& fields) {
   fields("sent", sent);
   fields("lost", lost);
   fields("skipped", skipped);
+  fields("other_hosts", other_hosts, Presence::kOptional);
+  fields("lost_by_others", lost_by_others, Presence::kOptional);
 }
 
 }  // namespace warden::offsite

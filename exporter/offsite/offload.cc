@@ -11,6 +11,7 @@
 #include "exporter/base/record_store.h"
 #include "exporter/offsite/backup_collection.h"
 #include "exporter/offsite/inspect.h"
+#include "exporter/offsite/sharing.h"
 
 namespace warden::offsite {
 namespace {
@@ -53,11 +54,6 @@ Status UpdateOffloadMarker(const CopySource& source, const std::string& id,
                {"backup", id},
                {"reason", "the copy " + (is_lost ? marker.lost : "is intact")}});
   return {};
-}
-
-// An unclaimed copy is subject to the retention of another host, which cannot see our marker.
-bool HasOwnCopy(const Round& round, const std::string& id) {
-  return round.copies.contains(id) && round.claims.Has(id) && !round.ledger.lost.contains(id);
 }
 
 // After a key rotation, the private key for an older copy may no longer exist.
@@ -146,8 +142,9 @@ class DestinationOffloader final : public backup::Offloader {
  private:
   Files& files() const { return context_.env.files; }
 
-  static bool Qualifies(const Round& round, const std::string& id) {
-    if (!HasOwnCopy(round, id)) return false;
+  static bool Qualifies(const Round& round, const Sharing& sharing, const std::string& id) {
+    if (!round.copies.contains(id) || round.ledger.lost.contains(id)) return false;
+    if (!sharing.CanRelyOn(id)) return false;
     const auto copy = round.ManifestOf(id).IgnoreError("the local file is then kept");
     return copy && HasCurrentRecipient(copy->stored.value(), round);
   }
@@ -156,9 +153,10 @@ class DestinationOffloader final : public backup::Offloader {
                        std::set<std::string>& ids) const {
     WARDEN_ASSIGN_OR_RETURN(const Round round, Round::Begin(source_, destination, context_, {}));
     WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, round.ReadLocal());
+    const Sharing sharing(round);
     for (const backup::Brief& each : local->backups) {
       const bool has_file = each.local.form != LocalForm::kOffloaded;
-      if (has_file && each.verified() && Qualifies(round, each.id)) ids.insert(each.id);
+      if (has_file && each.verified() && Qualifies(round, sharing, each.id)) ids.insert(each.id);
     }
     return {};
   }
@@ -173,7 +171,7 @@ class DestinationOffloader final : public backup::Offloader {
     WARDEN_RETURN_IF_ERROR(lock.status());
     WARDEN_ASSIGN_OR_RETURN(Round round, Round::Begin(source_, destination, context_,
                                                       {.at = SteadyTime::max(), .stop = stop}));
-    if (!local.verified() || !Qualifies(round, local.id)) {
+    if (!local.verified() || !Qualifies(round, Sharing(round), local.id)) {
       return {Code::kFailedPrecondition, "it has no copy that can replace the local file"};
     }
     // An unmounted disk must not look like a lost copy.

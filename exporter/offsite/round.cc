@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "exporter/base/scratch_file.h"
+#include "exporter/offsite/host_exchange.h"
+#include "exporter/offsite/hosts.h"
 #include "exporter/offsite/inspect.h"
 #include "exporter/offsite/mounted.h"
 
@@ -89,6 +91,9 @@ Result<Round> Round::Begin(const CopySource& source, const config::DestinationCo
               .store = {context.env.files, source.directory, config.name}};
   round.ledger = round.store.ReadLedger();
   WARDEN_ASSIGN_OR_RETURN(round.claims, round.store.ReadClaims());
+  WARDEN_ASSIGN_OR_RETURN(HostTable hosts,
+                          HostTable::Load(context.env.files, source.directory, config.name));
+  round.hosts = std::make_shared<HostTable>(std::move(hosts));
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr cached,
                           round.store.summary().Read(backup::Freshness::kFiles));
   for (const backup::Brief& copy : cached->backups) round.copies[copy.id] = copy;
@@ -104,6 +109,7 @@ Status Round::List(const ListOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(listing, std::move(sizes));
   Status added = AddUncached(*this, options);
   for (const auto& [id, copy] : copies) ledger.Learn(destination.records(), copy);
+  WARDEN_RETURN_IF_ERROR(ReadHostRecords(*this, options.updates_cache));
   return added;
 }
 

@@ -185,6 +185,10 @@ warden_test(offsite_test
           offsite/unpacked_test.cc
   DEPENDS warden_offsite warden_test_databases)
 
+warden_test(sharing_test
+  SOURCES archive/shared_test.cc offsite/sharing_test.cc ../long/simulation/bucket.cc
+  DEPENDS warden_archive warden_test_databases)
+
 # A real rclone for every operation that fails.
 warden_test(copy_faults_test SLOW
   SOURCES offsite/cache_loss_test.cc offsite/fault_loop_test.cc

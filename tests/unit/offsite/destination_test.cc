@@ -179,7 +179,10 @@ TEST_F(DestinationTest, APinCountsForTheRetentionOfAnotherMachine) {
   EXPECT_EQ(WholeCopies(), (Ids{second, pinned}));
   MoveToMachine("backups");
   ASSERT_TRUE(backup::Unpin(posix_, source_.directory, pinned).ok());
+  // With retention, this host would announce that it is back and manages its own copies.
+  destination_.retention.reset();
   ASSERT_TRUE(Copy().ok());
+  KeepLast(1);
   MoveToMachine("new");
   CopyAnHourLater();
   EXPECT_EQ(WholeCopies(), Ids{second});

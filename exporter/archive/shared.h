@@ -1,0 +1,28 @@
+// The archives of several hosts at one destination.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/archive/destination.h"
+
+namespace warden::archive {
+
+// Joins the ranges that hosts recorded at the same time, so that a gap remains only where no host
+// has the changes. Returns whether any ranges overlapped. Pure.
+bool JoinConcurrentRanges(const ArchiveListing& listing, Coverage& coverage);
+
+// Removes the gaps of one host's coverage that a range in `shared` spans. Pure.
+void DropCoveredGaps(const Coverage& shared, Coverage& local);
+
+// Empty unless several hosts have recorded at the same time.
+std::vector<SharedWindow> FindSharedWindows(const ArchiveReader& archive,
+                                            const std::vector<backup::Manifest>& copies);
+// Sorts the windows, and joins those that overlap. Pure.
+std::vector<SharedWindow> JoinWindows(std::vector<SharedWindow> windows);
+
+// With `scope: cluster`, the files of the chains whose host is gone (offsite/hosts.h).
+Result<offsite::Names> ListAbandonedFiles(Files& files, const Files::Path& catalogue,
+                                          const CopiedArchive& state, const RemoteArchive& there);
+
+}  // namespace warden::archive
