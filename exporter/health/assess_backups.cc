@@ -141,6 +141,11 @@ std::string FindShortfall(const offsite::DestinationSubject& destination,
            " that cannot be uploaded again: the copy of backup " + lost.rbegin()->first + " " +
            lost.rbegin()->second;
   }
+  if (const auto& lost = destination.ledger.lost_by_others; !lost.empty()) {
+    return destination.name + " has lost " + offsite::CountCopies(lost.size()) +
+           " that cannot be uploaded again: host " + lost.rbegin()->second +
+           " reports the copy of backup " + lost.rbegin()->first;
+  }
   if (!facts.archive || !destination.state.up()) return "";
   const auto copied = facts.archive->copies.find(destination.name);
   const std::optional<WallTime> here = archive::RestorableUntil(facts.archive->standing);

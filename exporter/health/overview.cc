@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string>
 
+#include "exporter/archive/shared.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
@@ -38,9 +39,40 @@ std::string DescribeCopies(const offsite::DestinationSubject& destination,
   const std::optional<WallTime> until = destination.RestorableUntil();
   std::string recovery = until ? "recoverable to " + Relative(*until, now) : "no recovery point";
   if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
+  if (const std::size_t others = destination.ledger.other_hosts.size(); others > 0)
+    recovery += "; shared by " + Count(others + 1, "host");
   return fmt::format("{}: {}, latest {}; {}{}", destination.name, Count(copies.size(), "backup"),
                      Relative(destination.NewestCopy().value_or(copies.front().created), now),
                      recovery, is_behind ? "; the newest backup has not been uploaded" : "");
+}
+
+// Extends this host's recovery windows by what the other hosts have archived at a destination.
+archive::Kept WithSharedWindows(const archive::ArchiveSubject& subject) {
+  archive::Kept kept = *subject.standing.kept;
+  if (kept.spans.empty()) return kept;
+  std::vector<archive::SharedWindow> windows;
+  for (const auto& [name, copied] : subject.copies) {
+    // A retired host's archive stays for weeks, and the time since then is not a gap.
+    std::ranges::copy_if(copied.shared, std::back_inserter(windows),
+                         [&](const auto& window) { return window.to >= kept.spans.front().from; });
+  }
+  if (windows.empty()) return kept;
+  for (const archive::Kept::Span& span : kept.spans) windows.push_back({span.from, span.to});
+  kept.gaps = 0;
+  kept.spans.clear();
+  for (const archive::SharedWindow& window : archive::JoinWindows(std::move(windows)))
+    kept.spans.push_back({window.from, window.to});
+  return kept;
+}
+
+// When the newest usable copy at a shared destination was taken.
+std::optional<WallTime> FindLatestSharedCopy(const BackupFacts& facts) {
+  std::optional<WallTime> latest;
+  for (const offsite::DestinationSubject& each : facts.destinations) {
+    if (!each.is_known() || each.ledger.other_hosts.empty()) continue;
+    latest = std::max(latest, each.ledger.NewestCopyTime(*each.copies, each.latest_plausible));
+  }
+  return latest;
 }
 
 Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
@@ -100,11 +132,20 @@ Findings CheckNewest(const BackupFacts& facts, const std::string& cluster) {
         {.subject = "copies", .found = DescribeCopies(each, listing, facts.catalogue.now)});
   }
   if (facts.archive)
-    checks.push_back(DescribeArchive(*facts.archive->standing.kept, facts.catalogue.now));
+    checks.push_back(DescribeArchive(WithSharedWindows(*facts.archive), facts.catalogue.now));
   if (std::ranges::find(checks, "backups", &Finding::subject) != checks.end()) return checks;
   const Backups& backups = *assessed.backups;
   const std::string when =
       Relative(std::max(backups.saved, backups.saved_elsewhere).value(), facts.catalogue.now);
+  if (const auto shared = FindLatestSharedCopy(facts);
+      shared && shared >= backups.saved_elsewhere) {
+    const WallTime latest = *std::max(shared, backups.saved);
+    checks.push_back({.subject = "backups",
+                      .found = Count(backups.backups().size(), "backup") +
+                               " on this host; the latest of any host was taken " +
+                               Relative(latest, facts.catalogue.now)});
+    return checks;
+  }
   if (backups.saved_elsewhere) {
     checks.push_back(
         {.severity = backups.backups().empty() ? Severity::kNote : Severity::kOk,

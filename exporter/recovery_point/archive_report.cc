@@ -6,6 +6,7 @@
 
 #include "exporter/archive/destination.h"
 #include "exporter/archive/inspector.h"
+#include "exporter/archive/shared.h"
 #include "exporter/archive/stored_subject.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/mounted.h"
@@ -99,6 +100,7 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Store
     if (!admitted.ok()) env.progress.Note("not used: " + admitted.message());
     return !admitted.ok();
   });
+  place.is_shared = archive::JoinConcurrentRanges(reader.listing(), coverage);
   AddLoneBackups(reader, *copies, coverage);
   for (const archive::Range& range : coverage.ranges)
     place.recipients.push_back(ListRecipients(range, *states, *copies));
@@ -149,6 +151,8 @@ std::vector<StoreRanges> ListRanges(const config::ClusterConfig& cluster, const 
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     if (!only.empty() && only != destination.name) continue;
     add(destination.name);
+    if (only.empty() && places.back().is_shared)
+      archive::DropCoveredGaps(places.back().coverage, places.front().coverage);
     if (!only.empty() || offsite::AbilitiesOf(destination).must_read || places.back().failure.ok())
       continue;
     env.progress.Note(destination.name +

@@ -18,6 +18,7 @@ struct StoreRanges {
   archive::Coverage coverage = {};
   // For each range: the public keys of age whose private keys it needs; empty: none, or unknown.
   std::vector<std::vector<std::string>> recipients = {};
+  bool is_shared = false;  // its ranges join the archives of several hosts
 };
 
 // Reads every segment here. A destination is only listed, as a new machine would see it; it is left

@@ -42,6 +42,19 @@ Result<std::string> CompleteIdIn(Files& files, const Files::Path& directory,
   return backup::CompleteId(name, ids);
 }
 
+// At a shared destination, `backup list` also shows the backups that other hosts have taken.
+Remedy AdviseOnMissingBackup(Files& files, const Files::Path& directory, const std::string& name) {
+  const Files::Path caches = directory / backup::kCopiesName;
+  const auto entries = files.ListNames(caches).IgnoreError("there may be no destination");
+  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    const Result<std::string> id = CompleteIdIn(files, caches / entry.name, name);
+    if (!id.ok() || !offsite::DestinationStore(files, directory, entry.name).Find(*id).ok())
+      continue;
+    return {"", {"backup fetch", {*id, "--destination", entry.name}}, " downloads its copy"};
+  }
+  return {"", {"backup list"}, " shows the backups"};
+}
+
 }  // namespace
 
 bool NamesBackup(std::string_view name) {
@@ -87,7 +100,7 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
       backup::IsId(id) ? backup::ReadManifest(files, directory, id) : Status(Code::kNotFound, id);
   if (!manifest.ok() && manifest.error().code() == Code::kNotFound) {
     return Status(Code::kNotFound, directory.string() + " has no backup " + name,
-                  {"", {"backup list"}, " shows the backups"});
+                  AdviseOnMissingBackup(files, directory, name));
   }
   if (manifest.status().code() == Code::kUnimplemented) {
     return manifest.error().WithContext("read backup " + name);

@@ -1,15 +1,20 @@
 #!/usr/bin/env -S python3 -B
-"""`init`, `doctor` and `backup verify` after a destination has moved or lost files."""
+"""`init`, `doctor` and `backup verify` after a destination has moved or lost files, and
+several hosts that share one."""
 
+import fcntl
 import json
 import os
 import shutil
+import threading
+import time
 import unittest
 from pathlib import Path
 
-from harness.copies import GOOD, CopiesTest
+from harness.copies import FAILED, GOOD, CopiesTest
 
-from lab import ports
+from lab import keys, ports
+from lab.waiting import wait_until
 
 SERVICE_USER = 12_345
 
@@ -78,6 +83,69 @@ class ChangedDestination(CopiesTest):
         for path in (self.config.parent, *self.config.parent.rglob("*")):
             os.chown(path, SERVICE_USER, SERVICE_USER)
         self.assertIn("chown -R", self.doctor(self.config)["destination offsite", "error"])
+
+
+class SharedDestination(CopiesTest):
+    def init(self, host: str, flag: str) -> Path:
+        [port] = ports.claim(1)
+        flags = (f"--directory={self.directory / host}", f"--web.listen-address=127.0.0.1:{port}")
+        self.command.output("init", flag, *flags, *self.cluster.client_flags())
+        return self.directory / host / "etcd-warden.yaml"
+
+    def replica(self, host: str) -> Path:
+        (self.directory / host).mkdir()
+        retention = {"scope": "cluster", "rules": [{"keep_last": 9}]}
+        far = {"name": "far", "remote": str(self.directory / "far"), "retention": retention}
+        archive = {"upload_interval": "1s", "merge_after": "1s"}
+        return self.write(self.directory / host, [far], lock={}, archive=archive)
+
+    def test_a_second_host_needs_only_the_key_file_and_lists_the_same_backups(self) -> None:
+        (self.directory / "far").mkdir()
+        first = self.init("first", f"--destination={self.directory / 'far'}")
+        older = self.take(first)["id"]
+        self.succeed("copy", first)
+        second = self.init("second", f"--key-file={first.with_name('recovery.key')}")
+        newer = self.take(second)["id"]
+        for config in (second, first):
+            self.succeed("copy", config)
+            self.assertEqual([newer, older], self.ids(self.local(config)))
+        self.fail_with(f"backup fetch {newer}", self.backup("pin", first, newer[-8:]))
+
+    def test_copy_waits_for_another_process(self) -> None:
+        config = self.replica("only")
+        taken = self.take(config)["id"]
+        cache = config.parent / "backups/copies/far"
+        cache.mkdir(parents=True, exist_ok=True)
+        with (cache / ".lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assertEqual(FAILED, self.backup("copy", config, "--timeout=1s").returncode)
+            threading.Timer(2, lock.close).start()
+            self.succeed("copy", config)
+        self.assertEqual([taken], self.ids(self.copies(config, "far")))
+
+    def test_a_restart_leaves_no_gap_while_another_host_records(self) -> None:
+        first, second = self.replica("first"), self.replica("second")
+
+        def list_gaps(config: Path) -> list[list[str]]:
+            """The gap before each continuous range, for the host and for the destination."""
+            places = json.loads(self.backup("ranges", config, "-w=json").stdout)
+            return [[r["gap_before"] for r in p["ranges"] if r["every_time"]] for p in places]
+
+        def has_one_window() -> bool:
+            text = self.command.run("status", f"--config.file={second}", "-w=summary").stdout
+            return "recovery window" in text and "earlier gap" not in text
+
+        self.serve(first)
+        wait_until(lambda: list_gaps(first)[1], 90, "the first host's archive is uploaded")
+        daemon = self.serve(second)
+        wait_until(lambda: list_gaps(second)[0], 90, "the second host has a recovery window")
+        daemon.stop()
+        keys.fill(self.cluster, 3, 10, "unseen")
+        time.sleep(6)  # a shorter restart leaves no gap at all
+        self.serve(second)
+        wait_until(lambda: list_gaps(second) == [["", ""], [""]], 90, "the gap is covered")
+        self.assertEqual([""], list_gaps(first)[1])
+        wait_until(has_one_window, 90, "status counts the other host's archive")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <memory>
 #include <ostream>
+#include <set>
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/local_forms.h"
@@ -10,6 +12,7 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/round.h"
+#include "exporter/offsite/sharing.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/lookup.h"
@@ -122,6 +125,40 @@ BackupListing ListWithCopies(const config::ClusterConfig& cluster,
   return listing;
 }
 
+// Adds the backups that only a shared destination has, so that every host shows the same history.
+// Scripts may expect a local file in each row, so they get these only with `scope: cluster`.
+Status AddSharedBackups(Console& console, const config::ClusterConfig& cluster,
+                        BackupListing& listing) {
+  CommandEnv command(console);
+  std::set<std::string> listed;
+  for (const backup::Manifest& each : listing.backups) listed.insert(each.id);
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    const offsite::Ledger ledger =
+        offsite::DestinationStore(command.files(), cluster.backup->directory, destination.name)
+            .ReadLedger();
+    const bool is_shared = cluster.backup->lock || !ledger.other_hosts.empty();
+    const bool can_read = ledger.can_read || offsite::AbilitiesOf(destination).must_read;
+    if (!is_shared || !can_read) continue;
+    if (!console.is_screen() && !offsite::IsClusterWide(destination)) continue;
+
+    WARDEN_ASSIGN_OR_RETURN(const offsite::Round round,
+                            ReadCopiesOrCache(cluster, destination, false, command));
+    WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, round.ListManifests());
+    for (backup::Manifest& copy : copies) {
+      if (round.ledger.lost.contains(copy.id) || round.ledger.lost_by_others.contains(copy.id))
+        continue;
+      std::vector<std::string>& places = (*listing.copies)[copy.id];
+      if (std::ranges::count(places, destination.name) == 0) places.push_back(destination.name);
+      if (!listed.insert(copy.id).second) continue;
+      copy.stored.reset();
+      copy.local.form = backup::LocalForm::kOffloaded;
+      listing.backups.push_back(std::move(copy));
+    }
+  }
+  std::ranges::stable_sort(listing.backups, std::greater(), &backup::Manifest::created);
+  return {};
+}
+
 int RunBackupList(Console& console, const BackupListFlags& flags) {
   PosixFiles files;
   const auto config = flags.target.Load(console);
@@ -141,7 +178,11 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
       exit_code = Fail(console, kFailed, listing.error().WithContext("cluster " + cluster->name));
       continue;
     }
-    for (const backup::Manifest& backup : listing->backups) {
+    BackupListing shown = ListWithCopies(*cluster, listing->backups);
+    if (const Status added = AddSharedBackups(console, *cluster, shown); !added.ok()) {
+      exit_code = Fail(console, kFailed, added.WithContext("cluster " + cluster->name));
+    }
+    for (const backup::Manifest& backup : shown.backups) {
       PrintRow(backup, SystemClock().Now(), rows);
       rows.back().push_back(backup::FormName(backup.local.form));
       has_forms = has_forms || backup.local.form != backup::LocalForm::kPlain;
@@ -152,8 +193,7 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
     }
     if (console.is_screen()) {
       console.out << (cluster == clusters->front() ? "" : "\n")
-                  << FormatBackupList(console, ListWithCopies(*cluster, listing->backups),
-                                      SystemClock().Now());
+                  << FormatBackupList(console, shown, SystemClock().Now());
     }
     for (const backup::Stranger& stranger : listing->strangers) {
       console.err << "etcd-warden: "
