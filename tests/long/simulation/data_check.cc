@@ -176,7 +176,7 @@ void DataCheck::CheckBounds() {
     require_at_most(alert_pins, 2 * retention.keep_incidents, "alert pins are bounded");
   }
 
-  // A backup has a snapshot and a manifest, and each copy has a cached manifest.
+  // A backup has a snapshot and a manifest, and each copy has a cached manifest and a marker.
   std::size_t files = 0;
   scene_.host.disk().Walk(scene_.host.directory(), [&](const auto&, const auto&) { ++files; });
   constexpr std::size_t kOtherFilesMax = 100;

@@ -17,7 +17,9 @@ using std::chrono::minutes;
 
 void Year::PlayEvent() {
   // The engine can also record a loss, and an operator eventually responds to the alert.
-  if (scene_.IsLossOnRecord() && dice_.OneIn(2)) return dice_.OneIn(2) ? Restore() : AcceptLoss();
+  if (IsLossOnRecord() && dice_.OneIn(2)) return dice_.OneIn(2) ? Restore() : AcceptLoss();
+  if (replicas_.size() > 1 && dice_.OneIn(7))
+    return dice_.OneIn(3) ? SwitchHostOff() : ReplaceHost();
   static const std::vector<void (Year::*)()> events = {
       &Year::Grow,       &Year::WriteIncompressibleData,
       &Year::WriteStorm, &Year::FlapAlert,
@@ -64,10 +66,10 @@ void Year::FlapAlert() {
   for (int i = dice_.OneIn(5) ? 8 : 3; i > 0; --i) {
     Step(minutes(30), [&] {
       Write(1);
-      host_.Enqueue({.kind = backup::TriggerKind::kWebhook,
-                     .alertname = name,
-                     .starts_at = FormatTime(clock_.Now())},
-                    order);
+      chosen_->host.Enqueue({.kind = backup::TriggerKind::kWebhook,
+                             .alertname = name,
+                             .starts_at = FormatTime(clock_.Now())},
+                            order);
     });
   }
 }
@@ -76,7 +78,7 @@ void Year::RestartRepeatedly() {
   if (!dice_.OneIn(3)) return;  // a start is expensive, because it reads every manifest
   report_.Count("event: restart loop");
   for (int i = 0; i < 7; ++i) {
-    host_.Kill();
+    chosen_->host.Kill();
     Step(minutes(2), [this] { Write(1); });
   }
 }
@@ -85,8 +87,10 @@ void Year::StepClock() {
   const Nanoseconds size = minutes(10) + dice_.UpTo(dice_.OneIn(2) ? hours(5) : days(40));
   const auto step = [this](Nanoseconds by) {
     clock_.StepWall(by);
-    has_clock_stepped_ = true;
-    data_check_.ForgetArchivedRevisions();
+    for (const auto& replica : replicas_) {
+      replica->has_clock_stepped = true;
+      replica->data_check.ForgetArchivedRevisions();
+    }
     report_.Count("event: clock step", fmt::format("{:.0f}s", ToSeconds(by)));
   };
   const Nanoseconds by = dice_.OneIn(2) ? size : -size;
@@ -97,7 +101,7 @@ void Year::StepClock() {
 }
 
 void Year::InterruptBucket() {
-  if (host_.config().destinations.empty()) return;
+  if (chosen_->host.config().destinations.empty()) return;
   report_.Count("event: bucket outage");
   bucket_.is_reachable = false;
   After(dice_.Between(2, 10), [this] { bucket_.is_reachable = true; });
@@ -122,45 +126,53 @@ void Year::DamageCopy() {
     report_.Count("event: truncated copy", name);
     bucket_.Truncate(name);
   }
-  for (const auto& [id, stored] : inventory_.Scan()) {
-    if (name.starts_with(id) && stored.local_bytes == 0) data_check_.NoteDestroyed(id);
+  for (const auto& replica : replicas_) {
+    for (const auto& [id, stored] : replica->inventory.Scan()) {
+      if (name.starts_with(id) && stored.local_bytes == 0) replica->data_check.NoteDestroyed(id);
+    }
   }
 }
 
 void Year::Wipe() {
-  if (scene_.IsLossOnRecord() || PickBackup().empty()) return;
+  if (IsLossOnRecord() || PickBackup().empty()) return;
   report_.Count("event: wipe");
-  // A restored cluster that is empty before its first backup is refused as foreign until adopted.
-  const std::uint64_t backed_up = inventory_.Scan().rbegin()->second.manifest.cluster_id;
-  if (backed_up != cluster_.id()) {
-    Operate([&] {
-      // The date stays, because a later one would also vouch for the wipe.
-      backup::RestoredCluster adopted =
-          backup::Lineage::Load(host_.disk(), host_.directory())->restores().front();
-      adopted.revision = 0;
-      return backup::AddRestored(host_.disk(), host_.directory(), adopted);
-    });
+  for (const auto& replica : replicas_) {
+    // A restored cluster that is empty before its first backup is refused as foreign until adopted.
+    const StoredBackups& backups = replica->inventory.Scan();
+    if (!backups.empty() && backups.rbegin()->second.manifest.cluster_id != cluster_.id()) {
+      Operate(*replica, [](Disk& disk, const Files::Path& directory) {
+        // The date stays, because a later one would also vouch for the wipe.
+        backup::RestoredCluster adopted =
+            backup::Lineage::Load(disk, directory)->restores().front();
+        adopted.revision = 0;
+        return backup::AddRestored(disk, directory, adopted);
+      });
+    }
+    replica->data_check.NoteWipe();
+    replica->data_check.ForgetArchivedRevisions();
   }
   const diagnosis::DataMark before{
       .cluster_id = cluster_.id(), .revision = cluster_.revision(), .at = clock_.Now()};
   clock_.Advance(minutes(1));
-  data_check_.NoteWipe();
   cluster_.Wipe();
-  data_check_.ForgetArchivedRevisions();
 
   // Without scrapes, only the backups of the empty cluster show the loss.
-  for (int i = dice_.OneIn(2) ? 3 : 0; i > 0 && !scene_.IsLossOnRecord(); --i) {
-    Step(hours(1), [this] { EnqueueScheduledBackup(); });
+  for (int i = dice_.OneIn(2) ? 3 : 0; i > 0 && !IsLossOnRecord(); --i) {
+    Step(hours(1), [this] { EnqueueScheduledBackup(*PickReplica()); });
   }
-  if (scene_.IsLossOnRecord()) return report_.Count("event: a backup reveals the wipe");
-  // In the daemon, health::DataWatch writes this record after the next scrape.
-  Operate([&] {
-    const diagnosis::DataLoss loss{
-        .before = before,
-        .found = {.cluster_id = cluster_.id(), .revision = 1, .at = clock_.Now()},
-        .evidence = "the cluster was wiped"};
-    return backup::SaveLossRecord(host_.disk(), host_.directory(), {.loss = loss});
-  });
+  const bool is_revealed = IsLossOnRecord();
+  for (const auto& replica : replicas_) {
+    if (replica->scene.IsLossOnRecord()) continue;
+    // In the daemon, health::DataWatch writes this record after the next scrape.
+    Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
+      const diagnosis::DataLoss loss{
+          .before = before,
+          .found = {.cluster_id = cluster_.id(), .revision = 1, .at = clock_.Now()},
+          .evidence = "the cluster was wiped"};
+      return backup::SaveLossRecord(disk, directory, {.loss = loss});
+    });
+  }
+  if (is_revealed) return report_.Count("event: a backup reveals the wipe");
   ScheduledStep(hours(1));
 }
 
@@ -168,27 +180,35 @@ void Year::Restore() {
   const std::string id = PickBackup();
   if (id.empty()) return;
   report_.Count("event: restore", id);
-  data_check_.NoteRestore();
-  data_check_.ForgetArchivedRevisions();
+  for (const auto& replica : replicas_) {
+    replica->data_check.NoteRestore();
+    replica->data_check.ForgetArchivedRevisions();
+  }
   clock_.Advance(minutes(1));
-  cluster_.Restore(*inventory_.Restore(id));
-  Operate([&] {
-    return backup::AddRestored(host_.disk(), host_.directory(),
-                               {.cluster_id = cluster_.id(),
-                                .from = inventory_.Scan().at(id).manifest.cluster_id,
-                                .revision = cluster_.revision(),
-                                .plan_id = {},
-                                .at = clock_.Now()});
-  });
-  if (scene_.IsLossOnRecord()) AcceptLoss();  // as health::DataWatch does when it sees the restore
+  const std::uint64_t replaced = cluster_.id();
+  const std::uint64_t origin = chosen_->inventory.Scan().at(id).manifest.cluster_id;
+  cluster_.Restore(*chosen_->inventory.Restore(id));
+  for (const auto& replica : replicas_) {
+    Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
+      return backup::AddRestored(disk, directory,
+                                 {.cluster_id = cluster_.id(),
+                                  .from = replica == chosen_ ? origin : replaced,
+                                  .revision = cluster_.revision(),
+                                  .plan_id = {},
+                                  .at = clock_.Now()});
+    });
+  }
+  if (IsLossOnRecord()) AcceptLoss();  // as health::DataWatch does when it sees the restore
 }
 
 void Year::AcceptLoss() {
   report_.Count("event: data loss ends");
-  data_check_.NoteLossEnded();
-  Operate([this] {
-    return backup::AcceptLoss(host_.disk(), host_.directory(), false, clock_.Now()).status();
-  });
+  for (const auto& replica : replicas_) {
+    replica->data_check.NoteLossEnded();
+    Operate(*replica, [this](Disk& disk, const Files::Path& directory) {
+      return backup::AcceptLoss(disk, directory, false, clock_.Now()).status();
+    });
+  }
 }
 
 void Year::DeleteManyKeys() {
@@ -199,16 +219,16 @@ void Year::DeleteManyKeys() {
   // Some writes are newer than the last backup, so only the archive has the exact state.
   Step(hours(1), [this] { Write(1); });
   const StateNumber before = cluster_.state();
-  const StateNumber backed_up = data_check_.newest_state();
+  const StateNumber backed_up = chosen_->data_check.newest_state();
   bool was_watching = false;
   Step(hours(1), [&] {
     report_.Count("event: mass deletion");
-    was_watching = host_.archived().received == cluster_.revision();
+    was_watching = chosen_->host.archived().received == cluster_.revision();
     cluster_.Delete(keys);
   });
   // Only a running archive can notice a mass deletion.
-  if (was_watching && host_.archived().received == cluster_.revision()) {
-    data_check_.NoteMassDeletion(backed_up, before);
+  if (was_watching && chosen_->host.archived().received == cluster_.revision()) {
+    chosen_->data_check.NoteMassDeletion(backed_up, before);
   }
   ScheduledStep(hours(1));
 }
@@ -219,34 +239,38 @@ void Year::Pin() {
   report_.Count("event: pin", id);
   backup::Hold hold{.by = "manual", .since = clock_.Now(), .until = {}, .reason = {}};
   if (dice_.OneIn(2)) hold.until = hold.since + days(dice_.Between(1, 90));
-  Operate([&] { return backup::Pin(host_.disk(), host_.directory(), id, hold).status(); });
-  data_check_.NotePin(id, hold.until.value_or(WallTime::max()));
+  Operate(*chosen_, [&](Disk& disk, const Files::Path& directory) {
+    return backup::Pin(disk, directory, id, hold).status();
+  });
+  chosen_->data_check.NotePin(id, hold.until.value_or(WallTime::max()));
   if (hold.until) return;
-  After(dice_.Between(5, 40), [this, id] {
-    if (!inventory_.Scan().contains(id)) return;
+  After(dice_.Between(5, 40), [this, id, replica = chosen_] {
+    if (!replica->inventory.Scan().contains(id)) return;
     report_.Count("event: unpin", id);
-    data_check_.NoteUnpin(id);
-    Operate([&] { return backup::Unpin(host_.disk(), host_.directory(), id).status(); });
+    replica->data_check.NoteUnpin(id);
+    Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
+      return backup::Unpin(disk, directory, id).status();
+    });
   });
 }
 
 void Year::FillDisk() {
   // Usually it leaves about what the backups have now, where the decisions are hardest.
-  Bytes room = host_.disk().used() * dice_.Between(40, 120) / 100;
+  Bytes room = chosen_->host.disk().used() * dice_.Between(40, 120) / 100;
   if (dice_.OneIn(3)) room = dice_.Any<Bytes>({-kMargin / 2, -2 * kMargin, -kCapacity});
   report_.Count("event: another program fills the disk", std::to_string(room));
-  LeaveForBackups(room);
-  is_disk_filled_ = true;
-  After(dice_.Between(1, 5), [this] {
-    is_disk_filled_ = false;
-    LeaveForBackups(usual_room_);
+  LeaveForBackups(*chosen_, room);
+  chosen_->is_disk_filled = true;
+  After(dice_.Between(1, 5), [this, replica = chosen_] {
+    replica->is_disk_filled = false;
+    LeaveForBackups(*replica, replica->usual_room);
   });
   if (dice_.OneIn(2)) ScheduledStep(hours(1));
 }
 
 std::string Year::PickBackup() {
   std::vector<std::string> ids;
-  for (const auto& [id, stored] : inventory_.Scan()) {
+  for (const auto& [id, stored] : chosen_->inventory.Scan()) {
     if (stored.restores) ids.push_back(id);
   }
   return ids.empty() ? "" : dice_.Any(ids);

@@ -11,6 +11,7 @@
 #include "exporter/backup/events.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/offsite/copier.h"
+#include "exporter/offsite/copy_retention.h"
 #include "exporter/offsite/offload.h"
 #include "exporter/offsite/rclone_override.h"
 
@@ -165,19 +166,19 @@ void Host::StartArchive() {
     daemon_->store.NoteDatabaseSize(static_cast<std::uint64_t>(cluster_.database_bytes()));
     return archive::ClusterSettings();
   };
-  daemon_->keeper.emplace(
-      archive::KeeperContext{.env = env_,
-                             .cluster = config_.name,
-                             .catalogue = directory(),
-                             .board = daemon_->board,
-                             .keep_within = config().archive->keep_within,
-                             .base_age_max = config().archive->keep_within / 4 * 5,
-                             .ask_for_backup = ask_for_backup,
-                             .keys = [] { return DigestKeys(); },
-                             .read_settings = read_settings,
-                             .activity = &daemon_->activity,
-                             .mass_deletion = config().archive->mass_deletion},
-      daemon_->store);
+  daemon_->keeper.emplace(archive::KeeperContext{.env = env_,
+                                                 .cluster = config_.name,
+                                                 .catalogue = directory(),
+                                                 .board = daemon_->board,
+                                                 .keep_within = config().archive->keep_within,
+                                                 .base_age_max = config().archive->keep_within / 4 *
+                                                                 (config().lock ? 1 : 5),
+                                                 .ask_for_backup = ask_for_backup,
+                                                 .keys = [] { return DigestKeys(); },
+                                                 .read_settings = read_settings,
+                                                 .activity = &daemon_->activity,
+                                                 .mass_deletion = config().archive->mass_deletion},
+                          daemon_->store);
   daemon_->window = std::make_shared<ObservedWindow>(*daemon_->keeper, on_cut);
   daemon_->settings.reclaim.archive = daemon_->window;
   daemon_->settings.on_kept = [this] { daemon_->keeper->Wake(); };
@@ -207,6 +208,14 @@ void Host::RunNextJob() {
   }
   queue_.pop_front();
   history_.push_back(std::move(job));
+}
+
+void Host::TraceCopies() {
+  const auto round = offsite::Round::Begin(offsite::CopySourceOf(config_),
+                                           config().destinations.front(), {env_, instruments_}, {});
+  for (const auto& decision : offsite::DecideOnCopies(*round, **round->ReadLocal())) {
+    env_.log.Log(LogLevel::kDebug, "copy", {{"backup", decision.id}, {"reason", decision.reason}});
+  }
 }
 
 Result<std::string> Host::RestoreRevision(std::int64_t revision) {

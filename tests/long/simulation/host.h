@@ -48,6 +48,8 @@ class Host {
   const Files::Path& directory() const { return config().directory; }
   Disk& disk() { return disk_; }
 
+  // Logs why each copy is kept, according to the cache.
+  void TraceCopies();
   // Point-in-time recovery from the local files. Returns the snapshot.
   Result<std::string> RestoreRevision(std::int64_t revision);
 

@@ -44,6 +44,14 @@ inline constexpr auto kRequiredCounts = std::to_array<std::string_view>({
     "room: scratch file removed",
 });
 
+inline constexpr auto kRequiredReplicaCounts = std::to_array<std::string_view>({
+    "replicas: a copy was displaced by another host's",
+    "replicas: a host was off for over a week",
+    "replicas: a host was replaced",
+    "replicas: a retired host's copy expired",
+    "room: backup offloaded",
+});
+
 class Report final : public Logger {
  public:
   Report(const Clock& clock, bool is_traced) : clock_(clock), is_traced_(is_traced) {}

@@ -191,8 +191,10 @@ Ids SpaceCheck::FindRemovable(WhenFull setting) const {
   const StoredBackups& backups = scene_.inventory.Scan();
   const Ids retained = FindRetained(backups, *config_.retention, now);
   const Ids exempt = FindExemptFromSpace(backups, *config_.retention, now);
-  const bool can_offload = setting >= WhenFull::kOffload && scene_.bucket.is_reachable &&
-                           !config_.destinations.empty() && config_.destinations.front().retention;
+  // A replica must first tell the others, so it is not certain to offload a copied backup.
+  const bool can_offload = !config_.lock && setting >= WhenFull::kOffload &&
+                           scene_.bucket.is_reachable && !config_.destinations.empty() &&
+                           config_.destinations.front().retention;
   Ids ids;
   for (const auto& [id, stored] : backups) {
     if (exempt.contains(id) || stored.local_bytes == 0) continue;

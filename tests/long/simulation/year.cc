@@ -11,7 +11,7 @@ constexpr int kInitialKeys = 16;
 constexpr std::size_t kValueBytes = 3'000;
 
 // The seed itself picks the kind of installation, so that a few consecutive seeds cover all kinds.
-config::BackupConfig DrawConfig(std::uint64_t seed, retention::Dice& dice) {
+config::BackupConfig DrawConfig(std::uint64_t seed, int hosts, retention::Dice& dice) {
   config::BackupConfig config;
   config.directory = "/srv/backups";
   config.attest = config::AttestPolicy::kOff;
@@ -27,12 +27,14 @@ config::BackupConfig DrawConfig(std::uint64_t seed, retention::Dice& dice) {
   if (!dice.OneIn(5)) config.archive = config::ArchiveConfig{.mass_deletion = 8};
 
   const std::uint64_t kind = seed % 5;
-  if (kind == 1 || kind == 2 || (kind != 3 && dice.OneIn(2))) {
+  if (hosts > 1) config.lock.emplace();
+  if (hosts > 1 || kind == 1 || kind == 2 || (kind != 3 && dice.OneIn(2))) {
     config::DestinationConfig& destination = config.destinations.emplace_back();
     destination.name = "far";
     destination.remote = kRemote;
     destination.compress = !dice.OneIn(4);
     destination.retention = retention;
+    destination.retention->is_cluster_wide = kind != 0;
     if (dice.OneIn(2)) destination.retention->rules.resize(1);
     // When a copy is read back depends on the random part of its ID, which no seed controls.
     destination.verify_interval = std::chrono::years(200);
@@ -50,128 +52,168 @@ config::BackupConfig DrawConfig(std::uint64_t seed, retention::Dice& dice) {
 
 }  // namespace
 
-Year::Year(std::uint64_t seed, bool is_traced)
-    : dice_(seed, 0),
-      report_(clock_, is_traced),
-      host_(DrawConfig(seed, dice_), kCapacity, cluster_, bucket_, clock_, report_) {
+Year::Year(std::uint64_t seed, int hosts, bool is_traced)
+    : dice_(seed, 0), report_(clock_, is_traced) {
   // Packing compares its deadline with the real steady clock, so this one must be ahead of that.
   constexpr std::chrono::years kLead{30};
   clock_.Advance(kLead);
   clock_.StepWall(-kLead);
-  host_.disk().on_write = [this](const Files::Path& path, const Disk::File& file, Bytes added) {
+  bucket_.on_delete = [this](const std::string& name) {
+    running_->data_check.CheckCopyDeletion(name);
+    if (replicas_.size() > 1) bucket_check_.CheckDeletion(name);
+  };
+  const config::BackupConfig config = DrawConfig(seed, hosts, dice_);
+  if (config.disk == config::DiskConfig()) report_.Count("config: without the disk settings");
+  AddKeys(kInitialKeys);
+  cluster_.Publish();
+  while (std::ssize(replicas_) < hosts) replicas_.push_back(MakeReplica(config));
+}
+
+std::shared_ptr<Replica> Year::MakeReplica(const config::BackupConfig& config) {
+  auto replica = std::make_shared<Replica>(config, cluster_, bucket_, clock_, report_);
+  replica->number = ++hosts_created_;
+  Disk& disk = replica->host.disk();
+  SpaceCheck& check = replica->space_check;
+  disk.on_write = [this, &check](const Files::Path& path, const Disk::File& file, Bytes added) {
     // Otherwise the backups of one job would be ordered by the random part of their IDs.
     if (path.native().ends_with(".db.partial")) clock_.Advance(Milliseconds(5));
-    space_check_.CheckWrite(path, file, added);
+    check.CheckWrite(path, file, added);
   };
-  host_.disk().on_remove = [this](const Files::Path& path) { space_check_.CheckRemoval(path); };
-  host_.on_cut = [this](const Ids& bases) {
-    if (!host_.disk().has_crashed()) space_check_.CheckCut(bases);
+  disk.on_remove = [&check](const Files::Path& path) { check.CheckRemoval(path); };
+  replica->host.on_cut = [&disk, &check](const Ids& bases) {
+    if (!disk.has_crashed()) check.CheckCut(bases);
   };
-  bucket_.on_delete = [this](const std::string& name) { data_check_.CheckCopyDeletion(name); };
+  const int scale = config.disk.when_full == config::WhenFull::kRefuse ? 3 : 1;
+  replica->usual_room = cluster_.database_bytes() * dice_.Between(7, 16) * scale;
+  LeaveForBackups(*replica, replica->usual_room);
+  return replica;
+}
+
+const std::shared_ptr<Replica>& Year::PickReplica() {
+  return replicas_.size() == 1 ? replicas_.front() : dice_.Any(replicas_);
+}
+
+bool Year::IsLossOnRecord() const {
+  return std::ranges::any_of(replicas_,
+                             [](const auto& replica) { return replica->scene.IsLossOnRecord(); });
 }
 
 const Report& Year::Play() {
-  const config::DiskConfig& settings = host_.config().disk;
-  if (settings == config::DiskConfig()) report_.Count("config: without the disk settings");
-  AddKeys(kInitialKeys);
-  cluster_.Publish();
-  const int scale = settings.when_full == config::WhenFull::kRefuse ? 3 : 1;
-  usual_room_ = cluster_.database_bytes() * dice_.Between(7, 16) * scale;
-  LeaveForBackups(usual_room_);
-
   const SteadyTime end = clock_.Steady() + std::chrono::days(365);
   ScheduledStep(Seconds(1));
   while (clock_.Steady() < end) {
+    chosen_ = PickReplica();
     PlayEvent();
-    // Otherwise a disk that the protected backups have outgrown would stay full all year.
-    if (refusals_ >= 4 && !is_disk_filled_) {
+    for (const auto& replica : replicas_) {
+      // Otherwise a disk that the protected backups have outgrown would stay full all year.
+      if (replica->refusals < 4 || replica->is_disk_filled) continue;
       report_.Count("event: the operator frees space");
-      usual_room_ += 4 * cluster_.database_bytes();
-      LeaveForBackups(usual_room_);
+      replica->usual_room += 4 * cluster_.database_bytes();
+      LeaveForBackups(*replica, replica->usual_room);
     }
     // Short gaps let the pins and the archive window of one episode reach into the next.
     const std::chrono::days gap(dice_.OneIn(3) ? 60 : 1);
     ScheduledStep(std::chrono::hours(7) + dice_.UpTo(gap));
   }
+  if (replicas_.size() > 1) Settle();
   return report_;
 }
 
 void Year::ScheduledStep(Nanoseconds pause) {
   Step(pause, [this] {
     Write(dice_.Between(1, 3));
-    EnqueueScheduledBackup();
+    EnqueueScheduledBackup(*PickReplica());  // the one that gets the lock
   });
 }
 
-void Year::EnqueueScheduledBackup() {
-  host_.Enqueue({.kind = backup::TriggerKind::kSchedule}, {.backup_class = "scheduled"});
+void Year::EnqueueScheduledBackup(Replica& replica) {
+  replica.host.Enqueue({.kind = backup::TriggerKind::kSchedule}, {.backup_class = "scheduled"});
 }
 
 void Year::Step(Nanoseconds pause, const std::function<void()>& change) {
   ++step_;
   while (auto due = planned_.extract(step_)) due.mapped()();
-  host_.disk().WriteBack();
   clock_.Advance(pause);
   report_.Count("steps");
-  if (dice_.OneIn(5)) {
+  for (const auto& replica : replicas_) replica->host.disk().WriteBack();
+  if (can_crash_ && dice_.OneIn(5)) {
     crashing_task_ = dice_.Any<Task>({Task::kStart, Task::kFollow, Task::kKeepArchive,
                                       Task::kBackUp, Task::kBackUp, Task::kMaintain, Task::kCopy});
-    if (crashing_task_ == Task::kStart) host_.Kill();
+    Replica& replica = *PickReplica();
+    crashing_host_ = replica.number;
+    if (crashing_task_ == Task::kStart) replica.host.Kill();
   }
-  if (!host_.is_running()) Run(Task::kStart);
-  Run(Task::kFollow);
+  dice_.Shuffle(replicas_);
+  for (const auto& replica : replicas_) {
+    if (!replica->host.is_running() && !replica->is_switched_off) Run(*replica, Task::kStart);
+  }
+  RunAll(Task::kFollow);
   // The daemon has not slept through a long pause: it has renewed its pins.
-  if (pause > std::chrono::hours(12)) Run(Task::kKeepArchive);
+  if (pause > std::chrono::hours(12)) RunAll(Task::kKeepArchive);
 
   cluster_.Compact();
   change();
   cluster_.Publish();
-  Run(Task::kFollow);
+  RunAll(Task::kFollow);
   clock_.Advance(Seconds(61));  // completes the segment
-  Run(Task::kFollow);
-  data_check_.CheckArchive(false);
-  if (!host_.has_queued_job()) Run(Task::kMaintain);
-  // In the daemon, the keeper and the worker race.
-  if (!host_.has_queued_job() || dice_.OneIn(4)) Run(Task::kKeepArchive);
-  RunJobs();
-  Run(Task::kCopy);
-  data_check_.CheckArchive(dice_.OneIn(4));
-}
-
-void Year::RunJobs() {
-  while (host_.has_queued_job() && Run(Task::kBackUp) && Run(Task::kMaintain)) {
-    data_check_.CheckNewBackup();
-    const bool has_succeeded = host_.last_job().state == backup::JobState::kSucceeded;
-    refusals_ = has_succeeded ? 0 : refusals_ + 1;
-    if (has_succeeded && !std::exchange(has_clock_stepped_, false)) data_check_.CheckBounds();
-    Run(Task::kKeepArchive);
+  RunAll(Task::kFollow);
+  for (const auto& replica : replicas_) {
+    replica->data_check.CheckArchive(false);
+    if (!replica->host.has_queued_job()) Run(*replica, Task::kMaintain);
+    // In the daemon, the keeper and the worker race.
+    if (!replica->host.has_queued_job() || dice_.OneIn(4)) Run(*replica, Task::kKeepArchive);
+    RunJobs(*replica);
+    Run(*replica, Task::kCopy);
+    replica->data_check.CheckArchive(dice_.OneIn(4));
   }
 }
 
-bool Year::Run(Task task) {
-  if (!host_.is_running() && task != Task::kStart) return false;
+void Year::RunJobs(Replica& replica) {
+  while (replica.host.has_queued_job() && Run(replica, Task::kBackUp) &&
+         Run(replica, Task::kMaintain)) {
+    replica.data_check.CheckNewBackup();
+    const bool has_succeeded = replica.host.last_job().state == backup::JobState::kSucceeded;
+    replica.refusals = has_succeeded ? 0 : replica.refusals + 1;
+    if (has_succeeded && !std::exchange(replica.has_clock_stepped, false)) {
+      replica.data_check.CheckBounds();
+    }
+    Run(replica, Task::kKeepArchive);
+  }
+}
+
+void Year::RunAll(Task task) {
+  for (const auto& replica : replicas_) Run(*replica, task);
+}
+
+bool Year::Run(Replica& replica, Task task) {
+  if (!replica.host.is_running() && task != Task::kStart) return false;
+  if (std::exchange(running_, &replica) != &replica) {
+    report_.Log(LogLevel::kDebug, "host", {{"number", replica.number}});
+  }
   clock_.Advance(Milliseconds(10));
-  Disk& disk = host_.disk();
-  disk.CrashAfter(crashing_task_ == task ? dice_.Between(1, dice_.OneIn(2) ? 15 : 70) : 0);
+  Disk& disk = replica.host.disk();
+  const bool crashes = crashing_task_ == task && crashing_host_ == replica.number;
+  disk.CrashAfter(crashes ? dice_.Between(1, dice_.OneIn(2) ? 15 : 70) : 0);
   const std::size_t violations = report_.violations.size();
-  space_check_.BeforeTask(task);
-  host_.Run(task);
+  replica.space_check.BeforeTask(task);
+  replica.host.Run(task);
   disk.CrashAfter(0);
 
   const bool has_crashed = disk.has_crashed();
   if (has_crashed) {
-    Crash();
+    Crash(replica);
   } else {
-    space_check_.AfterTask();
+    replica.space_check.AfterTask();
   }
-  if (space_check_.has_cut_archive()) data_check_.ForgetArchivedRevisions();
-  data_check_.CheckBackups();
-  if (report_.violations.size() > violations) TraceBackups();
+  if (replica.space_check.has_cut_archive()) replica.data_check.ForgetArchivedRevisions();
+  replica.data_check.CheckBackups();
+  if (task == Task::kCopy && replicas_.size() > 1) bucket_check_.AfterCopying(replica);
+  if (report_.violations.size() > violations) TraceBackups(replica);
   return !has_crashed;
 }
 
-void Year::TraceBackups() {
-  for (const auto& [id, stored] : inventory_.Scan()) {
+void Year::TraceBackups(Replica& replica) {
+  for (const auto& [id, stored] : replica.inventory.Scan()) {
     std::vector<std::string> pins;
     for (const backup::Hold& hold : stored.manifest.holds) {
       if (hold.IsActive(clock_.Now())) pins.push_back(hold.by);
@@ -187,14 +229,15 @@ void Year::TraceBackups() {
   }
 }
 
-void Year::Crash() {
+void Year::Crash(Replica& replica) {
   crashing_task_.reset();
-  host_.Kill();
+  replica.host.Kill();
   const bool is_power_cut = dice_.OneIn(2);
   report_.Count(is_power_cut ? "event: power cut" : "event: crash");
   if (!is_power_cut) return;
   const std::uint64_t survivors = dice_.Below(~std::uint64_t{0});
-  host_.disk().CutPower([&](std::size_t change) { return (survivors >> change % 64) % 2 == 1; });
+  replica.host.disk().CutPower(
+      [&](std::size_t change) { return (survivors >> change % 64) % 2 == 1; });
 }
 
 void Year::After(int steps, std::function<void()> action) {
@@ -218,15 +261,16 @@ void Year::Put(const std::string& key) {
   cluster_.Put(key, value);
 }
 
-void Year::LeaveForBackups(Bytes bytes) {
-  const Bytes floor = FloorOf(host_.config().disk, cluster_.database_bytes());
-  host_.disk().SetForeignBytes(kCapacity - floor - kMargin - bytes);
+void Year::LeaveForBackups(Replica& replica, Bytes bytes) {
+  const Bytes floor = FloorOf(replica.host.config().disk, cluster_.database_bytes());
+  replica.host.disk().SetForeignBytes(kCapacity - floor - kMargin - bytes);
 }
 
-void Year::Operate(const std::function<Status()>& command) {
+void Year::Operate(Replica& replica,
+                   const std::function<Status(Disk&, const Files::Path&)>& command) {
   clock_.Advance(Seconds(1));
-  host_.disk().AsOperator([&] {
-    const Status status = command();
+  replica.host.disk().AsOperator([&] {
+    const Status status = command(replica.host.disk(), replica.host.directory());
     report_.Require(status.ok(), "an operator's command succeeds", status.message());
   });
 }

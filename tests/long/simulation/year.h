@@ -8,33 +8,37 @@
 #include <optional>
 
 #include "tests/long/retention/history.h"
-#include "tests/long/simulation/data_check.h"
+#include "tests/long/simulation/bucket_check.h"
 #include "tests/unit/support/fake_clock.h"
 
 namespace warden::simulation {
 
 class Year {
  public:
-  Year(std::uint64_t seed, bool is_traced);
+  Year(std::uint64_t seed, int hosts, bool is_traced);
   const Report& Play();
 
  private:
+  std::shared_ptr<Replica> MakeReplica(const config::BackupConfig& config);
+  const std::shared_ptr<Replica>& PickReplica();
+  bool IsLossOnRecord() const;  // on any host
   // Lets time pass, applies `change`, and gives each task its turn.
   void Step(Nanoseconds pause, const std::function<void()>& change);
   void ScheduledStep(Nanoseconds pause);
-  void EnqueueScheduledBackup();
+  void EnqueueScheduledBackup(Replica& replica);
   // Returns false if the daemon is down or has crashed.
-  bool Run(Task task);
-  void Crash();
-  void TraceBackups();
-  void RunJobs();
+  bool Run(Replica& replica, Task task);
+  void RunAll(Task task);
+  void Crash(Replica& replica);
+  void TraceBackups(Replica& replica);
+  void RunJobs(Replica& replica);
   void After(int steps, std::function<void()> action);
   void Write(int count);
   void AddKeys(int count);
   void Put(const std::string& key);
   // Lets the other program take all but this much of the space above the floor and its margin.
-  void LeaveForBackups(Bytes bytes);
-  void Operate(const std::function<Status()>& command);
+  void LeaveForBackups(Replica& replica, Bytes bytes);
+  void Operate(Replica& replica, const std::function<Status(Disk&, const Files::Path&)>& command);
 
   void PlayEvent();
   void Grow();
@@ -54,26 +58,30 @@ class Year {
   // Returns "" if no backup restores.
   std::string PickBackup();
 
+  void ReplaceHost();
+  void SwitchHostOff();
+  void PassQuietDays(int count);
+  // Ends all trouble, and waits until the replaced hosts are forgotten.
+  void Settle();
+
   retention::Dice dice_;
   testing::FakeClock clock_;
   Report report_;
   Cluster cluster_{clock_};
   Bucket bucket_;
-  Host host_;
-  Inventory inventory_{host_.disk(), host_.directory(), bucket_, cluster_};
-  const Scene scene_{host_, inventory_, cluster_, bucket_, clock_, report_};
-  SpaceCheck space_check_{scene_};
-  DataCheck data_check_{scene_};
+  Replicas replicas_;
+  BucketCheck bucket_check_{replicas_, bucket_, clock_, report_};
 
-  Bytes usual_room_ = 0;
-  bool is_disk_filled_ = false;
-  int refusals_ = 0;  // in a row
+  std::shared_ptr<Replica> chosen_;  // the host that the current episode happens to
+  Replica* running_ = nullptr;       // the host of the current task
+  int hosts_created_ = 0;
+  int crashing_host_ = 0;
   int step_ = 0;
   std::multimap<int, std::function<void()>> planned_;  // by step
   std::optional<Task> crashing_task_;
   int keys_created_ = 0;
   bool is_compressible_ = true;
-  bool has_clock_stepped_ = false;  // since the last backup
+  bool can_crash_ = true;
 };
 
 }  // namespace warden::simulation
