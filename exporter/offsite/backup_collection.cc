@@ -276,6 +276,9 @@ Status BackupCollection::Delete(const Names& ids) {
   if (IsAboutDestination(announced.code())) return announced;
   Names deletable = ids;
   if (!announced.ok() && !round_.ledger.other_hosts.empty()) {
+    // If the local disk is full too, nothing would remember that these copies were pruned.
+    WARDEN_RETURN_IF_ERROR(
+        round_.hosts->Save(round_.files(), round_.directory(), round_.config().name));
     std::erase_if(deletable,
                   [&](const std::string& id) { return !round_.claims.uploaded.contains(id); });
   }

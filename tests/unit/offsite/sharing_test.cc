@@ -198,6 +198,20 @@ TEST_F(SharingTest, NeitherAClockStepNorAFullBucketRetiresAHost) {
   EXPECT_TRUE(Has(id));
 }
 
+TEST_F(SharingTest, ADeletionWaitsUntilItCanBeRecorded) {
+  const Ids own = {Upload("a"), Upload("a")};
+  UploadMany("b");
+  On("a");
+  files_.FailWhere([](testing::FileOperation, const Files::Path& path) {
+    return path.native().find("far.hosts.") != std::string::npos;
+  });
+  EXPECT_FALSE(Copy().ok());
+  EXPECT_TRUE(Has(own[0]));
+  files_.FailNever();
+  EXPECT_EQ(LostOn("a"), Ids());
+  EXPECT_FALSE(Has(own[0]));
+}
+
 TEST_F(SharingTest, BackupsOfAWipedClusterDisplaceNothing) {
   const Ids before = {Upload("a"), Upload("a")};
   revision_ = 1;
