@@ -95,9 +95,13 @@ Result<ChosenVersion> Repository::Choose(const VersionQuery& query) const {
   const auto latest = std::ranges::max_element(backups_, {}, &backup::Brief::created);
   if (!time && latest != backups_.end() && latest->created < version->since) {
     chosen.warnings.push_back(
-        "the files changed after the latest backup; for the version that "
-        "belongs to that backup, pass its ID, " +
-        latest->id);
+        "the files changed after backup " + latest->id +
+        "; pass that ID if you restore it without the later writes from the archive");
+  }
+  if (!version->has_api_server &&
+      std::ranges::any_of(stored_.OfHost(query.host), &offsite::FileVersion::has_api_server)) {
+    chosen.warnings.emplace_back(
+        "this version has no API server manifest, but another one does; select it with --id");
   }
   return chosen;
 }

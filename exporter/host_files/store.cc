@@ -106,7 +106,7 @@ Result<bool> StoreSealed(const config::ClusterConfig& cluster, const Env& env) {
   version.stored = env.clock.Now();
   if (IsRateLimited(own, version.stored)) return false;
 
-  // The IDs keep their order even if the clock is set back.
+  // The IDs keep their order even if the clock goes backwards.
   if (!own.empty())
     version.stored = std::max<WallTime>(version.stored, own.back().stored + Milliseconds(1));
   version.id = backup::MakeId(version.stored, std::random_device()());

@@ -141,8 +141,7 @@ Run DeclareFilesList(CLI::App& app) {
   auto flags = std::make_shared<FileVersionFlags>();
   flags->Declare(app);
   flags->format.Declare(app);
-  app.footer(
-      "The backup directory has this host's versions. A destination has those of all hosts.");
+  app.footer("The backup directory has this host's versions. A destination has every host's.");
   return [flags](Console& console) { return ExitCode(console, ListFileVersions(console, *flags)); };
 }
 
