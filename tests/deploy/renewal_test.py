@@ -85,7 +85,7 @@ class Renewal(unittest.TestCase):
     def log_tail(self) -> str:
         return journal(self.machine, "etcd-warden*")[-4000:]
 
-    def init(self) -> None:
+    def init(self, flags: str = "--destination none") -> None:
         shutil.copy(stripped_binary(), self.machine.path("/root/etcd-warden"))
         # Unlike a release, a development build needs shared libraries.
         ldd = subprocess.run(["ldd", stripped_binary()], capture_output=True, check=False)
@@ -93,7 +93,7 @@ class Renewal(unittest.TestCase):
             if not self.machine.path(library).exists():
                 shutil.copy(library, self.machine.path(library))
         self.machine.shell(
-            f"/root/etcd-warden init --destination none --endpoints {ENDPOINT}"
+            f"/root/etcd-warden init {flags} --endpoints {ENDPOINT}"
             f" --cacert {PKI}/ca.crt --cert {CLIENT}.crt --key {CLIENT}.key"
         )
 
@@ -176,6 +176,24 @@ class Renewal(unittest.TestCase):
 
         apt(machine, "remove", "etcd-warden")
         self.assertEqual("not-found", show(machine, WATCHER, "LoadState"))
+
+    def test_the_files_service_follows_a_renewal(self) -> None:
+        machine = self.machine
+        apt(machine, "install", "--no-install-recommends", "age", "rclone")
+        machine.must("mkdir", "/srv/far")
+        self.init("--destination /srv/far --control-plane-files")
+        self.start()
+        source = "--destination /srv/far/local --key-file /etc/etcd-warden/recovery.key"
+        compare = f"""rm -rf /root/out; etcd-warden files extract {source} --output /root/out
+            for file in {CLIENT}.key /srv/pki/server.key /etc/default/etcd; do
+              cmp $file /root/out$file
+            done
+            etcd-warden status -w summary | grep -E '^files +protected'"""
+        wait_until(lambda: machine.shell(compare), PATIENCE, "a first version", [self], interval=3)
+        self.issue(CLIENT)
+        self.await_newest_certificate()
+        wait_until(lambda: machine.shell(compare), PATIENCE, "a new version", [self], interval=3)
+        self.assertEqual("0", show(machine, "etcd-warden-files.service", "NRestarts"))
 
     def test_the_remedy_for_an_older_unit(self) -> None:
         machine = self.machine
