@@ -147,7 +147,8 @@ def watcher_stops_reading(world: World) -> Iterator[None]:
     gateway = member.connect()
     for _ in range(1500):  # more than the connection and etcd's buffers take
         gateway.call("kv/put", LONG_TIMEOUT, key=encode(b"/busy"), value=value)
-    time.sleep(120)
+    # The finding needs a reading that is two minutes old, and those are kept 50 s apart.
+    time.sleep(120 + 50)
     yield
     watcher.kill()
 
