@@ -142,7 +142,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
-          backup_disk.cc
+          backup_disk.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
@@ -185,7 +185,7 @@ warden_module(backup
   SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc id_part.cc jobs.cc lineage.cc
           alert_incidents.cc engine_maintenance.cc housekeeper.cc projection.cc reclaim_plan.cc
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
-          prune.cc quarantine.cc queue.cc render.cc resources.cc
+          prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           compress.cc local_forms.cc timeline.cc worker.cc)
 
@@ -281,7 +281,8 @@ warden_module(recover
        restore salvage snapshot upkeep workload
   SOURCES agent.cc assess.cc assignment.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc
-          decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc inspector.cc link_ends.cc look.cc
+          decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc
+          manual_restore.cc remote_replace.cc inspector.cc link_ends.cc look.cc
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc
           rehearsal.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
           sampler.cc situation.cc stages.cc stored.cc survey.cc
@@ -353,7 +354,7 @@ warden_module(doctor
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
           data_disk.cc disk_budget.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
-          destinations.cc directory_access.cc down_members.cc
+          destinations.cc directory_access.cc down_members.cc host_problems.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc)
 
 warden_module(setup
@@ -378,7 +379,8 @@ warden_module(app
        page snapshot upkeep webhook
   SOURCES actions.cc alerts.cc archive.cc backups.cc bearer.cc build.cc describe.cc discovery.cc drills.cc
           reclaim_sources.cc
-          endpoint_log.cc heartbeat.cc host.cc local_etcds.cc local_reports.cc manual_routes.cc member_pages.cc
+          endpoint_log.cc heartbeat.cc
+          idle_observer.cc host.cc local_etcds.cc local_reports.cc manual_routes.cc member_pages.cc
           page_look.cc page_routes.cc probe.cc public_address.cc routes.cc runtime.cc scrape.cc serve.cc space.cc
           maintenance.cc sidecar.cc supervision.cc targets.cc)
 set_source_files_properties(app/build.cc PROPERTIES COMPILE_DEFINITIONS

@@ -1,5 +1,6 @@
 #include "exporter/app/local_reports.h"
 
+#include "exporter/app/idle_observer.h"
 #include "exporter/app/page_look.h"
 #include "exporter/app/scrape.h"
 #include "exporter/base/environment.h"
@@ -30,6 +31,7 @@ Result<doctor::DaemonReport> CompleteReport(doctor::DaemonReport report, Runtime
   const auto budget = std::min<Milliseconds>(runtime.config()->scrape.timeout, kLookTimeout);
   const collector::Observed observed =
       cluster->Observe(runtime.After(budget), ClusterRuntime::Sharing::kJoinOnly);
+  RefreshBackups(*cluster);
   report.readings = health::ShareReadings(SourcesOf(*cluster, env), observed.observation->Wait());
   cluster->maintenance->Follow(observed.observation->Wait());
   report.maintenance = cluster->maintenance->report();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/app/idle_observer.h"
 #include "exporter/app/reclaim_sources.h"
 #include "exporter/app/space.h"
 #include "exporter/app/targets.h"
@@ -226,6 +227,7 @@ backup::Settings Runtime::MakeSettings(const ClusterRuntime& cluster) const {
     return backup::RevisionMark{
         .cluster_id = seen->cluster_id, .revision = seen->revision, .at = seen->at};
   };
+  settings.discovers = config.discover;
   settings.quota_bytes = config.quota_backend_bytes;
   if (config.space) {
     settings.space = MakeSpaceWork(config, cluster.observer->highest_revision(), common_);
@@ -258,6 +260,7 @@ void Runtime::Start(const Runtime* previous) {
     if (is_new && cluster->incident_store) cluster->incident_store->Start(stop_token());
     if (!cluster->worker) continue;
     if (is_new) {
+      StartIdleObserver(*cluster, env().clock, stop_token());
       offsite::ReportRemovedDestinations(offsite::CopySourceOf(cluster->config),
                                          cluster->config.backup->destinations, env());
     }

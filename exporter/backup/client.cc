@@ -136,18 +136,30 @@ class JobClient {
   }
 
   void ReportFailedAttempt(const Job& job) {
-    if (!job.next_try || job.next_try == reported_) return;
+    if (!job.next_try) return;
+    const Clock& clock = context_.env.clock;
+    if (!reported_) failing_since_ = clock.Steady();
+    // Once `next_try` has passed, an attempt is running, and may well succeed.
+    has_given_up_ = options_.retry_timeout && *job.next_try > clock.Now() &&
+                    clock.Steady() - failing_since_ >= *options_.retry_timeout;
+    if (job.next_try == reported_) return;
     reported_ = job.next_try;
     last_error_ = job.error;
     progress_.Note(job.error + "; next attempt at " + FormatTime(*job.next_try));
   }
 
   bool MayWait() const {
-    return context_.env.clock.Steady() < end_ && !options_.stop.stop_requested();
+    return context_.env.clock.Steady() < end_ && !has_given_up_ && !options_.stop.stop_requested();
   }
 
   Status TimeoutError() const {
     if (options_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+    if (has_given_up_) {
+      return {
+          Code::kUnavailable,
+          "job " + id_ + " keeps failing to connect to etcd",
+          {"if etcd's certificates have changed, restart etcd-warden. Then run ", {"backup take"}}};
+    }
     return {Code::kDeadlineExceeded,
             (last_error_.empty() ? "" : last_error_ + "; ") + "job " + id_ +
                 " did not finish within --timeout; any etcd-warden that uses " +
@@ -165,6 +177,8 @@ class JobClient {
   int queued_polls_ = 0;
   std::string last_error_;
   std::optional<WallTime> reported_;  // the last `next_try` that was reported
+  SteadyTime failing_since_{};
+  bool has_given_up_ = false;
 };
 
 }  // namespace

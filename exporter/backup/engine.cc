@@ -12,10 +12,12 @@
 #include "exporter/backup/preflight.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/queue.h"
+#include "exporter/backup/restore_record.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/diagnosis/diagnose.h"
+#include "exporter/etcd/membership.h"
 
 namespace warden::backup {
 namespace {
@@ -179,23 +181,36 @@ Engine::Failure Engine::TryOnce(Job& job, const Settings& settings, const std::s
   if (!summary.ok()) return snapshot::TakeError{Stage::kWrite, summary.error()};
   Attempt attempt{.job = job,
                   .settings = settings,
-                  .context = {.env = context_.env,
+                  .context = {.env = context_.env.WithStop(stop),
                               .cluster = *settings.cluster,
                               .attest = settings.config.attest},
                   .deadline = {.at = SteadyTime::max(), .stop = stop}};
   if (job.trigger.kind == TriggerKind::kSchedule) SlowDown(attempt);
   LimitSpace(attempt);
-  if (const std::optional<Manifest>& newest = (*summary)->newest_good) {
-    ExpectClusterOf(*newest, catalogue_.directory(), attempt.context);
-    if (job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
-      job.state = JobState::kSkipped;
-      job.backup_ids = {newest->id};
-      job.error = "nothing has changed since backup " + newest->id;
-      return std::nullopt;
-    }
+  const std::optional<Manifest>& newest = (*summary)->newest_good;
+  if (newest) ExpectClusterOf(*newest, catalogue_.directory(), attempt.context);
+  DiscoverMembers(attempt);
+  if (newest && job.order.skip_if_unchanged && IsUnchanged(attempt, *newest)) {
+    job.state = JobState::kSkipped;
+    job.backup_ids = {newest->id};
+    job.error = "nothing has changed since backup " + newest->id;
+    return std::nullopt;
   }
   const bool all = job.order.action == config::RuleAction::kSnapshotAllMembers;
   return all ? BackUpEveryMember(attempt) : BackUpBestMember(attempt);
+}
+
+// Verification needs a quorum. After the first backup, the daemon's observer keeps the list
+// current.
+void Engine::DiscoverMembers(const Attempt& attempt) {
+  const Settings& settings = attempt.settings;
+  if (!settings.discovers || discovered_.lock() == settings.cluster) return;
+  const auto observation = settings.cluster->Observe(attempt.context.env.After(kObserveTimeout));
+  auto members = etcd::AgreedMembers(observation->Wait(), attempt.context.cluster_id);
+  if (!members) members = etcd::AgreedMembers(observation->Wait());  // perhaps a restored cluster
+  if (!members) return;
+  settings.cluster->Discover(*members);
+  discovered_ = settings.cluster;
 }
 
 void Engine::LimitSpace(Attempt& attempt) const {
@@ -298,6 +313,15 @@ Engine::Failure Engine::Keep(Attempt& attempt, const std::string& id,
     Note(attempt.job, "the cluster was restored and now has the id " +
                           FormatId(manifest.cluster_id) + "; earlier backups belong to cluster " +
                           FormatId(before));
+  }
+  if (const auto& inspection = taken.verification.inspection) {
+    const Status imported = ImportRestoreChain(
+        context_.env.files, catalogue_.directory(),
+        FindRestoreChain(inspection->contents.restore_records, manifest.cluster_id),
+        {.cluster_id = manifest.cluster_id,
+         .revision = inspection->revision(),
+         .at = manifest.started});
+    if (!imported.ok()) Note(attempt.job, "cannot record the restore: " + imported.message());
   }
   manifest.id = id;
   manifest.job_id = attempt.job.id;

@@ -9,7 +9,6 @@
 #include "exporter/backup/revision_marks.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/record_store.h"
-#include "exporter/mvcc/compare.h"
 
 namespace warden::backup {
 namespace {
@@ -19,6 +18,8 @@ namespace {
 constexpr std::chrono::hours kSetBackRemembered{24};
 // A backup from a member that is a little behind can have a lower revision than the backup before.
 constexpr Seconds kLagOfMember{10};
+// A restore explains a change of the cluster ID, in either direction, for this long.
+constexpr std::chrono::hours kRestoreExplains{24};
 
 using diagnosis::DataLoss;
 using diagnosis::DataMark;
@@ -59,6 +60,42 @@ Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const
   return ReadManifest(files, directory, found->id);
 }
 
+// The highest revision that the cluster `found` had before it was replaced; 0: it was never seen.
+Result<std::int64_t> FindRevisionBefore(Files& files, const Files::Path& directory,
+                                        const DataMark& before, const DataMark& found) {
+  WARDEN_ASSIGN_OR_RETURN(const DataMark seen, ReadHighestSeen(files, directory, found.cluster_id));
+  std::int64_t highest = seen.at <= std::max(before.at, found.at) ? seen.revision : 0;
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
+                          SummaryCache::Of(files, directory)->Read(Freshness::kNames));
+  for (const Brief& backup : summary->backups) {
+    if (backup.cluster_id == found.cluster_id && backup.verified() && backup.created <= before.at)
+      highest = std::max(highest, backup.revision.value_or(0));
+  }
+  return highest;
+}
+
+// Finds the loss if the first backup after those of a restored cluster has the original ID again.
+Result<std::optional<DataLoss>> FindReturnToOriginal(Files& files, const Files::Path& directory,
+                                                     const Summary& summary,
+                                                     const LossRecord& record,
+                                                     const DataMark& found) {
+  const auto previous = std::ranges::find_if(summary.backups, [&](const Brief& backup) {
+    return backup.verified() && !backup.is_assembled && backup.started < found.at;
+  });
+  const std::optional<DataLoss> none;
+  if (previous == summary.backups.end() || previous->cluster_id == found.cluster_id) return none;
+  const DataMark before{.cluster_id = previous->cluster_id,
+                        .revision = previous->revision.value_or(0),
+                        .at = previous->created};
+  WARDEN_ASSIGN_OR_RETURN(const Lineage lineage, Lineage::Load(files, directory));
+  const bool is_original =
+      lineage.AreRelated(before.cluster_id, found.cluster_id) &&
+      std::ranges::count(lineage.restores(), found.cluster_id, &RestoredCluster::cluster_id) == 0;
+  if (!is_original || !record.Counts(before)) return none;
+  WARDEN_ASSIGN_OR_RETURN(const bool is_undo, IsRestoreOf(files, directory, before, found));
+  return is_undo ? none : diagnosis::FindLoss(before, found);
+}
+
 }  // namespace
 
 Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory) {
@@ -90,6 +127,9 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now
                             IsRestoreOf(files, directory, record.loss->found, found));
     return has_ended ? SaveLossRecord(files, directory, {.settled = found.at}) : Status();
   }
+  WARDEN_ASSIGN_OR_RETURN(record.loss,
+                          FindReturnToOriginal(files, directory, *summary, record, found));
+  if (record.loss) return SaveLossRecord(files, directory, record);
   WARDEN_ASSIGN_OR_RETURN(record.loss, FindOpenLoss(files, directory, found));
   if (!record.loss) {
     WARDEN_ASSIGN_OR_RETURN(const auto contradicted,
@@ -195,9 +235,18 @@ Result<bool> IsRestoreOf(Files& files, const Files::Path& directory, const DataM
         return each.cluster_id == found.cluster_id && each.at > before.at;
       });
   if (is_restored_since || found.cluster_id == before.cluster_id) return is_restored_since;
+  // The old cluster runs on between the plan and the restore, and comes back with an undo. A
+  // rollback of the hosts looks just like an undo, so only a recent record counts.
+  const bool is_recent = std::ranges::any_of(lineage.restores(), [&](const RestoredCluster& each) {
+    return (each.cluster_id == found.cluster_id || each.cluster_id == before.cluster_id) &&
+           before.at - each.at <= kRestoreExplains;
+  });
+  if (!is_recent) return false;
   // The old id also returns if the members of a restored cluster begin empty.
-  WARDEN_ASSIGN_OR_RETURN(const DataMark own, ReadHighestSeen(files, directory, found.cluster_id));
-  return mvcc::FindBreak(own.ToSummary(), found.ToSummary()) == mvcc::Break::kNotFound;
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t had,
+                          FindRevisionBefore(files, directory, before, found));
+  if (had > 0) return found.revision >= had;
+  return std::ranges::count(lineage.restores(), found.cluster_id, &RestoredCluster::cluster_id) > 0;
 }
 
 Result<std::optional<DataLoss>> FindOpenLoss(Files& files, const Files::Path& directory,

@@ -3,9 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/restore_record.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/mutex.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
 
@@ -28,6 +31,28 @@ bool RespondsOnHostsOf(const etcd::ClusterView& view, std::uint64_t cluster_id,
     }
   }
   return false;
+}
+
+// A search costs etcd a snapshot, so refused backups and their retries share one per hour.
+Result<RestoreChain> FetchRestoreChainCached(etcd::Cluster& cluster, std::uint64_t cluster_id,
+                                             const Manifest& newest, const Env& env) {
+  struct Search {
+    RestoreChain chain;
+    SteadyTime expires;
+  };
+  static Mutex mutex;
+  static std::map<std::pair<std::string, std::uint64_t>, Search> searches;
+  const std::pair key(newest.id, cluster_id);
+  const SteadyTime now = env.clock.Steady();
+  {
+    const MutexLock lock(mutex);
+    std::erase_if(searches, [&](const auto& each) { return each.second.expires <= now; });
+    if (searches.contains(key)) return searches.at(key).chain;
+  }
+  WARDEN_ASSIGN_OR_RETURN(RestoreChain chain, FetchRestoreChain(cluster, cluster_id, env));
+  const MutexLock lock(mutex);
+  searches[key] = {chain, now + std::chrono::hours(1)};
+  return chain;
 }
 
 }  // namespace
@@ -60,7 +85,13 @@ void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
   context.newest_revision = newest.revision;
   context.may_follow = [env = context.env, &cluster = context.cluster, directory,
                         newest](const etcd::MemberStatus& other) -> Status {
-    WARDEN_ASSIGN_OR_RETURN(const Lineage lineage, Lineage::Load(env.files, directory));
+    WARDEN_ASSIGN_OR_RETURN(Lineage lineage, Lineage::Load(env.files, directory));
+    if (!lineage.AreRelated(newest.cluster_id, other.cluster_id)) {
+      // This may be a preview, so the chain is stored only together with the backup.
+      WARDEN_ASSIGN_OR_RETURN(RestoreChain chain,
+                              FetchRestoreChainCached(cluster, other.cluster_id, newest, env));
+      lineage = ExtendLineage(lineage, std::move(chain));
+    }
     WARDEN_RETURN_IF_ERROR(
         lineage.CheckFollows(newest.cluster_id, other.cluster_id, other.revision));
     return CheckNotAbandoned(cluster, other.cluster_id, newest, directory, env);

@@ -113,6 +113,10 @@ Result<BucketEdits> EditBuckets(const NewCluster& cluster, const BucketOptions& 
   } else {
     if (!options.keep_alarms) edits.emptied.push_back(kAlarmBucket);
     EditMeta(cluster, options.target, edits);
+    if (!options.restore_record.empty()) {
+      Put(mvcc::kClusterBucket, std::string(mvcc::kRestoreRecordPrefix) + FormatId(cluster.id),
+          options.restore_record, edits);
+    }
   }
   if (options.disable_auth) Put(kAuthBucket, "authEnabled", std::string(1, '\0'), edits);
   if (options.bump) WARDEN_RETURN_IF_ERROR(Bump(*options.bump, edits));

@@ -21,7 +21,7 @@ std::string CanonicalAddress(const std::string& url) {
 // Names do not count, because another cluster on this host can use the same ones.
 bool IsDownAt(const diagnosis::MemberVerdict& member, const std::vector<std::string>& urls) {
   if (member.state != diagnosis::MemberState::kUnreachable || member.is_obsolete) return false;
-  return std::ranges::count(urls, CanonicalAddress(member.endpoint), CanonicalAddress) > 0;
+  return HasEndpointIn(member, urls);
 }
 
 void DropConnectionAdvice(diagnosis::MemberVerdict& member, Findings& findings) {
@@ -34,6 +34,10 @@ void DropConnectionAdvice(diagnosis::MemberVerdict& member, Findings& findings) 
 }
 
 }  // namespace
+
+bool HasEndpointIn(const diagnosis::MemberVerdict& member, const std::vector<std::string>& urls) {
+  return std::ranges::count(urls, CanonicalAddress(member.endpoint), CanonicalAddress) > 0;
+}
 
 std::vector<machine::DownEtcd> FindDownEtcds(Files& files, const diagnosis::Verdict& verdict) {
   const auto& members = verdict.members;

@@ -10,6 +10,8 @@
 
 namespace warden::doctor {
 
+bool HasEndpointIn(const diagnosis::MemberVerdict& member, const std::vector<std::string>& urls);
+
 // Inspects the services, static pods and containers of this host that are behind the members that
 // do not respond. Does nothing if all respond.
 std::vector<machine::DownEtcd> FindDownEtcds(Files& files, const diagnosis::Verdict& verdict);

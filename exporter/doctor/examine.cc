@@ -15,6 +15,7 @@
 #include "exporter/doctor/credentials.h"
 #include "exporter/doctor/data_disk.h"
 #include "exporter/doctor/destinations.h"
+#include "exporter/doctor/host_problems.h"
 #include "exporter/doctor/installed_service.h"
 #include "exporter/doctor/members.h"
 #include "exporter/doctor/running_daemon.h"
@@ -150,6 +151,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   diagnosis::Verdict& verdict = gathered.subject.verdict;
   verdict = checkup.Finish(view);
   const auto down = ExplainDownMembers(FindDownEtcds(env.files, verdict), verdict);
+  AddHostProblems(env.files, gathered.now, verdict);
   const ClusterFacts facts{.config = cluster,
                            .view = view,
                            .health = health::AssessEtcd(gathered),

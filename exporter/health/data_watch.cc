@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "exporter/archive/bases.h"
+#include "exporter/backup/restore_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/health/backup_sample.h"
@@ -21,6 +22,14 @@ constexpr Seconds kAnswerTime{5};
 // A member's writes wait while it computes a hash.
 constexpr std::chrono::minutes kComparisonInterval{30};
 constexpr std::chrono::hours kRememberedWithoutBackups{1};
+
+// 0: unknown.
+std::uint64_t FindClusterOfNewestBackup(Files& files, const Files::Path& directory) {
+  const auto summary = backup::SummaryCache::Of(files, directory)
+                           ->Read(backup::Freshness::kRecent)
+                           .IgnoreError("the next round retries");
+  return summary && (*summary)->newest_good ? (*summary)->newest_good->cluster_id : 0;
+}
 
 }  // namespace
 
@@ -128,6 +137,37 @@ std::optional<DataMark> DataWatch::Ask(const std::stop_token& stop) const {
   const auto observation = cluster_->Observe({.at = clock_.Steady() + kAnswerTime, .stop = stop});
   const etcd::ClusterView& view = observation->Wait();
   return diagnosis::MarkOf(diagnosis::Diagnose({.view = view}), view.started);
+}
+
+// Costs etcd a snapshot, so each unknown cluster is searched once, and failures back off.
+void DataWatch::LookForRestore(const State& state, const DataMark& now,
+                               const std::stop_token& stop) {
+  const std::optional<DataLoss>& loss = state.record.loss ? state.record.loss : state.suspicion;
+  if (directory_.empty()) return;
+  // Without a suspicion, only a backup may have seen the old cluster.
+  const std::uint64_t known =
+      loss ? loss->before.cluster_id : FindClusterOfNewestBackup(files_, directory_);
+  if (known == 0 || known == now.cluster_id) return;
+  if (search_.cluster_id != now.cluster_id) search_ = {.cluster_id = now.cluster_id};
+  if (clock_.Steady() < search_.retry_at) return;
+
+  const auto search = [&]() -> Status {
+    WARDEN_ASSIGN_OR_RETURN(const auto lineage, backup::Lineage::Load(files_, directory_));
+    if (lineage.AreRelated(known, now.cluster_id)) return {};
+    WARDEN_ASSIGN_OR_RETURN(
+        const backup::RestoreChain chain,
+        backup::FetchRestoreChain(*cluster_, now.cluster_id, {.clock = clock_, .stop = stop}));
+    if (!backup::ExtendLineage(lineage, chain).AreRelated(known, now.cluster_id)) return {};
+    log_.Log(LogLevel::kInfo, "found the record of a restore",
+             {{"etcd_cluster", name_}, {"plan", chain.front().plan_id}});
+    return backup::ImportRestoreChain(files_, directory_, chain, now);
+  };
+  const Status searched = search();
+  search_.retry_at = SteadyTime::max();
+  if (searched.ok()) return;
+  search_.retry_at = clock_.Steady() + kLossPoll * (1 << std::min(search_.failures++, 10));
+  log_.Log(LogLevel::kWarn, "cannot look for the record of a restore",
+           {{"etcd_cluster", name_}, {"error", searched}});
 }
 
 // `backup adopt` changes the file.
@@ -257,6 +297,7 @@ Nanoseconds DataWatch::Look(const std::stop_token& stop) {
   const bool was_calm = !state.suspicion && !state.record.loss;
   if (was_calm && !state.is_unsaved && unchecked().ok()) {
     if (directory_.empty()) return kUntilWoken;
+    if (state.mark) LookForRestore(state, *state.mark, stop);
     // Backups and uploads record losses that no scrape can see.
     const auto stored =
         backup::LoadLossRecord(files_, directory_).IgnoreError("the next round retries");
@@ -266,6 +307,9 @@ Nanoseconds DataWatch::Look(const std::stop_token& stop) {
   }
   const bool was_proven = state.is_proven;
   const std::optional<DataMark> now = Ask(stop);
+  if (now) LookForRestore(state, *now, stop);
+  // An interrupted search must not leave a loss on record.
+  if (stop.stop_requested() && !state.is_unsaved) return kLossPoll;
   ReadRecord(state);
   if (now && !state.unread_marks.ok()) {
     const backup::LastMark last = backup::FindLastMark(files_, directory_, state.record, now->at);

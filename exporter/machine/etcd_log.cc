@@ -1,10 +1,12 @@
 #include "exporter/machine/etcd_log.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <span>
 #include <utility>
 
+#include "exporter/base/number.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/etcd_end.h"
@@ -28,21 +30,6 @@ Result<std::pair<std::int64_t, std::string>> ReadTail(Files& files, const Files:
   std::string_view text = AsText(bytes).substr(0, count);
   if (state.size_bytes > kLogTailBytes) text.remove_prefix(text.find('\n') + 1);  // a partial line
   return std::pair(state.changed_seconds, std::string(text));
-}
-
-Result<std::string> ReadNewestPodLog(Files& files, const Files::Path& pods) {
-  const EditedTexts none;
-  std::pair<std::int64_t, std::string> newest;
-  for (const char* pod : {"kube-system_etcd-*", "openshift-etcd_etcd-*"}) {
-    WARDEN_ASSIGN_OR_RETURN(const auto paths,
-                            SettingsFiles(files, none).Match(pods / pod / "etcd/*.log"));
-    for (const Files::Path& path : paths) {
-      // The kubelet deletes old logs at any time.
-      WARDEN_ASSIGN_OR_RETURN(const auto tail, IfPresent(ReadTail(files, path)));
-      if (tail && tail->first >= newest.first) newest = *tail;
-    }
-  }
-  return newest.second;
 }
 
 }  // namespace
@@ -80,9 +67,32 @@ EtcdLog ReadEtcdLog(Files& files, const InstalledEtcd& etcd) {
   return ReadServiceLog(etcd.source);
 }
 
+Result<std::vector<PodRun>> ReadPodRuns(Files& files, const Files::Path& pods) {
+  const EditedTexts none;
+  std::multimap<std::pair<std::int64_t, int>, PodRun> by_time;
+  for (const char* pod : {"kube-system_etcd-*", "openshift-etcd_etcd-*"}) {
+    WARDEN_ASSIGN_OR_RETURN(const auto paths,
+                            SettingsFiles(files, none).Match(pods / pod / "etcd/*.log"));
+    for (const Files::Path& path : paths) {
+      // The kubelet deletes old logs at any time.
+      WARDEN_ASSIGN_OR_RETURN(const auto tail, IfPresent(ReadTail(files, path)));
+      if (!tail) continue;
+      const int restarts = ParseNumber<int>(path.stem().string()).value_or(0);
+      by_time.emplace(std::pair(tail->first, restarts),
+                      PodRun{restarts, MakeEtcdLog(tail->second, "").lines});
+    }
+  }
+  std::vector<PodRun> runs;
+  for (auto& [time, run] : by_time) runs.push_back(std::move(run));
+  return runs;
+}
+
 EtcdLog ReadPodLog(Files& files, const Files::Path& pods) {
-  return MakeEtcdLog(ReadNewestPodLog(files, pods),
-                     "crictl logs $(crictl ps -a -q -l --name '^etcd$')");
+  Result<std::vector<PodRun>> runs = ReadPodRuns(files, pods);
+  EtcdLog log{.command = "crictl logs $(crictl ps -a -q -l --name '^etcd$')",
+              .failure = runs.status()};
+  if (runs.ok() && !runs->empty()) log.lines = std::move(runs->back().lines);
+  return log;
 }
 
 std::vector<std::string> DescribeLog(const EtcdLog& log) {

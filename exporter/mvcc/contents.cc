@@ -97,6 +97,10 @@ Status ReadCluster(std::string_view key, std::string_view value, Contents& conte
     contents.downgrade = {
         .enabled = enabled != nullptr && enabled->is_boolean() && enabled->get<bool>(),
         .target_version = FindString(*json, "target-version").value_or("")};
+  } else if (key.starts_with(kRestoreRecordPrefix)) {
+    constexpr std::size_t kRecordsBytesMax = 1 << 20;
+    if (contents.restore_records.size() + value.size() <= kRecordsBytesMax)
+      contents.restore_records += value;
   }
   return {};
 }
@@ -175,7 +179,7 @@ constexpr std::array<BucketReader, 10> kBuckets = {{
     {"auth", ReadAuth},
     {"authRoles", ReadRole},
     {"authUsers", ReadUser},
-    {"cluster", ReadCluster},
+    {kClusterBucket, ReadCluster},
     {kKeyBucket, nullptr},
     {kLeaseBucket, ReadLease},
     {"members", ReadMember},

@@ -34,7 +34,7 @@ class Assigner {
       ExplainRunning(has_quorum || (!gets_quorum && able >= group.quorum));
     for (const std::size_t i : decision_.With({Condition::kUnknown, Condition::kLost})) {
       if (decision_.members[i].condition == Condition::kUnknown || !all_[i].machine) {
-        RefuseUnknown(i, {"run ", {"recover"}, " on its host"});
+        RefuseUnknown(i, AdviseOnUnreached(all_[i], gets_quorum));
       } else if (gets_quorum && !AddObstaclesOf(i) && !RefuseReplacement(i)) {
         decision_.to_replace.push_back(i);
       }
@@ -50,17 +50,30 @@ class Assigner {
       if (condition == Condition::kGone) RefuseIfListening(member);
       if (condition == Condition::kOutside || condition == Condition::kGone) continue;
       if (wishes_.needs_no_machines && !member.machine) continue;
+      if (IsRestoredManually(member)) {
+        decision_.to_restore.push_back(i);
+        continue;
+      }
       const bool is_known = condition != Condition::kUnknown || wishes_.names_state;
       if (member.machine && member.machine->missing_mount.empty() && is_known) {
         decision_.to_restore.push_back(i);
-        RefuseIfCutOff(i);
+        if (!RefusePortConflict(i)) RefuseIfCutOff(i);
         continue;
       }
       // etcd lists a member without a name until its first start.
       const bool is_unstarted = member.member.id != 0 && member.member.name.empty();
-      RefuseUnknown(i, "add --gone " + ShellWord(member.Label()) +
-                           (is_unstarted ? " if this member was added but never started"
-                                         : " if the host is permanently lost"));
+      Remedy remedy = "add --gone " + ShellWord(member.Label()) +
+                      (is_unstarted ? " if this member was added but never started"
+                                    : " if the host is permanently lost");
+      if (member.failure.Is(kNoEtcdOnHost)) {
+        remedy =
+            remedy.Then({". On a reinstalled Kubernetes node, first restore its files with `files "
+                         "extract`; see ",
+                         {"help", {"lost-control-plane"}}});
+      } else if (wishes_.uses_ssh && situation_.distribution.empty()) {
+        remedy = remedy.Then(". Without SSH, `recover --no-ssh` prints the commands for each host");
+      }
+      RefuseUnknown(i, remedy);
     }
     if (decision_.to_restore.empty() && decision_.obstacles.empty() && !wishes_.needs_no_machines) {
       Refuse("no host is left for the cluster",
@@ -79,6 +92,26 @@ class Assigner {
     for (const Status& each : obstacles)
       decision_.obstacles.push_back(each.WithContext(all_[i].Label()));
     return !obstacles.empty();
+  }
+
+  bool IsRestoredManually(const MemberFacts& member) const {
+    return !wishes_.uses_ssh && situation_.distribution.empty() && !member.machine &&
+           !member.host.empty() && !member.member.name.empty() && !member.member.peer_urls.empty();
+  }
+
+  bool RefusePortConflict(std::size_t i) {
+    const std::optional<MachineFacts>& machine = all_[i].machine;
+    return machine && !machine->port_conflict.ok() && RefuseAll(i, {machine->port_conflict});
+  }
+
+  static Remedy AdviseOnUnreached(const MemberFacts& member, bool has_quorum) {
+    Remedy there("run ", {"recover"}, " on its host");
+    if (!has_quorum) return there;
+    return there
+        .Then({". If the host is permanently lost, run ", {"member remove", {member.Label()}}})
+        .Then({", or set it up again and run ",
+               {.command = "member replace", .arguments = {member.Label()}, .runs_elsewhere = true},
+               " there"});
   }
 
   bool HasMismatch() const { return situation_.hashes && !situation_.hashes->mismatched.empty(); }
@@ -144,6 +177,7 @@ class Assigner {
   }
 
   bool AddObstaclesOf(std::size_t i) {
+    if (RefusePortConflict(i)) return true;
     if (decision_.members[i].condition != Condition::kWorks && RefuseIfCutOff(i)) return true;
     return RefuseAll(i, all_[i].view.obstacles);
   }
@@ -183,6 +217,7 @@ class Assigner {
   }
 
   Remedy AdviseOnHost(const MemberFacts& member, const Remedy& otherwise) const {
+    if (!wishes_.uses_ssh) return otherwise;
     const std::string correct =
         "set the SSH target with --host " + ShellWord(member.Label()) + "=SSH-TARGET";
     if (!member.failure.Is(kNoEtcdOnHost)) {

@@ -145,6 +145,7 @@ void MachineFacts::ListFields(RecordFields& fields) {
   fields("distribution", distribution);
   fields("configured_peer_urls", configured_peer_urls);
   fields("unchecked", unchecked);
+  fields("port_conflict", port_conflict, Presence::kAdded);
 }
 
 void LiveMember::ListFields(RecordFields& fields) {
@@ -173,6 +174,7 @@ void LiveView::ListFields(RecordFields& fields) {
   fields("silent", silent);
   fields("obstacles", obstacles);
   fields("certificate", certificate);
+  fields("restart_loop", restart_loop, Presence::kAdded);
 }
 
 void HashVerdict::ListFields(RecordFields& fields) {

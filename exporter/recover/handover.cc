@@ -20,7 +20,7 @@ namespace warden::recover {
 namespace {
 
 Files::Path HandoverFile(const restore::Plan& plan, const std::string& distribution) {
-  return ScratchDirectory() / ("etcd-restore-" + plan.id) / SnapshotNameFor(distribution);
+  return HandoverDirectory(plan) / SnapshotNameFor(distribution);
 }
 
 // A member on this machine comes first, because it needs no copy of the file.
@@ -36,17 +36,6 @@ std::vector<MemberFacts> ListStayingMembers(const Situation& situation, const De
     return std::pair(!each.machine, !each.host.empty());
   });
   return members;
-}
-
-Result<std::unique_ptr<restore::SnapshotSource>> OpenPlanned(
-    const restore::Plan& plan, const Options& options, const Env& env,
-    std::optional<offsite::UnpackedFile>& unpacked) {
-  const Files::Path file = options.SnapshotOf(plan);
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
-  WARDEN_ASSIGN_OR_RETURN(
-      unpacked, recovery_point::Unpack(env.files, file, options.source.fetch.identity_file,
-                                       env.progress, env.stop));
-  return restore::SnapshotSource::Open(env.files, unpacked.value().path(), plan, env.stop);
 }
 
 // The database is written and proven as for any restore, in a directory that is then removed.
@@ -73,6 +62,32 @@ Status WriteProvenSnapshot(const restore::Plan& plan, const Files::Path& file,
 }
 
 }  // namespace
+
+Files::Path HandoverDirectory(const restore::Plan& plan) {
+  return ScratchDirectory() / ("etcd-restore-" + plan.id);
+}
+
+Status FillHandoverDirectory(const restore::Plan& plan, const Env& env,
+                             const std::function<Status(const Files::Path&)>& fill) {
+  const Files::Path directory = HandoverDirectory(plan);
+  WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(directory));
+  // The plan has shown the name, so another user can have made the directory.
+  WARDEN_RETURN_IF_ERROR(CheckIsOurs(directory));
+  const Status written = fill(directory);
+  if (!written.ok()) env.files.RemoveTree(directory).IgnoreError("the first error is reported");
+  return written.WithContext("write " + directory.string());
+}
+
+Result<std::unique_ptr<restore::SnapshotSource>> OpenPlanned(
+    const restore::Plan& plan, const Options& options, const Env& env,
+    std::optional<offsite::UnpackedFile>& unpacked) {
+  const Files::Path file = options.SnapshotOf(plan);
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(file));
+  WARDEN_ASSIGN_OR_RETURN(
+      unpacked, recovery_point::Unpack(env.files, file, options.source.fetch.identity_file,
+                                       env.progress, env.stop));
+  return restore::SnapshotSource::Open(env.files, unpacked.value().path(), plan, env.stop);
+}
 
 Status ProposeHandover(const Situation& situation, const Decision& decision,
                        const restore::Plan& plan, const Env& env, Proposal& proposal) {
@@ -130,14 +145,9 @@ void AddHandoverRehearsal(const Situation& situation, const Indexes& members, Pr
 
 Status WriteHandover(const restore::Plan& plan, const std::string& distribution,
                      const Options& options, const Env& env) {
-  const Files::Path file = HandoverFile(plan, distribution);
-  WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(file.parent_path()));
-  // The plan has shown the name, so another user can have made the directory.
-  WARDEN_RETURN_IF_ERROR(CheckIsOurs(file.parent_path()));
-  const Status written = WriteProvenSnapshot(plan, file, options, env);
-  if (!written.ok())
-    env.files.RemoveTree(file.parent_path()).IgnoreError("the first error is reported");
-  return written.WithContext("write " + file.string());
+  return FillHandoverDirectory(plan, env, [&](const Files::Path& directory) {
+    return WriteProvenSnapshot(plan, directory / SnapshotNameFor(distribution), options, env);
+  });
 }
 
 }  // namespace warden::recover

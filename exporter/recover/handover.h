@@ -6,10 +6,21 @@
 
 #include "exporter/recover/options.h"
 #include "exporter/recover/proposal.h"
+#include "exporter/restore/run/snapshot_source.h"
 
 namespace warden::recover {
 
 inline constexpr const char* kHandoverWay = "handover";
+
+// Where the files for the operator are written.
+Files::Path HandoverDirectory(const restore::Plan& plan);
+// Creates this directory, and removes it again if `fill` fails.
+Status FillHandoverDirectory(const restore::Plan& plan, const Env& env,
+                             const std::function<Status(const Files::Path&)>& fill);
+// Opens the plan's snapshot. `unpacked` must outlive the result.
+Result<std::unique_ptr<restore::SnapshotSource>> OpenPlanned(
+    const restore::Plan& plan, const Options& options, const Env& env,
+    std::optional<offsite::UnpackedFile>& unpacked);
 
 // Turns the proposal of a rebuild or a restore into a handover. Changes nothing.
 Status ProposeHandover(const Situation& situation, const Decision& decision,

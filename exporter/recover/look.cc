@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "exporter/base/host.h"
 #include "exporter/base/socket.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/machine/listens.h"
 #include "exporter/machine/peer_checks.h"
+#include "exporter/machine/port_conflict.h"
+#include "exporter/machine/restart_loop.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/restore/run/journal.h"
 #include "exporter/upkeep/data_fault.h"
@@ -70,6 +73,16 @@ Result<std::vector<RestoreReceipt>> ReadReceipts(Files& files, const Files::Path
          .undone = each.state == restore::RunState::kUndone ? each.ended : std::nullopt});
   }
   return receipts;
+}
+
+Status CheckPortConflict(Files& files, const machine::InstalledEtcd& etcd) {
+  if (etcd.supervisor) return {};
+  const auto installed = machine::FindInstalled(files, {.host = HostName()})
+                             .IgnoreError("a failed start still reports the port");
+  const auto conflict = installed ? machine::FindPortConflict(files, *installed) : std::nullopt;
+  const bool is_involved = conflict && (conflict->blocked.data_dir == etcd.data_dir ||
+                                        conflict->holder.data_dir == etcd.data_dir);
+  return is_involved ? conflict->error : Status();
 }
 
 }  // namespace
@@ -238,6 +251,7 @@ MachineFacts LookAtMachine(const machine::InstalledEtcd& etcd, const etcd::Clust
   }
   facts.data = data;
   facts.is_running = runs();
+  facts.port_conflict = CheckPortConflict(files, etcd);
   return facts;
 }
 
@@ -281,6 +295,8 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
       view.obstacles.push_back(Refusal(each.found, each.advice));
     }
   }
+  const auto loop = machine::FindRestartLoop(env.files, etcd, env.clock.Now());
+  if (loop && loop->was_ready) view.restart_loop = loop->error;
   // etcd reserves the next file of its log when it starts.
   const Result<std::string> room =
       machine::CheckRoom(env.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);

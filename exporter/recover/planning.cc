@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/offsite/destination.h"
+#include "exporter/recover/manual_restore.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/apart.h"
@@ -287,7 +288,6 @@ Status Planner::TryNamedState() {
   return {};
 }
 
-// The new cluster has the machines that were reached.
 restore::PlanOptions Planner::MakePlanOptions() const {
   restore::PlanOptions wanted{.source = options_.source, .is_preview = options_.is_preview};
   if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
@@ -297,6 +297,11 @@ restore::PlanOptions Planner::MakePlanOptions() const {
   wanted.leaders = recovery_point::LeaderPolicy::kKeepUnchanged;
   if (const auto quota = options_.cluster.quota_backend_bytes) wishes.quota_bytes = *quota;
   SetMembers(situation_, decision_.to_restore, wishes);
+  if (NeedsManualRestore(situation_, decision_)) {
+    // Each host finds its own directories, and a leader can change before the steps are run.
+    wishes.data_dirs = wishes.wal_dirs = {};
+    wanted.leaders = recovery_point::LeaderPolicy::kLeaveOut;
+  }
   return wanted;
 }
 
@@ -314,11 +319,12 @@ Result<Database> Planner::CreatePlan(restore::PlanOptions wanted, const std::str
 void SetMembers(const Situation& situation, const Indexes& members, restore::PlanWishes& wishes) {
   std::vector<std::string> entries;
   for (const std::size_t i : members) {
-    const MachineFacts& machine = situation.members[i].machine.value();
-    const std::string& name = machine.member.name;
-    for (const std::string& url : machine.member.peer_urls) {
-      entries.push_back(Join({name, url}, "="));
-    }
+    const MemberFacts& facts = situation.members[i];
+    const Member& member = facts.machine ? facts.machine->member : facts.member;
+    const std::string& name = member.name;
+    for (const std::string& url : member.peer_urls) entries.push_back(Join({name, url}, "="));
+    if (!facts.machine) continue;
+    const MachineFacts& machine = *facts.machine;
     wishes.data_dirs.by_name[name] = machine.data_dir;
     if (machine.wal_dir) wishes.wal_dirs.by_name[name] = *machine.wal_dir;
     const bool is_older =

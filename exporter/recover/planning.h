@@ -50,7 +50,7 @@ class Planner {
   mvcc::HistorySummary named_state_;
 };
 
-// Sets the members, directories and etcd version of the new cluster. All hosts must be reached.
+// Sets the members, directories and etcd version of the new cluster.
 void SetMembers(const Situation& situation, const Indexes& members, restore::PlanWishes& wishes);
 
 // Records at the place of the backups that the cluster of the plan continues the restored cluster.

@@ -344,6 +344,11 @@ Proposal Propose(const Situation& situation, const Decision& decision, const Wis
   proposal.way = WayName(decision.way);
   proposal.reasons = decision.reasons;
   proposal.obstacles = decision.obstacles;
+  // No repair ends such a loop, so the plan runs, but does not leave a healthy cluster.
+  for (const MemberFacts& each : situation.members) {
+    const Status& loop = each.view.restart_loop;
+    if (!loop.ok()) proposal.obstacles.push_back(loop.WithContext(each.Label()));
+  }
   if (proposal.changes()) proposal.action = DescribeAction(situation, decision, plan);
   if (plan) {
     AddPlan(*plan, proposal);
@@ -456,8 +461,12 @@ Json ToJson(const Proposal& proposal, const Situation& situation, const Decision
   Json rehearsal = Json::array();
   for (const RehearsalResult& each : proposal.rehearsal) rehearsal.push_back(each.text);
   Json steps = Json::array();
-  for (const NextStep& each : proposal.next_steps)
+  Json commands = Json::array();
+  for (const NextStep& each : proposal.next_steps) {
     steps.push_back(each.text.Format(printer) + each.command);
+    if (each.member.empty()) continue;
+    commands.push_back({{"member", each.member}, {"command", each.command}});
+  }
   Json members = Json::array();
   for (std::size_t i = 0; i < situation.members.size(); ++i) {
     const MemberFacts& each = situation.members[i];
@@ -480,7 +489,9 @@ Json ToJson(const Proposal& proposal, const Situation& situation, const Decision
           {"notes", FormatAll(proposal.notes, printer)},
           {"rehearsal", rehearsal},
           {"obstacles", obstacles},
-          {"next_steps", steps}};
+          {"next_steps", steps},
+          {"directory", proposal.directory},
+          {"commands", commands}};
 }
 
 }  // namespace warden::recover

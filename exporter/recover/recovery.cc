@@ -8,10 +8,10 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/recover/assignment.h"
 #include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/handover.h"
+#include "exporter/recover/manual_restore.h"
 #include "exporter/recover/progress_of_restore.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recover/repair.h"
@@ -68,6 +68,17 @@ Status CheckNoOldMemberStays(const Situation& situation, const restore::Plan& pl
 
 Invocation UndoCommand() {
   return {"recover", {"--undo"}};
+}
+
+// Only a recent record explains a change of the cluster ID, so an old plan is dated anew.
+void RecordInBackups(restore::Plan plan, const Options& options, Fleet& fleet, const Env& env) {
+  const WallTime now = env.clock.Now();
+  if (now - plan.created > kInterruptionMax) plan.created = now;
+  Status adopted = AdoptPlan(plan, options, env);
+  if (adopted.ok() && options.daemon) adopted = options.daemon->Adopt(plan);
+  if (adopted.ok()) return;
+  fleet.Say("RISK the backup directory does not know the new cluster: " +
+            adopted.Format(env.progress.printer()));
 }
 
 }  // namespace
@@ -217,6 +228,7 @@ Status Recovery::PreviewRestore() {
     WARDEN_RETURN_IF_ERROR(CheckNoOldMemberStays(fleet_->situation(), plan));
   }
   participants_ = decision_.to_restore;
+  std::erase_if(participants_, [&](std::size_t i) { return !fleet_->member(i).machine; });
   journal_ = {.id = plan.id,
               .updated = journal_.updated + Milliseconds(1),
               .cluster_id = plan.cluster.id,
@@ -245,7 +257,12 @@ Status Recovery::ProposeNewWay() {
   if (plan_ && proposal_.changes() && !fleet_->situation().distribution.empty()) {
     return ProposeHandover(fleet_->situation(), decision_, *plan_, env_, proposal_);
   }
-  if (plan_ && proposal_.changes()) return PreviewRestore();
+  if (plan_ && proposal_.changes()) {
+    AddNewerLocalBackups(*plan_, options_, env_, proposal_);
+    WARDEN_RETURN_IF_ERROR(PreviewRestore());
+    if (!NeedsManualRestore(fleet_->situation(), decision_)) return {};
+    return ProposeManualRestore(fleet_->situation(), decision_, *plan_, options_, env_, proposal_);
+  }
   const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
   return is_healthy && options_.is_preview ? Rehearse() : Status();
 }
@@ -379,31 +396,33 @@ Status Recovery::RestoreAll() {
             .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
   }
-  Status adopted = AdoptPlan(plan, options_, env_);
-  if (adopted.ok() && options_.daemon) adopted = options_.daemon->Adopt(plan);
-  if (!adopted.ok()) {
-    fleet_->Say("RISK the backup directory does not know the new cluster: " +
-                adopted.Format(env_.progress.printer()));
-  }
+  RecordInBackups(plan, options_, *fleet_, env_);
   WARDEN_RETURN_IF_ERROR(
       stages.Restore(participants_, decision_, journal_)
           .AndRemedy(
               {"run the same command again to continue, or roll back with ", UndoCommand()}));
-  if (options_.destination_arguments.empty()) return {};
+  ResumeBackups();
+  return {};
+}
+
+void Recovery::ResumeBackups() {
+  if (options_.destination_arguments.empty()) return;
+  const restore::Plan& plan = plan_.value();
   const Status described = DescribeSuccessor(plan, options_, env_);
   if (!described.ok()) {
     fleet_->Say("RISK the destination does not know the new cluster: " + described.message());
   }
-  if (options_.daemon) return {};
+  if (options_.daemon) return;
   std::optional<std::uint64_t> replaced;
   if (!described.ok() || !restore::TakesOldPlace(plan)) replaced = plan.snapshot.cluster_id;
   const std::string workload = options_.workload ? options_.workload->Name() : "";
   proposal_.next_steps.push_back(
       SuggestBackupSetup(env_.files, workload, options_.destination_arguments, replaced));
-  return {};
 }
 
 Status Recovery::Undo() {
+  if (journal_.stage >= Stage::kStarting && plan_.value().snapshot.cluster_id != 0)
+    RecordInBackups(*plan_, options_, *fleet_, env_);
   WARDEN_RETURN_IF_ERROR(Stages(*fleet_, options_, env_).Undo(participants_, journal_));
   Indexes started = participants_;
   std::erase_if(started, [&](std::size_t i) {
@@ -437,6 +456,11 @@ Status Recovery::Execute() {
   if (proposal_.way == kHandoverWay) {
     return WriteHandover(plan_.value(), fleet_->situation().distribution, options_, env_);
   }
+  if (proposal_.way == kManualWay) {
+    WARDEN_RETURN_IF_ERROR(WriteManualRestore(plan_.value(), options_, env_));
+    ResumeBackups();
+    return {};
+  }
   WARDEN_RETURN_IF_ERROR(fleet_->CreateLostVolumes(MembersToChange()));
   std::size_t working = 0;
   if (participants_.empty()) {
@@ -449,43 +473,6 @@ Status Recovery::Execute() {
                              .WithContext("the cluster is healthy, but the new backup failed"));
   WARDEN_RETURN_IF_ERROR(Remaining());
   return CheckNoFaultIsLeft(*fleet_, working);
-}
-
-Result<upkeep::ReplaceVerdict> ReplaceRemotely(const std::string& member, bool replaces_good_data,
-                                               const std::function<Status()>& confirm,
-                                               const Options& options, const std::string& version,
-                                               const Env& env) {
-  WARDEN_ASSIGN_OR_RETURN(const auto fleet, Fleet::Create(options, version, env));
-  WARDEN_RETURN_IF_ERROR(Survey(*fleet, options, env, options.workload ? "" : member));
-  const std::vector<MemberFacts>& all = fleet->situation().members;
-  const auto found = std::ranges::find_if(all, [&](const MemberFacts& each) {
-    return (each.machine && !options.workload) || each.IsCalled(member);
-  });
-  if (found == all.end()) {
-    Remedy remedy = "add --host " + member + "=SSH-TARGET for a member that was removed";
-    if (options.workload) remedy = {"", {"recover", {"--dry-run"}}, " lists the members"};
-    return Status(Code::kInvalidArgument, "the cluster has no member " + member, remedy);
-  }
-  if (found->failure.Is(kNoEtcdOnHost)) {
-    return found->failure.WithContext(member).WithRemedy(AdviseOnEmptyHost(*found));
-  }
-  Request request{.step = Step::kPreviewReplace,
-                  .ignored = options.ignored,
-                  .replaces_good_data = replaces_good_data};
-  for (const MemberFacts& each : all) {
-    if (&each != &*found) request.members.push_back(each.member);
-  }
-  request.members.push_back(found->member);
-  const auto index = static_cast<std::size_t>(found - all.begin());
-  if (options.is_preview || confirm) {
-    WARDEN_ASSIGN_OR_RETURN(const auto preview, fleet->Ask(index, request, {.shows_steps = true}));
-    if (options.is_preview) return ReadRecord<upkeep::ReplaceVerdict>(preview);
-    WARDEN_RETURN_IF_ERROR(confirm());
-  }
-  WARDEN_RETURN_IF_ERROR(fleet->CreateLostVolumes({index}));
-  request.step = Step::kReplace;
-  WARDEN_ASSIGN_OR_RETURN(const auto answer, fleet->Ask(index, request, {.shows_steps = true}));
-  return ReadRecord<upkeep::ReplaceVerdict>(answer);
 }
 
 }  // namespace warden::recover

@@ -53,6 +53,8 @@ class Recovery {
   void AddWorkloadRemarks();
   Status CheckNothingHasChanged();
   Status RestoreAll();
+  // After a restore from a destination: tells it about the new cluster, and adds the next step.
+  void ResumeBackups();
   Status Undo();
 
   const Options& options_;

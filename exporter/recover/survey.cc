@@ -344,6 +344,7 @@ class Surveyor {
     if (named == options_.hosts.end() && IsLocal(member.member)) return;
     member.host = named == options_.hosts.end() ? HostOf(member.member) : named->second;
     if (member.host.empty()) member.failure = Refusal("its URLs have no host");
+    if (!options_.uses_ssh) member.failure = Refusal("--no-ssh skips its host");
   }
 
   Status OpenNew() {

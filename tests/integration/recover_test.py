@@ -83,6 +83,26 @@ class EtcdctlSnapshot(ServiceTest):
         self.restore()
         self.take_backup()
 
+    def test_another_instance_accepts_the_restore_but_not_a_later_wipe(self) -> None:
+        # Unlike the aged cluster, this one gets its ID back when it is wiped.
+        self.reinstall()
+        self.cluster.etcdctl("put", "/orders/2", "later")
+        self.cluster.etcdctl("snapshot", "save", str(self.snapshot))
+        own = self.config.read_text()
+        other = own.replace(self.id(), "other-instance")
+        for config in (other, own):
+            self.config.write_text(config)
+            self.take_backup()
+        self.restore()
+
+        self.config.write_text(other)
+        loss = self.cluster.directory / "other-instance" / "loss.json"
+        self.take_backup()
+        self.assertFalse(loss.exists())
+        self.reinstall()
+        self.take_backup()
+        self.assertTrue(json.loads(loss.read_text())["loss"])
+
     def test_other_data_with_the_same_member_ids_is_not_adopted(self) -> None:
         self.reinstall()
         self.take_backup()

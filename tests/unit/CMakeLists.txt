@@ -207,7 +207,7 @@ warden_test(datadir_test
 
 warden_test(machine_test
   SOURCES machine/api_server_test.cc machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
-          machine/preflight_test.cc machine/probes_test.cc machine/service_unit_test.cc
+          machine/preflight_test.cc machine/host_problems_test.cc machine/probes_test.cc machine/service_unit_test.cc
           machine/static_pod_test.cc machine/unknown_test.cc machine/workload_etcd_test.cc
           machine/etcd_end_test.cc workload/container_list_test.cc workload/containers_test.cc workload/helper_pod_test.cc
           workload/stateful_set_test.cc
@@ -252,7 +252,7 @@ warden_test(upkeep_test
 
 warden_test(recover_test
   SOURCES recover/backup_setup_test.cc recover/compare_test.cc recover/daemon_store_test.cc
-          recover/decide_test.cc recover/link_test.cc recover/model_test.cc
+          recover/decide_test.cc recover/hosts_test.cc recover/link_test.cc recover/model_test.cc
           recover/proposal_test.cc recover/salvage_test.cc recover/unknown_test.cc recover/world.cc
   DEPENDS warden_doctor warden_recover warden_test_databases)
 # The default tier plays a sample of the model's worlds, and the full tier all of them.
@@ -263,6 +263,7 @@ add_custom_target(model_worlds ALL DEPENDS recover_test)
 warden_test(health_test
   SOURCES health/assess_backups_test.cc health/assess_test.cc health/checkup_test.cc health/data_watch_test.cc
           health/backup_problems_test.cc health/disk_reader_test.cc health/facts_test.cc health/thresholds_test.cc
+          health/restore_record_test.cc
   DEPENDS warden_health warden_test_databases)
 
 warden_test(page_test

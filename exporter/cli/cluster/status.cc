@@ -20,6 +20,7 @@
 #include "exporter/diagnosis/verdict.h"
 #include "exporter/doctor/credentials.h"
 #include "exporter/doctor/down_members.h"
+#include "exporter/doctor/host_problems.h"
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
@@ -310,6 +311,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
     doctor::AccountForStoppedMembers(flags.stopped_members, verdict);
     const auto down =
         doctor::ExplainDownMembers(doctor::FindDownEtcds(MachineFiles(), verdict), verdict);
+    doctor::AddHostProblems(MachineFiles(), clock.Now(), verdict);
     const Findings credentials =
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());
     if (stop.stop_requested()) break;  // the answers were cut off

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "exporter/backup/client.h"
+#include "exporter/base/deployment.h"
 #include "exporter/base/interruption.h"
+#include "exporter/base/process.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
@@ -23,6 +25,9 @@
 
 namespace warden::cli {
 namespace {
+
+// Long enough for a daemon to reconnect at its second attempt.
+constexpr Seconds kBackupRetryTimeout{20};
 
 struct RecoverFlags {
   ConnectionFlags connection;
@@ -45,6 +50,7 @@ struct RecoverFlags {
   bool dry_run = false;
   bool yes = false;
   bool undo = false;
+  bool no_ssh = false;
 };
 
 Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags& config,
@@ -56,7 +62,7 @@ Result<std::string> TakeBackupAfterRecovery(Console& console, const ConfigFlags&
                                        {.trigger = {.needed_by = "a recovery"},
                                         .order = {.backup_class = std::string(config::kManualClass),
                                                   .may_cross_floor = true}},
-                                       timeout, stop));
+                                       timeout, stop, kBackupRetryTimeout));
   if (job.state == backup::JobState::kSucceeded) return Join(job.backup_ids, " ");
   return job.failure();
 }
@@ -134,12 +140,22 @@ Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std:
   return report.status();
 }
 
+Status RefuseRecoveryInPod() {
+  const std::string tools = NodeToolsDirectory();
+  return {Code::kFailedPrecondition, "this pod cannot inspect, stop or start etcd",
+          tools.empty() ? "run `recover` on a member's host, or `recover statefulset/NAME` where "
+                          "kubectl works"
+                        : "run `" + tools + "/recover` as root on a control plane node"};
+}
+
 int RunRecover(Console& console, const RecoverFlags& flags) {
   setup::TargetScope scope{.uses_local_backups = true, .host_members = flags.ssh.NamedMembers()};
-  if (!flags.ssh.given() && flags.distribution.empty())
+  if (!flags.ssh.given() && !flags.no_ssh && flags.distribution.empty())
     scope.containers = setup::ContainerUse::kControl;
   const auto target = flags.connection.Resolve(SystemClock(), console, scope);
   if (!target.ok()) return Fail(console, kUsage, target.error());
+  if (RunsInChartPod() && !target->workload && flags.distribution.empty() && !FindProgram("ssh"))
+    return Fail(console, kFailed, RefuseRecoveryInPod());
   Result<recover::Options> options = flags.ssh.Read(*target);
   if (!options.ok()) return FailOnFlags(console, options.error());
   const Result<Milliseconds> timeout = ParseDuration(flags.timeout).WithContext("--timeout");
@@ -156,6 +172,7 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
   }
   options->bump = wishes.bump;
   options->bump_by = wishes.bump_by;
+  options->uses_ssh = !flags.no_ssh;
   options->gone = flags.gone;
   options->distribution = flags.distribution;
   options->source = {.source = flags.from,
@@ -337,6 +354,9 @@ Run DeclareRecover(CLI::App& app) {
       ->type_name("NAME");
   flags->connection.DeclareWorkload(app, true);
   flags->ssh.Declare(app);
+  app.add_flag("--no-ssh", flags->no_ssh,
+               "Inspect only this host, and print the restore commands for each host")
+      ->excludes("--host", "--ssh-config", "--undo", "workload");
   app.add_option("--ignore", flags->ignored, "Continue even if this preflight check fails")
       ->delimiter(',')
       ->allow_extra_args(false)

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/restore_record.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/restore/run/apart.h"
+#include "exporter/restore/run/succession.h"
 
 namespace warden::restore {
 namespace {
@@ -247,6 +250,10 @@ datadir::DirectoryOptions OptionsOf(const Plan& plan, std::string_view member,
                                     const MemberDirectories& paths) {
   std::optional<std::int64_t> at_revision;
   if (plan.moment) at_revision = plan.moment->revision;
+  // A cluster at new addresses may be a copy for staging, which must not take over the backups.
+  std::string record;
+  if (plan.snapshot.cluster_id != 0 && TakesOldPlace(plan))
+    record = backup::FormatRestoreRecord(SuccessorOf(plan, plan.created));
   return {.path = paths.data_dir,
           .wal_dir = paths.wal_dir,
           .cluster = plan.cluster,
@@ -255,7 +262,8 @@ datadir::DirectoryOptions OptionsOf(const Plan& plan, std::string_view member,
                        .keep_alarms = plan.keep_alarms,
                        .bump = plan.bump,
                        .at_revision = at_revision,
-                       .deletion = {plan.restored_revision() + 1, plan.left_out}}};
+                       .deletion = {plan.restored_revision() + 1, plan.left_out},
+                       .restore_record = std::move(record)}};
 }
 
 Status SavePlan(Files& files, const Files::Path& path, const Plan& plan) {

@@ -110,6 +110,9 @@ Finding RemarkOnBackups(Files& files, const Plan& plan, const Files::Path& snaps
         "the new cluster shares no peer URL with the old cluster. If it replaces the old "
         "cluster, " +
         adopt.Format();
+  } else if (plan.snapshot.cluster_id != 0) {
+    remark.found =
+        "backups continue automatically. Only if another tool writes the data: " + adopt.Format();
   } else {
     remark.found = adopt.Format();
   }

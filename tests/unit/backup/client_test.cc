@@ -101,6 +101,29 @@ TEST_F(ClientTest, ATimeoutInTheQueueAndThePreviewHaveTheCauseOfTheRunningJob) {
   EXPECT_TRUE(testing::HasParts(cause, {preview.error().cause()}));
 }
 
+TEST_F(ClientTest, CanStopWaitingForADaemonThatCannotConnect) {
+  etcd::ClusterView outage = testing::MakeView();
+  for (etcd::EndpointView& endpoint : outage.endpoints) testing::FailStatus(endpoint);
+  cluster_.SetView(outage);
+  worker_ = *Worker::Open("prod", kDirectory, settings_,
+                          {context_.env, instruments_, Seconds(3600), Milliseconds(5)});
+  worker_->Start({});
+
+  SlowNotes notes(clock_);
+  options_.restart_timeout = Seconds(3600);
+  options_.retry_timeout = Seconds(20);
+  const auto job = RunJob({.trigger = {.kind = TriggerKind::kManual}}, options_, context_, notes);
+  EXPECT_EQ(job.status().code(), Code::kUnavailable);
+}
+
+TEST_F(ClientTest, DiscoversTheMembersOnlyIfConfigured) {
+  ASSERT_TRUE(RunClient().ok());
+  EXPECT_TRUE(own_cluster_.discovered().empty());
+  options_.settings.discovers = true;
+  ASSERT_TRUE(RunClient().ok());
+  EXPECT_EQ(own_cluster_.discovered().size(), 1U);
+}
+
 TEST_F(ClientTest, ThePreviewRefusesAnotherClusterOnceThereIsABackup) {
   etcd::ClusterView other = testing::MakeView();
   for (etcd::EndpointView& endpoint : other.endpoints) ++endpoint.status.value->cluster_id;

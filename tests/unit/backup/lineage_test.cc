@@ -116,6 +116,8 @@ TEST_F(RestoredWorker, GoesOnWithAClusterThatWasRestored) {
   Job job = Await(Request(AlertTrigger("f2")));
   EXPECT_EQ(job.state, JobState::kFailed);
   EXPECT_NE(job.error.find("backup adopt"), std::string::npos) << job.error;
+  EXPECT_EQ(Await(Request(AlertTrigger("again"))).state, JobState::kFailed);
+  EXPECT_EQ(cluster_.asked().size(), 2U) << "one backup, and one search for a restore record";
   // The worker runs on, and its revision is below that of the newest backup.
   ASSERT_TRUE(
       AddRestored(disk_, kDirectory, From(testing::kClusterId, testing::kForeignClusterId, 100))

@@ -1,0 +1,23 @@
+// A recovery without SSH. It changes no member: it writes the plan and the snapshot to a directory,
+// and lists the commands that the operator runs on each host.
+#pragma once
+
+#include "exporter/recover/options.h"
+#include "exporter/recover/proposal.h"
+
+namespace warden::recover {
+
+inline constexpr const char* kManualWay = "manual";
+
+// Whether the new cluster has a member whose host was not reached.
+bool NeedsManualRestore(const Situation& situation, const Decision& decision);
+
+// Turns the proposal of a rebuild or a restore into a manual restore. Changes nothing.
+Status ProposeManualRestore(const Situation& situation, const Decision& decision,
+                            const restore::Plan& plan, const Options& options, const Env& env,
+                            Proposal& proposal);
+
+// The snapshot is written decrypted, so the other hosts need no keys or credentials.
+Status WriteManualRestore(const restore::Plan& plan, const Options& options, const Env& env);
+
+}  // namespace warden::recover

@@ -1,0 +1,143 @@
+// An instance that took no part in a restore accepts it, and nothing else.
+#include "exporter/backup/restore_record.h"
+
+#include <gtest/gtest.h>
+
+#include "exporter/backup/revision_marks.h"
+#include "exporter/diagnosis/diagnose.h"
+#include "exporter/health/data_watch.h"
+#include "tests/unit/support/fake_clock.h"
+#include "tests/unit/support/fake_cluster.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::health {
+namespace {
+
+class RestoreRecordTest : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kOriginal = 0xA;
+  static constexpr std::uint64_t kRestored = 0xB;
+  static constexpr std::uint64_t kThird = 0xC;
+
+  RestoreRecordTest() {
+    config::ClusterConfig config;
+    config.backup.emplace().directory = dir_.path();
+    watch_ = std::make_unique<DataWatch>(config, cluster_, files_, clock_, log_);
+    Pages(kOriginal, 500);
+  }
+
+  std::string Record(std::uint64_t from, std::uint64_t to, Seconds ahead = {}) const {
+    return backup::FormatRestoreRecord({to, from, 1000, "plan", clock_.Now() + ahead});
+  }
+  void Serve(const std::string& database, std::size_t chunk_bytes = 4096) {
+    warden::testing::StreamScript script;
+    for (std::size_t at = 0; at < database.size(); at += chunk_bytes)
+      script.messages.push_back({.blob = database.substr(at, chunk_bytes)});
+    cluster_->SetScript(script);
+  }
+  // Observes the cluster in this state, and returns whether a loss is reported.
+  bool Pages(std::uint64_t cluster_id, std::int64_t revision) {
+    clock_.Advance(Seconds(15));
+    etcd::ClusterView view = warden::testing::MakeView();
+    view.began = clock_.Steady();
+    view.started = clock_.Now();
+    for (etcd::EndpointView& endpoint : view.endpoints) {
+      endpoint.status.value.value().cluster_id = cluster_id;
+      endpoint.status.value.value().revision = revision;
+    }
+    cluster_->SetView(view);
+    watch_->Note(diagnosis::Diagnose({.view = view}), view);
+    watch_->Look({});
+    EXPECT_TRUE(
+        backup::SaveRevisionMark(files_, dir_.path(), {cluster_id, revision, clock_.Now()}).ok());
+    const bool has_loss = watch_->loss().has_value();
+    EXPECT_NE(backup::CheckRetentionMayDelete(files_, dir_.path()).ok(), has_loss);
+    return has_loss;
+  }
+  void Restore(Seconds ahead = {}) {
+    Serve(Record(kOriginal, kRestored, ahead));
+    ASSERT_FALSE(Pages(kOriginal, 510)) << "the old cluster runs on after the plan";
+    ASSERT_FALSE(Pages(kRestored, 1100));
+  }
+
+  warden::testing::TempDir dir_;
+  PosixFiles files_;
+  warden::testing::FakeClock clock_;
+  warden::testing::RecordingLogger log_;
+  std::shared_ptr<warden::testing::FakeCluster> cluster_ =
+      std::make_shared<warden::testing::FakeCluster>();
+  std::unique_ptr<DataWatch> watch_;
+};
+
+TEST_F(RestoreRecordTest, IsFoundAcrossChunkBoundaries) {
+  const std::string database = std::string(700, 'x') + Record(kThird, kOriginal) + "rest";
+  for (std::size_t size = 1; size < database.size(); size += 13) {
+    Serve(database, size);
+    EXPECT_EQ(backup::FetchRestoreChain(*cluster_, kOriginal, {})->size(), 1U) << size;
+  }
+}
+
+TEST_F(RestoreRecordTest, AnInstanceThatMissedTwoRestoresAcceptsThemLater) {
+  Serve(Record(kOriginal, kRestored) + Record(kRestored, kThird));
+  clock_.Advance(std::chrono::days(30));
+  EXPECT_FALSE(Pages(kThird, 9000));
+}
+
+TEST_F(RestoreRecordTest, AForeignClusterPagesAndIsSearchedOnlyOnce) {
+  Serve(Record(kThird, kRestored));
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(Pages(kRestored, 1000));
+  EXPECT_EQ(cluster_->asked().size(), 1U);
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverALaterRestoreByAnotherTool) {
+  Restore();
+  EXPECT_TRUE(Pages(kThird, 5000));
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverAWipe) {
+  Restore();
+  EXPECT_TRUE(Pages(kOriginal, 1));
+  EXPECT_TRUE(Pages(kOriginal, 5000)) << "new writes do not bring the data back";
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverAWipeIfTheOriginalRevisionIsUnknown) {
+  Restore();
+  std::filesystem::remove(dir_.path() / backup::kRevisionsName);
+  EXPECT_TRUE(Pages(kOriginal, 1));
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverARollbackEvenIfItIsDatedAhead) {
+  Restore(Seconds(120));
+  EXPECT_TRUE(Pages(kRestored, 1050));
+}
+
+TEST_F(RestoreRecordTest, CoversAnUndo) {
+  Restore();
+  EXPECT_FALSE(Pages(kOriginal, 510));
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverAReturnToTheOldDataDaysLater) {
+  Restore();
+  clock_.Advance(std::chrono::days(2));
+  EXPECT_FALSE(Pages(kRestored, 2000));
+  EXPECT_TRUE(Pages(kOriginal, 510));
+}
+
+TEST_F(RestoreRecordTest, DoesNotCoverARestoreThatWasAbandonedDaysAgo) {
+  Serve(Record(kOriginal, kRestored));
+  clock_.Advance(std::chrono::days(2));
+  EXPECT_FALSE(Pages(kOriginal, 900));
+  EXPECT_TRUE(Pages(kRestored, 1000));
+}
+
+TEST_F(RestoreRecordTest, PagesOnlyWhileTheRecordCannotBeRead) {
+  const std::string record = Record(kOriginal, kRestored);
+  cluster_->SetScript({{}, {Code::kUnavailable, "connection reset"}, false});
+  EXPECT_TRUE(Pages(kRestored, 1000));
+  Serve(record);
+  EXPECT_FALSE(Pages(kRestored, 1001));
+}
+
+}  // namespace
+}  // namespace warden::health

@@ -1,0 +1,78 @@
+// Recoveries that depend on the hosts: no SSH, a dead host, a port conflict and a restart loop.
+#include <gtest/gtest.h>
+
+#include "exporter/recover/manual_restore.h"
+#include "tests/unit/recover/world.h"
+#include "tests/unit/support/has_parts.h"
+
+namespace warden::recover {
+namespace {
+
+class HostsTest : public ::testing::Test {
+ protected:
+  Situation ObserveWithoutSsh() {
+    world_.members[1].damage = world_.members[2].damage = Damage::kOffline;
+    Situation situation = Observe(world_);
+    situation.members[1].host = situation.members[2].host = "other";
+    return situation;
+  }
+
+  const Writes writes_ = Continue({}, 1, 10);
+  World world_{.members = {{writes_}, {writes_}, {writes_}}};
+};
+
+TEST_F(HostsTest, UnreachedHostsAreRestoredOnlyOnRequest) {
+  Situation situation = ObserveWithoutSsh();
+  EXPECT_EQ(Decide(situation, {}).way, Way::kNone);
+  EXPECT_EQ(Decide(situation, {.uses_ssh = false}).to_restore, (Indexes{0, 1, 2}));
+  situation.members[2].is_gone = true;
+  EXPECT_EQ(Decide(situation, {.uses_ssh = false}).to_restore, (Indexes{0, 1}));
+}
+
+TEST_F(HostsTest, NoStepsArePrintedWhileTheOthersMayHaveBetterData) {
+  const Situation down = ObserveWithoutSsh();
+  const Decision decision = Decide(down, {.uses_ssh = false});
+  const auto has_steps = [&](const Situation& situation, const std::string& chosen = "") {
+    Proposal proposal;
+    const Status proposed = ProposeManualRestore(situation, decision, {.id = "plan"},
+                                                 {.from_member = chosen}, {}, proposal);
+    EXPECT_NE(proposed.ok(), proposal.next_steps.empty());
+    return proposed.ok();
+  };
+  Situation situation = down;
+  LiveView& view = situation.members[0].view;
+  view = {};
+  EXPECT_TRUE(has_steps(situation));
+  view.listening = {down.members[1].member.peer_urls[0], down.members[2].member.peer_urls[0]};
+  EXPECT_FALSE(has_steps(situation));
+  EXPECT_TRUE(has_steps(situation, "a"));
+  view = {.members = {{.member = down.members[1].member, .answers = true, .revision = 99}}};
+  EXPECT_FALSE(has_steps(situation));
+}
+
+TEST_F(HostsTest, ADeadHostCanBeRemovedWhileThereIsAQuorum) {
+  world_.members[0].works = world_.members[1].works = true;
+  world_.members[2].damage = Damage::kOffline;
+  EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, Observe(world_)).proposal),
+                                {"member remove c", "member replace c"}));
+}
+
+TEST_F(HostsTest, NothingIsRestoredIntoAnEtcdWithAPortConflict) {
+  for (ModelMember& member : world_.members) member.works = true;
+  Situation situation = Observe(world_);
+  situation.members[0].machine.value().port_conflict = Refusal("conflict");
+  EXPECT_EQ(Decide(situation, {}).obstacles.size(), 1U);
+  EXPECT_EQ(Decide(situation, {.names_state = true}).way, Way::kNone);
+}
+
+TEST_F(HostsTest, ARestartLoopFailsTheCommandButDoesNotBlockTheRepair) {
+  Situation situation = Observe(world_);
+  situation.members[0].view.restart_loop = Refusal("loop");
+  const Outcome outcome = Recover(world_, situation);
+  EXPECT_EQ(outcome.decision.to_start, (Indexes{0, 1, 2}));
+  EXPECT_TRUE(outcome.proposal.changes());
+  EXPECT_EQ(outcome.proposal.obstacles.size(), 1U);
+}
+
+}  // namespace
+}  // namespace warden::recover
