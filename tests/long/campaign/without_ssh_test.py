@@ -85,7 +85,39 @@ class WithoutSsh(Scenario):
             machines[step["member"]].shell(step["command"])
 
 
+@dataclass(frozen=True)
+class LostSite(Scenario):
+    title = "status after --gone, without scrapes"
+    installation = Installation(destination="none")
+
+    def play(self, report: Report) -> None:
+        world = World(self.installation, report)
+        [warden], (survivor, *lost) = world.wardens, world.cluster.members
+        expect(report, warden.set_up(without_archive), 0)
+        warden.start()
+        expect(report, warden.run("backup", "take"), 0)
+        expect(report, warden.run("status"), 0)
+        for member in lost:
+            member.kill()
+        expect(report, warden.run("recover", "--yes", "--no-ssh", "--gone=m2,m3"), 0)
+
+        def check_status() -> None:
+            rows = json.loads(warden.run("status", "-w=json").out)
+            own = [each for each in rows if each["endpoint"] == survivor.client_url]
+            is_right = [each["healthy"] for each in own] == [True]
+            report.judge("identity", None if is_right else f"{rows}")
+
+        check_status()
+        for member in lost:
+            member.start()
+        put(lost[0], LOST)
+        check_status()
+
+
 class WithoutSshTest(unittest.TestCase):
+    def test_the_rebuilt_member_is_recognized_as_ours(self) -> None:
+        runner.check_all(self, [LostSite()], 1)
+
     def test_services_are_rebuilt_from_a_member(self) -> None:
         services = Installation(wardens=3, destination="none")
         runner.check_all(self, [WithoutSsh(services, has_survivor=True)], 1)
