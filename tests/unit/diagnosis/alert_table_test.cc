@@ -37,6 +37,7 @@ TEST(AlertTable, IsWhatTheRulesAreGeneratedFrom) {
   const std::string text = tables.dump(2) + "\n";
 
   const char* path = WARDEN_SOURCE_DIR "/alerts/diagnosis.json";
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): this test starts no threads
   if (std::getenv("WARDEN_UPDATE_GOLDEN") != nullptr) std::ofstream(path) << text;
   std::ifstream file(path);
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), text)
