@@ -232,7 +232,7 @@ warden_module(recovery_point
 
 warden_module(restore
   LAYER procedures
-  USES backup base datadir diagnosis etcd machine mvcc offsite recovery_point snapshot
+  USES backup base datadir diagnosis etcd machine metrics mvcc offsite recovery_point snapshot
   SOURCES directory.cc local_run.cc member_restore.cc peers.cc planner.cc stages.cc undo.cc check/check.cc
           check/gather.cc check/hash.cc check/members.cc check/reference.cc run/apart.cc run/bump.cc run/crashed.cc
           run/directories.cc run/down.cc run/facts.cc run/foreign_tool.cc run/journal.cc run/moment.cc run/moves.cc

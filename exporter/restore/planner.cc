@@ -14,6 +14,9 @@
 #include "exporter/backup/timeline.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/api_server.h"
+#include "exporter/metrics/instruments.h"
+#include "exporter/offsite/round.h"
+#include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/directories.h"
 #include "exporter/restore/run/facts.h"
@@ -209,6 +212,32 @@ void AddSeen(Files& files, const Files::Path& catalogue, PlanWishes& wishes) {
   AddBeginnings(files, catalogue, wishes.seen);
 }
 
+// A new host has only the backup that it fetched. Later copies show the revisions that clients have
+// seen, including the bump of an earlier restore.
+Status AddSeenAtDestination(const recovery_point::Request& request, const Env& env,
+                            PlanWishes& wishes) {
+  constexpr std::chrono::minutes kListingTimeout{5};
+  WARDEN_ASSIGN_OR_RETURN(
+      const config::DestinationConfig* destination,
+      recovery_point::ChooseDestination(*request.cluster, request.destination, "--destination"));
+  metrics::Instruments instruments;
+  WARDEN_ASSIGN_OR_RETURN(
+      const offsite::Round round,
+      offsite::ReadDestination(offsite::CopySourceOf(*request.cluster), *destination,
+                               {.unproven = request.fetch.unproven}, {env, instruments},
+                               env.After(kListingTimeout)));
+  for (const auto& [id, copy] : round.copies) {
+    wishes.seen.push_back({.at = copy.created,
+                           .revision = copy.revision.value_or(copy.revision_before),
+                           .cluster_id = copy.cluster_id});
+  }
+  if (!round.listing) return {Code::kPermissionDenied, "the destination cannot be listed"};
+  for (const auto& [id, reason] : round.rejected) {
+    if (offsite::IsAboutDestination(reason.code())) return reason;
+  }
+  return {};
+}
+
 // Verifies the snapshot and its origin.
 Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const Env& env) {
   const recovery_point::Location& source = point.location;
@@ -279,6 +308,13 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
     const bool is_new =
         point.location.scratch && env.files.Stat(catalogue).status().code() == Code::kNotFound;
     if (!is_new) AddSeen(env.files, catalogue, wishes);
+    const bool is_bumped = wishes.bump == PlanWishes::Bump::kAsNeeded
+                               ? facts.facts.holds_kubernetes
+                               : wishes.bump != PlanWishes::Bump::kNone;
+    if (is_bumped && !options.source.destination.empty() && !point.location.is_latest) {
+      const Status listed = AddSeenAtDestination(options.source, env, wishes);
+      if (!listed.ok()) wishes.unseen = listed.message();
+    }
     for (const backup::RevisionMark& mark : point.location.seen) {
       wishes.seen.push_back(
           {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});

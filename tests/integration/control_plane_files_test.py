@@ -216,6 +216,22 @@ class ControlPlaneFiles(ServiceTest):
         self.extract(output="/")
         self.assertEqual(before, read_tree(Path("/etc/kubernetes/pki")))
 
+    def test_an_old_backup_is_restored_above_the_revision_of_later_ones(self) -> None:
+        self.use_host("cp-1")
+        old = self.back_up()
+        for value in "abc":
+            self.cluster.etcdctl("put", "key", value)
+        # As on a new node, the plan knows only the destination.
+        source = (old, f"--destination={BUCKET}", f"--key-file={SIGNING_KEY}")
+        bumps = []
+        for plan in (Path("/run/before.json"), Path("/run/after.json")):
+            self.call(
+                INSTALLED, "restore", "plan", *source, "--bump-revision=auto", "--output", plan
+            )
+            bumps.append(json.loads(plan.read_text())["bump_revision"]["by"])
+            self.back_up()
+        self.assertGreaterEqual(bumps[1], bumps[0] + 3)
+
     def test_changed_copies_are_rejected_and_repaired(self) -> None:
         self.use_host("cp-1", put_only=True)
         self.back_up()
