@@ -3,10 +3,47 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/preflight.h"
+#include "exporter/machine/systemd.h"
 
 namespace warden::machine {
+namespace {
+
+// A kubelet that has not reached an API server since it started, as after a reboot during the
+// outage, starts static pods but never stops them. It does not restart a pod without a manifest.
+Status StopAbandonedContainers(const Pod& pod, const NodeContext& context) {
+  if (!FindProgram("crictl")) return {};
+  const std::stop_token& stop = context.env.stop;
+  WARDEN_ASSIGN_OR_RETURN(const auto containers, context.probes.Containers(pod.name, stop));
+  // Other pods in kube-system can have a container of the same name.
+  WARDEN_ASSIGN_OR_RETURN(
+      const std::string sandbox,
+      ReadOutput({"crictl", "pods", "--quiet", "--state=ready", "--label=tier=control-plane",
+                  "--label=component=" + pod.name},
+                 Seconds(10), stop));
+  const std::string sandbox_id(Trim(sandbox));
+  if (!containers || sandbox_id.empty() || sandbox_id.find('\n') != std::string::npos) return {};
+  WARDEN_ASSIGN_OR_RETURN(
+      const std::string running,
+      ReadOutput({"crictl", "ps", "--quiet", "--pod=" + sandbox_id}, Seconds(10), stop));
+
+  for (const std::string_view id : Split(running, '\n')) {
+    if (std::ranges::count(*containers, id) == 0) continue;
+    // Without a kubelet, nothing would start the container again.
+    WARDEN_ASSIGN_OR_RETURN(const TcpAnswer kubelet, context.probes.Ask("127.0.0.1:10248", stop));
+    if (kubelet != TcpAnswer::kAccepted)
+      return {Code::kFailedPrecondition, "the kubelet is not listening on 127.0.0.1:10248"};
+    context.env.progress.Step("  the kubelet has not stopped " + pod.name + "; using crictl");
+    WARDEN_RETURN_IF_ERROR(
+        ReadOutput({"crictl", "stop", "--timeout=30", std::string(id)}, Seconds(60), stop)
+            .status());
+  }
+  return {};
+}
+
+}  // namespace
 
 std::vector<Pod> PodFiles::InStopOrder() const {
   std::vector<Pod> order = pods;
@@ -42,7 +79,17 @@ Status StaticPods::Stop(const Pod& pod, const std::function<Status()>& while_wai
     WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(node_.holding));
     WARDEN_RETURN_IF_ERROR(Move(node_.manifests, node_.holding, pod.file));
   }
-  WARDEN_RETURN_IF_ERROR(WaitUntilGone(pod, while_waiting));
+  SteadyTime intervene_at = context_.env.clock.Steady() + kTeardownTimeout;
+  const auto wait_or_intervene = [&]() -> Status {
+    WARDEN_RETURN_IF_ERROR(while_waiting());
+    if (context_.env.clock.Steady() < intervene_at) return {};
+    intervene_at = SteadyTime::max();
+    const Status stopped = StopAbandonedContainers(pod, context_);
+    if (!stopped.ok())
+      context_.env.progress.Step("  cannot stop " + pod.name + " with crictl: " + stopped.cause());
+    return {};
+  };
+  WARDEN_RETURN_IF_ERROR(WaitUntilGone(pod, wait_or_intervene));
   return pod.name == kEtcdPod ? WaitForTeardown(pod, while_waiting) : Status();
 }
 
