@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/base/deployment.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/installed.h"
 #include "exporter/recover/stored.h"
@@ -80,7 +81,9 @@ NextStep SuggestBackupSetup(Files& files, std::string_view workload,
     const Invocation help{.command = "help", .arguments = {"statefulset"}};
     return {.text = Remedy("Install the chart again, with this destination and key: ", help)};
   }
-  if (HasOtherDaemon(files).IgnoreError("`init` repeats the check").value_or(false)) {
+  const bool is_node_tool = !GetVariable(kCommandVariable).empty();
+  if (is_node_tool ||
+      HasOtherDaemon(files).IgnoreError("`init` repeats the check").value_or(false)) {
     const Invocation help{.command = "help", .arguments = {"kubernetes"}};
     return {.text =
                 Remedy("This node already has an etcd-warden, such as the chart's pod. It resumes "

@@ -156,7 +156,7 @@ cmp {{files,}}/etc/kubernetes/pki/ca.key"""
         archived = f"max(etcdwarden_archive_copy_covered_timestamp_seconds) > {time.time()}"
         self.wait_for_series(archived, 1)
 
-        # Without an API server, a restarted kubelet runs only the static pods.
+        # Without an API server, a restarted kubelet runs only the static pods, and never stops one.
         for node in self.nodes:
             node.must("mv", KUBELET_FLAGS, f"{KUBELET_FLAGS}.off")
             node.kill("kubelet")
@@ -193,12 +193,13 @@ cmp {{files,}}/etc/kubernetes/pki/ca.key"""
             _, without_ssh = page("Restore")
             script = f"cd /run; export {self.credentials}; {without_ssh} --yes -w json"
             plan = json.loads(first.shell(script, LIMIT))
+            report = first.path(Path("/run", plan["report"])).read_text()
+            expect("etcd-warden init" not in report, report)
             for node in self.nodes[1:]:
                 shutil.copytree(first.path(plan["directory"]), node.path(plan["directory"]))
             by_name = {node.name: node for node in self.nodes}
             for step in plan["commands"]:
-                command = step["command"].removeprefix("sudo ")
-                by_name[step["member"]].shell(f"cd /run; {command}", LIMIT)
+                by_name[step["member"]].shell(f"cd /run; {step['command']}", LIMIT)
         self.retry("kubectl get configmap last-write")
 
     def check_after_recovery(self) -> None:
