@@ -29,7 +29,7 @@ class SharingTest : public CopiesTest {
       return Ended();
     };
   }
-  ~SharingTest() override { RcloneOverrideForTests() = nullptr; }
+  void TearDown() override { RcloneOverrideForTests() = nullptr; }
 
   void On(const std::string& host) { source_.directory = dir_ / host; }
   void Sync(const std::string& host) {
