@@ -25,7 +25,7 @@ function(c, w, p)
         {
           record: terms.unwatched,
           expr: |||
-            # Those that no replica stands in for, outside of planned maintenance.
+            # Down with no working replica, outside of planned maintenance.
             (
               %(down)s{etcd_cluster!=""}
               unless ignoring (%(replica)s) etcdwarden_up

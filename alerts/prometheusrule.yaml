@@ -798,7 +798,7 @@ spec:
         or ignoring (etcd_cluster) up{job=~"warden|warden-clusters|.*etcd[-_]?warden.*"} == 0
     - record: instance:etcdwarden_up:unwatched
       expr: |
-        # Those that no replica stands in for, outside of planned maintenance.
+        # Down with no working replica, outside of planned maintenance.
         (
           instance:etcdwarden_up:down{etcd_cluster!=""}
           unless ignoring (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) etcdwarden_up
