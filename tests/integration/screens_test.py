@@ -36,6 +36,7 @@ NOT_SCREENS = {"completion", "rules", "serve"}
 WALK = """
 0 status
 0 init --directory new --destination none --endpoints {endpoint}
+0 prepare-chart chart --destination lab:bucket --rclone-config rclone.conf
 03 doctor
 0 help
 0 backup take
@@ -111,6 +112,10 @@ class Screens(ArchiveTest):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.directory / "far").mkdir()
         (self.directory / "ssh").write_text("ProxyCommand false\n")
+        (self.directory / "rclone.conf").write_text(
+            "[lab]\ntype = s3\nendpoint = http://127.0.0.1:1\n"
+            "access_key_id = lab\nsecret_access_key = lab\n"
+        )
         self.etcd = self.start_cluster()
         self.config = self.configure(
             self.etcd,

@@ -11,6 +11,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/output/private_file.h"
+#include "exporter/cli/output/screen.h"
 #include "exporter/setup/chart_files.h"
 #include "exporter/setup/key_file.h"
 
@@ -28,9 +29,12 @@ void PrintChartSteps(Console& console, const setup::ChartOptions& options) {
     return ShellWord((Files::Path(options.directory) / name).string());
   };
   console.out << "To install the chart, run:\n\n";
-  console.verbatim() << fmt::format(
-      "  kubectl create -f {}\n  helm install etcd-warden deploy/helm/etcd-warden -n {} -f {}\n\n",
-      path(setup::kChartSecretsName), options.kubernetes_namespace, path(setup::kChartValuesName));
+  const std::string create = "kubectl create -f " + path(setup::kChartSecretsName);
+  const std::string install =
+      fmt::format("helm install etcd-warden deploy/helm/etcd-warden -n {} -f {}",
+                  options.kubernetes_namespace, path(setup::kChartValuesName));
+  console.verbatim() << WrapCommand("  ", create, console.columns) << '\n'
+                     << WrapCommand("  ", install, console.columns) << "\n\n";
   console.out << fmt::format(
       "Then move {} and {} to secure storage outside the cluster. Off-site backups cannot be "
       "decrypted without the key file.\n",
