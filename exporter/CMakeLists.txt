@@ -329,6 +329,7 @@ file(GLOB manual_texts RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/alerts/runbooks/*.md)
 set(manual_pages ${manual_texts} deploy/container/README.md deploy/debian/README.md
                  deploy/etcd-warden.example.yaml deploy/kubernetes/static-pod.yaml
+                 deploy/kubernetes/cronjob.yaml deploy/kubernetes/kube-prometheus-stack.yaml
                  deploy/kubernetes/values.yaml deploy/quickstart/README.md alerts/README.md
                  alerts/alertmanager.yml alerts/etcd-native.rules.yml alerts/etcd-warden.rules.yml
                  alerts/inhibit-rules.yml dashboards/README.md)
