@@ -191,7 +191,7 @@ class Job:
         self._drill(self.database.size * 5 // 4 + MEMORY_LIMIT)
 
     def reload_page_cache(self) -> None:
-        """The drill evicts a large database but not a small one, which would skew the next step."""
+        """The drill can evict a large database, and all sizes should start with a warm cache."""
         os.sync()
         with (self.database.member.data / "member/snap/db").open("rb") as file:
             while file.read(MB):
