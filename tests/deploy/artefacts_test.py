@@ -8,6 +8,7 @@ release uses. This file repeats their service tests on the files that users down
 import json
 import shutil
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -69,4 +70,8 @@ class ReleaseImage(image_test.Serving):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    result = unittest.main(exit=False).result
+    # A skipped test must not approve a release.
+    if result.skipped:
+        sys.exit(f"not checked: {result.skipped[0][1]}; run sudo tests/run --packaging first")
+    sys.exit(not result.wasSuccessful())
