@@ -16,8 +16,6 @@
 namespace warden::archive {
 namespace {
 
-constexpr const char* kAssembledBy = "assemble";
-
 disk::Request SpaceForMoment(const FoundMoment& moment, const AssembleContext& context) {
   disk::Request request = context.space;
   request.bytes = moment.base.manifest.size_bytes + moment.bytes;
@@ -40,6 +38,8 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   manifest.database_sha256 = verification.database_sha256;
   manifest.verification_level = static_cast<int>(verification.level());
   manifest.attestation = {.reason = backup::kAssembledReason};
+  manifest.backup_origin = backup::BackupOrigin::kAssembled;
+  manifest.has_legacy_origin = false;
   manifest.contents = snapshot::ContentsToJson(*verification.inspection);
   manifest.started = moment.time;
   manifest.created = moment.time;
@@ -58,10 +58,8 @@ backup::Manifest Describe(const FoundMoment& moment, PastOfKeys past,
   if (past == PastOfKeys::kDropped) {
     manifest.notes.push_back("earlier revisions of the keys are left out");
   }
-  manifest.holds = {{.by = kAssembledBy,
-                     .since = now,
-                     .until = now + kAssembledHold,
-                     .reason = "assembled at " + FormatTime(now)}};
+  manifest.holds = {backup::Hold::Of(backup::PinKind::kAssembled, now, now + kAssembledHold,
+                                     "assembled at " + FormatTime(now))};
   return manifest;
 }
 

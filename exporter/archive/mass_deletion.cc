@@ -1,5 +1,7 @@
 #include "exporter/archive/mass_deletion.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "exporter/backup/changes.h"
@@ -11,8 +13,6 @@ namespace {
 
 constexpr int kUsualRepetitions = 3;
 constexpr std::chrono::hours kUsualWithin{24};
-// The reason of a pin ends with this text and the id.
-constexpr std::string_view kIncidentOfHold = "; incident ";
 
 // Few objects have no namespace, and each matters to the whole cluster.
 bool IsWipedOut(const deletions::DeletedResource& resource, std::uint64_t keys_min) {
@@ -53,10 +53,10 @@ Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& file
            each.started <= incident.began;
   });
   if (closest == summary->backups.end()) return {};
-  const backup::Hold hold{.by = "archive, before a mass deletion",
-                          .since = incident.began,
-                          .until = incident.began + kAssembledHold,
-                          .reason = "the exact state could not be assembled"};
+  backup::Hold hold =
+      backup::Hold::Of(backup::PinKind::kNearDeletion, incident.began,
+                       incident.began + kAssembledHold, "the exact state could not be assembled");
+  hold.incident = incident.id;
   return backup::Pin(files, catalogue, closest->id, hold).status();
 }
 
@@ -106,12 +106,11 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
   }
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
-  const backup::Hold hold{.by = kDeletionHold,
-                          .since = incident.began,
-                          .until = now + kAssembledHold,
-                          .reason = "a mass deletion began after revision " +
-                                    std::to_string(moment.revision) + std::string(kIncidentOfHold) +
-                                    incident.id};
+  backup::Hold hold =
+      backup::Hold::Of(backup::PinKind::kMassDeletion, incident.began, now + kAssembledHold,
+                       fmt::format("a mass deletion began after revision {}; incident {}",
+                                   moment.revision, incident.id));
+  hold.incident = incident.id;
   WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, catalogue, kept->id, hold).status());
   return kept->id;
 }
@@ -124,12 +123,11 @@ std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> notic
   if (backups == nullptr) return newest;
   for (const backup::Brief& backup : backups->backups) {
     for (const backup::Hold& hold : backup.holds) {
-      if (hold.by != kDeletionHold || (newest && hold.since < newest->time)) continue;
-      const std::size_t at = hold.reason.rfind(kIncidentOfHold);
-      newest = {.time = hold.since,
-                .incident =
-                    at == std::string::npos ? "" : hold.reason.substr(at + kIncidentOfHold.size()),
-                .backup = backup.id};
+      const bool is_exact = hold.kind == backup::PinKind::kMassDeletion;
+      if (!is_exact && hold.kind != backup::PinKind::kNearDeletion) continue;
+      // Both kinds of pin can exist for one deletion.
+      if (newest && (is_exact ? hold.since < newest->time : hold.since <= newest->time)) continue;
+      newest = {.time = hold.since, .incident = hold.incident, .backup = is_exact ? backup.id : ""};
     }
   }
   return newest;

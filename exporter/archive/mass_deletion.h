@@ -14,8 +14,6 @@
 
 namespace warden::archive {
 
-inline constexpr const char* kDeletionHold = "mass deletion";
-
 // Returns the incidents that deleted at least `keys_min` keys or nearly all objects of a resource.
 // A `keys_min` of 0 disables detection. An incident is ignored if three similar ones occurred in
 // the preceding day, so an hourly cleanup job is only reported for its first three runs.

@@ -34,7 +34,7 @@ std::optional<Cutoff> FindCutoff(const ArchiveListing& archive, Nanoseconds keep
 // Whether the archive has a hold on the backup that lasts for a while yet.
 bool HasHold(const backup::Manifest& backup, WallTime until) {
   return std::ranges::any_of(backup.holds, [&](const backup::Hold& hold) {
-    return hold.by == kArchiveHold && hold.IsActive(until);
+    return hold.kind == backup::PinKind::kArchiveBase && hold.IsActive(until);
   });
 }
 

@@ -18,7 +18,6 @@
 
 namespace warden::archive {
 
-using backup::kArchiveHold;
 // Whether the archive has pinned the backup, even if the pin has expired.
 bool HasArchiveHold(const backup::Manifest& backup);
 

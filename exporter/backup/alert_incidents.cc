@@ -59,9 +59,4 @@ std::optional<WallTime> FindIncidentCutoff(const std::vector<Job>& history, int 
   return std::chrono::floor<Milliseconds>(*(starts.end() - count));
 }
 
-bool IsAlertPin(const Hold& hold) {
-  return hold.until &&
-         (hold.by == TriggerName(TriggerKind::kWebhook) || hold.by.starts_with(kAlertHoldPrefix));
-}
-
 }  // namespace warden::backup

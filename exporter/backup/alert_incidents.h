@@ -25,7 +25,4 @@ IncidentRole FindIncidentRole(const Job& job, const std::vector<Job>& history);
 std::optional<WallTime> FindIncidentCutoff(const std::vector<Job>& history, int count,
                                            WallTime now);
 
-// Whether an alert has set this pin for a limited time. A pin without an end is the user's choice.
-bool IsAlertPin(const Hold& hold);
-
 }  // namespace warden::backup

@@ -13,11 +13,12 @@ namespace {
 
 // The file is only a cache for one machine, so numbers are stored as they are in memory. Change
 // this text together with the fields.
-constexpr std::string_view kBriefsMagic = "EWSUM2\r\n";
+constexpr std::string_view kBriefsMagic = "EWSUM3\r\n";
 constexpr const char* kCompactRevisionField = "compact_revision";
 
 template <typename Value>
-concept Plain = std::is_arithmetic_v<Value> || std::is_same_v<Value, WallTime>;
+concept Plain =
+    std::is_arithmetic_v<Value> || std::is_enum_v<Value> || std::is_same_v<Value, WallTime>;
 
 template <typename Coder, typename AnyBrief>
 void CodeBrief(Coder& code, AnyBrief& brief) {
@@ -25,7 +26,7 @@ void CodeBrief(Coder& code, AnyBrief& brief) {
        brief.started, brief.created, brief.size_bytes, brief.stored_bytes, brief.is_encrypted,
        brief.verification_level, brief.is_assembled, brief.came_over_http, brief.attestation,
        brief.quarantined, brief.backup_class, brief.asked_by, brief.holds, brief.database_digest,
-       brief.members_digest, brief.inode, brief.version, brief.votes);
+       brief.members_digest, brief.inode, brief.version, brief.votes, brief.quarantine_cause);
 }
 
 class BriefWriter {
@@ -52,7 +53,9 @@ class BriefWriter {
   }
   void Add(const std::vector<Hold>& holds) {
     Add(static_cast<std::uint32_t>(holds.size()));
-    for (const Hold& hold : holds) (*this)(hold.by, hold.since, hold.until, hold.reason);
+    for (const Hold& hold : holds) {
+      (*this)(hold.kind, hold.by, hold.since, hold.until, hold.reason, hold.incident);
+    }
   }
   void Add(const std::vector<snapshot::MemberVote>& votes) {
     Add(static_cast<std::uint32_t>(votes.size()));
@@ -105,7 +108,7 @@ class BriefReader {
     std::uint32_t count = 0;
     for (Take(count); count > 0 && !is_cut_short_; --count) {
       Hold& hold = holds.emplace_back();
-      (*this)(hold.by, hold.since, hold.until, hold.reason);
+      (*this)(hold.kind, hold.by, hold.since, hold.until, hold.reason, hold.incident);
     }
   }
   void Take(std::vector<snapshot::MemberVote>& votes) {
@@ -141,6 +144,7 @@ Brief Brief::Of(const Manifest& manifest) {
               .is_assembled = manifest.is_assembled(),
               .came_over_http = manifest.trigger.came_over_http(),
               .quarantined = manifest.quarantined,
+              .quarantine_cause = manifest.quarantine_cause,
               .backup_class = manifest.backup_class,
               .holds = manifest.holds};
   brief.local = manifest.local;
@@ -180,8 +184,9 @@ Manifest Brief::Expand() const {
     manifest.stored->encryption = is_encrypted ? "age" : "none";
   }
   manifest.verification_level = verification_level;
-  if (is_assembled) manifest.attestation.reason = kAssembledReason;
+  if (is_assembled) manifest.backup_origin = BackupOrigin::kAssembled;
   manifest.quarantined = quarantined;
+  manifest.quarantine_cause = quarantine_cause;
   manifest.holds = holds;
   return manifest;
 }

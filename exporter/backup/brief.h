@@ -29,6 +29,7 @@ struct Brief {
   bool came_over_http = false;
   std::string attestation = {};  // as text; empty for a copy
   std::string quarantined = {};
+  QuarantineCause quarantine_cause = QuarantineCause::kUnknown;
   std::string backup_class = {};
   std::string asked_by = {};  // empty for a copy
   std::vector<Hold> holds = {};
@@ -46,6 +47,7 @@ struct Brief {
   Manifest Expand() const;
 
   bool verified() const { return verification_level >= 2 && quarantined.empty(); }
+  bool failed_drill() const { return !quarantined.empty() && !IsAboutCluster(quarantine_cause); }
   bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
   std::vector<Hold> ActiveHolds(WallTime now) const;
   bool pinned(WallTime now) const { return !holds.empty() && !ActiveHolds(now).empty(); }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "exporter/backup/legacy_text.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/report.h"
 
@@ -16,9 +17,40 @@ constexpr std::string_view kIdShape = "00000000T000000000Z-xxxxxxxx";
 
 // Earlier versions marked a fetched backup only with a hold, which `backup unpin` removes.
 void KeepMarkOfFetched(Manifest& manifest) {
-  const bool has_hold = std::ranges::count(manifest.holds, "fetch", &Hold::by) > 0;
+  const bool has_hold = std::ranges::count(manifest.holds, PinKind::kFetched, &Hold::kind) > 0;
   if (has_hold && manifest.fetched_from.empty() && manifest.keyed_digest.empty()) {
     manifest.fetched_from = "unknown";
+  }
+}
+
+std::string_view NameOfPinKind(PinKind kind) {
+  return RulesOf(kind).name;
+}
+
+std::string_view NameOfOrigin(BackupOrigin origin) {
+  return origin == BackupOrigin::kAssembled ? "assembled" : "snapshot";
+}
+
+std::string_view NameOfCause(QuarantineCause cause) {
+  constexpr std::array<std::string_view, 4> kNames = {"unknown", "hash-mismatch", "corrupt-alarm",
+                                                      "failed-drill"};
+  return kNames.at(static_cast<std::size_t>(cause));
+}
+
+// Each is written only if it says something, so ordinary manifests look as they always did.
+void ListOriginAndCause(Manifest& manifest, RecordFields& fields) {
+  const Named origin{manifest.backup_origin, NameOfOrigin, BackupOrigin::kAssembled};
+  const Named cause{manifest.quarantine_cause, NameOfCause, QuarantineCause::kFailedDrill};
+  if (const ParsedJson* stored = fields.from()) {
+    manifest.has_legacy_origin = FindField(*stored, "origin") == nullptr;
+    if (manifest.has_legacy_origin) manifest.backup_origin = TranslateLegacyOrigin(manifest);
+    manifest.quarantine_cause = TranslateLegacyQuarantine(manifest);
+  }
+  const bool has_origin = manifest.is_assembled() && !manifest.has_legacy_origin;
+  if (fields.from() != nullptr || has_origin) fields("origin", origin, Presence::kAdded);
+  const bool has_cause = manifest.quarantine_cause != QuarantineCause::kUnknown && !manifest.stored;
+  if (!manifest.quarantined.empty() && (fields.from() != nullptr || has_cause)) {
+    fields("quarantine_cause", cause, Presence::kAdded);
   }
 }
 
@@ -76,6 +108,7 @@ Manifest DescribeTaken(const snapshot::Taken& taken) {
   manifest.attestation = taken.attestation;
   if (taken.attestation.IsContradicted()) {
     manifest.quarantined = snapshot::Describe(taken.attestation);
+    manifest.quarantine_cause = QuarantineCause::kHashMismatch;
   }
   if (const auto& inspection = taken.verification.inspection) {
     manifest.revision = inspection->revision();
@@ -121,6 +154,13 @@ void Hold::ListFields(RecordFields& fields) {
   fields("since", since);
   fields("until", until);
   fields("reason", reason, Presence::kOptional);
+  if (fields.from() != nullptr) {
+    is_legacy = FindField(*fields.from(), "kind") == nullptr;
+    if (is_legacy) TranslateLegacyPin(*this);
+  }
+  if (is_legacy) return;
+  fields("kind", Named{kind, NameOfPinKind, PinKind::kOldHistory}, Presence::kAdded);
+  fields("incident", incident, Presence::kOptional);
 }
 
 void StoredForm::ListFields(RecordFields& fields) {
@@ -227,6 +267,7 @@ void Manifest::ListFields(RecordFields& fields) {
   }
   fields("stored", stored, Presence::kOptional);
   fields("fetched_from", fetched_from, Presence::kOptional);
+  ListOriginAndCause(*this, fields);
   fields(kKeyedDigestField, keyed_digest, Presence::kOptional);
 }
 

@@ -58,7 +58,7 @@ struct StoredForm {
   void ListFields(RecordFields& fields);
 };
 
-// Manifests of assembled backups have this text as the reason for their missing attestation.
+// Why an assembled backup has no attestation. Earlier versions recognize one by this text.
 inline constexpr const char* kAssembledReason = "it was assembled from a backup and the archive";
 inline constexpr std::string_view kKeyedDigestField = "keyed_digest";
 // The clocks of two machines can differ by this much. A later time is dated in the future.
@@ -91,6 +91,7 @@ struct Manifest {
   std::optional<std::int64_t> revision;
   // Why the backup is not to be trusted: then it satisfies no rule, and is kept all the same.
   std::string quarantined;
+  QuarantineCause quarantine_cause = QuarantineCause::kUnknown;
   Json contents;                   // as snapshot::ContentsToJson; null if unknown
   std::vector<std::string> notes;  // what whoever restores it has to know
   WallTime started{};              // of the stream
@@ -105,14 +106,16 @@ struct Manifest {
   Json unknown;                      // fields that a newer version wrote, kept as they are
   bool is_abridged = false;          // it has only the fields of a Brief, and cannot be stored
   LocalFile local = {};
+  BackupOrigin backup_origin = BackupOrigin::kSnapshot;
+  bool has_legacy_origin = false;  // it was not stored, and adding it would break the signature
 
-  bool is_assembled() const { return attestation.reason == kAssembledReason; }
+  bool is_assembled() const { return backup_origin == BackupOrigin::kAssembled; }
   std::optional<std::int64_t> CompactRevision() const;  // nullopt: unknown
   // Whether it may stand for the cluster: proven to level 2, and not in quarantine.
   bool verified() const { return verification_level >= 2 && quarantined.empty(); }
   // Whether a drill found the file damaged. A copy at a destination may be good then; copies of
   // other backups in quarantine have the same wrong data.
-  bool failed_drill() const { return quarantined.starts_with("drill"); }
+  bool failed_drill() const { return !quarantined.empty() && !IsAboutCluster(quarantine_cause); }
   // The clock of the machine that took the backup, or of this machine, was wrong.
   bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
   // The backup has no write that is later than this time. A member fixes the data when the stream

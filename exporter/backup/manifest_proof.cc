@@ -8,7 +8,8 @@
 namespace warden::backup {
 namespace {
 
-constexpr std::array<std::string_view, 3> kChangeable = {"holds", "notes", "quarantined"};
+constexpr std::array<std::string_view, 4> kChangeable = {"holds", "notes", "quarantined",
+                                                         "quarantine_cause"};
 
 // However it is spaced, and whatever the order of its fields.
 std::string SignedText(ParsedJson manifest) {

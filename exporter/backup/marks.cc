@@ -1,7 +1,6 @@
 #include "exporter/backup/marks.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
@@ -10,7 +9,6 @@
 namespace warden::backup {
 namespace {
 
-constexpr std::array<std::string_view, 4> kLocalHolds = {"archive", "download", "fetch", "repair"};
 // An entry is needed only until every destination has received the change.
 constexpr std::size_t kUnpinnedBackupsMax = 1'000;
 constexpr std::size_t kEarlierMarksMax = 20;
@@ -28,18 +26,27 @@ bool RemovesMark(const Marks& before, const Marks& after) {
   return !std::ranges::all_of(before.holds, [&](const Hold& hold) { return after.Has(hold); });
 }
 
-}  // namespace
-
-Marks Marks::Of(const std::vector<Hold>& holds, const std::string& quarantined) {
-  Marks marks{.holds = holds, .quarantined = quarantined.starts_with("drill") ? "" : quarantined};
-  std::erase_if(marks.holds,
-                [](const Hold& hold) { return std::ranges::count(kLocalHolds, hold.by) > 0; });
+template <typename Backup>
+Marks SharedMarksOf(const Backup& backup) {
+  Marks marks{.holds = backup.holds,
+              .quarantined = backup.failed_drill() ? "" : backup.quarantined};
+  std::erase_if(marks.holds, [](const Hold& hold) { return !hold.rules().is_shared; });
   // Files store whole milliseconds.
   for (Hold& hold : marks.holds) {
     hold.since = std::chrono::floor<Milliseconds>(hold.since);
     if (hold.until) hold.until = std::chrono::floor<Milliseconds>(*hold.until);
   }
   return marks;
+}
+
+}  // namespace
+
+Marks Marks::Of(const Manifest& backup) {
+  return SharedMarksOf(backup);
+}
+
+Marks Marks::Of(const Brief& backup) {
+  return SharedMarksOf(backup);
 }
 
 bool Marks::Has(const Hold& hold) const {
@@ -93,8 +100,8 @@ LocalMarks UnpinLog::Find(const std::string& backup_id) const {
 
 Status LogMarksChange(Files& files, const Files::Path& directory, const Manifest& before,
                       const Manifest& after) {
-  const Marks old_marks = Marks::Of(before.holds, before.quarantined);
-  const Marks new_marks = Marks::Of(after.holds, after.quarantined);
+  const Marks old_marks = Marks::Of(before);
+  const Marks new_marks = Marks::Of(after);
   if (old_marks == new_marks) return {};
   WARDEN_ASSIGN_OR_RETURN(UnpinLog log, UnpinLog::Load(files, directory));
   LocalMarks entry = log.Find(after.id);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 #include "exporter/base/files.h"
 
 namespace warden::backup {
@@ -16,9 +16,10 @@ struct Marks {
   std::vector<Hold> holds = {};
   std::string quarantined = {};
 
-  // Omits what applies only to the local file: holds for the archive, fetches and repairs, and the
+  // Omits what applies only to the local file: the pins that kinds.h does not share, and the
   // quarantine after a drill.
-  static Marks Of(const std::vector<Hold>& holds, const std::string& quarantined);
+  static Marks Of(const Manifest& backup);
+  static Marks Of(const Brief& backup);
   bool Has(const Hold& hold) const;
   bool IsPinned(WallTime now) const;
   void ListFields(RecordFields& fields);

@@ -83,11 +83,13 @@ bool WasDeleted(const DrillRequest& request, Files& files, const Status& failure
 // It satisfies no rule any more, and stays as evidence.
 void Quarantine(const DrillRequest& request, Files& files, DrillReceipt& receipt) {
   const std::string why = "drill " + receipt.id + ": " + receipt.failed_step + ": " + receipt.error;
-  const auto changed = backup::ChangeManifest(files, request.backup.directory, receipt.backup_id,
-                                              [&](backup::Manifest& manifest) {
-                                                if (manifest.quarantined.empty())
-                                                  manifest.quarantined = why;
-                                              });
+  const auto quarantine = [&](backup::Manifest& manifest) {
+    if (!manifest.quarantined.empty()) return;
+    manifest.quarantined = why;
+    manifest.quarantine_cause = backup::QuarantineCause::kFailedDrill;
+  };
+  const auto changed =
+      backup::ChangeManifest(files, request.backup.directory, receipt.backup_id, quarantine);
   receipt.notes.push_back(changed.ok() ? "the backup was quarantined"
                                        : "the backup could not be quarantined: " +
                                              changed.error().message());

@@ -31,8 +31,6 @@ namespace {
 
 // Names of holds. A hold by "fetch" marks a backup without a signature as fetched, so a repair has
 // a name of its own.
-constexpr const char* kFetchedBy = "fetch";
-constexpr const char* kRepairedBy = "repair";
 
 Status NotWhatItSays(const std::string& what) {
   return Status(Code::kDataLoss, "the copy differs from its manifest: " + what);
@@ -123,10 +121,8 @@ backup::Manifest AsFetched(const backup::Manifest& copy, const std::string& dest
     manifest.verification_level = static_cast<int>(snapshot::Level::kMeaning);
     manifest.attestation = {.reason = "it was fetched from " + destination};
   }
-  manifest.holds.push_back({.by = kFetchedBy,
-                            .since = now,
-                            .until = now + kFetchedHold,
-                            .reason = "fetched from " + destination});
+  manifest.holds.push_back(backup::Hold::Of(backup::PinKind::kFetched, now, now + kFetchedHold,
+                                            "fetched from " + destination));
   return manifest;
 }
 
@@ -197,7 +193,7 @@ Status CheckIsNeeded(const CopySource& source, const backup::Manifest& copy, con
 }
 
 backup::Hold RepairHold(const std::string& reason, WallTime now, std::optional<WallTime> until) {
-  return {.by = kRepairedBy, .since = now, .until = until, .reason = reason};
+  return backup::Hold::Of(backup::PinKind::kRepaired, now, until, reason);
 }
 
 // The manifest of this machine after its file was replaced by the same file without damage.
@@ -214,7 +210,7 @@ backup::Manifest AsRepaired(const backup::Manifest& here, const std::string& des
   }
   manifest.notes.push_back(std::move(note));
   std::erase_if(manifest.holds, [](const backup::Hold& hold) {
-    return hold.by == kRepairedBy && hold.until.has_value();
+    return hold.kind == backup::PinKind::kRepaired && hold.until.has_value();
   });
   manifest.holds.push_back(
       RepairHold("repaired with the copy at " + destination, now, now + kFetchedHold));
@@ -225,7 +221,8 @@ backup::Manifest AsRepaired(const backup::Manifest& here, const std::string& des
 // holds of this machine stay.
 backup::Manifest InsteadOfForged(const backup::Manifest& here, backup::Manifest fetched) {
   std::vector<backup::Hold> holds = here.holds;
-  std::erase_if(holds, [](const backup::Hold& hold) { return hold.by == kFetchedBy; });
+  std::erase_if(holds,
+                [](const backup::Hold& hold) { return hold.kind == backup::PinKind::kFetched; });
   std::ranges::move(fetched.holds, std::back_inserter(holds));
   fetched.holds = std::move(holds);
   return fetched;

@@ -17,7 +17,6 @@
 namespace warden::offsite {
 namespace {
 
-constexpr const char* kRecalledBy = "download";
 constexpr std::chrono::hours kRecallTime{24};
 
 using CopyUse = std::function<Status(const config::DestinationConfig&, const backup::Manifest&)>;
@@ -140,11 +139,10 @@ Result<backup::Manifest> RecallToCatalogue(const config::BackupConfig& config,
 }
 
 backup::Manifest WithRecallHold(backup::Manifest manifest, WallTime now) {
-  std::erase_if(manifest.holds, [](const backup::Hold& hold) { return hold.by == kRecalledBy; });
-  manifest.holds.push_back({.by = kRecalledBy,
-                            .since = now,
-                            .until = now + kFetchedHold,
-                            .reason = "downloaded after it was offloaded"});
+  std::erase_if(manifest.holds,
+                [](const backup::Hold& hold) { return hold.kind == backup::PinKind::kDownloaded; });
+  manifest.holds.push_back(backup::Hold::Of(backup::PinKind::kDownloaded, now, now + kFetchedHold,
+                                            "downloaded after it was offloaded"));
   return manifest;
 }
 

@@ -155,7 +155,7 @@ warden_test(backup_test
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
           backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
           backup/timeline_test.cc
-          backup/reclaim_plan_test.cc backup/worker_disk_test.cc disk/policy_test.cc disk/reservation_test.cc
+          backup/legacy_text_test.cc backup/reclaim_plan_test.cc backup/worker_disk_test.cc disk/policy_test.cc disk/reservation_test.cc
           backup/worker_claims_test.cc backup/worker_orders_test.cc backup/worker_requests_test.cc
           backup/worker_restart_test.cc backup/worker_schedule_test.cc backup/worker_space_test.cc
           backup/worker_test.cc

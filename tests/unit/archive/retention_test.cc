@@ -52,7 +52,7 @@ TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
     const KeepPlan plan = PlanKeeping(backups, archive, {}, kDay, now);
     for (Manifest& backup : backups) {
       if (std::ranges::find(plan.hold, backup.id) != plan.hold.end()) {
-        backup.holds = {{.by = "archive"}};
+        backup.holds = {{.kind = backup::PinKind::kArchiveBase}};
       }
       if (std::ranges::find(plan.release, backup.id) != plan.release.end()) backup.holds.clear();
     }
@@ -88,7 +88,7 @@ TEST(Keeping, AnEndedChainGoesWhenTheNextChainHasTheWholeTime) {
                                      .periods = {PeriodOf(2, 25)}}},
                          .segments = {SegmentOf(chain, 1'001)}};
   Manifest held = BackupAt(0);
-  held.holds = {{.by = "archive"}};
+  held.holds = {{.kind = backup::PinKind::kArchiveBase}};
   // Neither a clock that jumps nor a long outage makes the chain old.
   KeepPlan plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 100 * kDay);
   EXPECT_TRUE(plan.old_segments.empty() && plan.old_chains.empty() && plan.release.empty());
@@ -114,7 +114,7 @@ TEST(Keeping, ACrashLoopRequestsFewBases) {
   std::vector<Manifest> pinned;
   for (WallTime now = backup::kNow; now < backup::kNow + kDay; now += Seconds(10)) {
     if (!MayRequestBase(pinned, true, kDay, now)) continue;
-    pinned.push_back({.created = now, .holds = {{.by = kArchiveHold}}});
+    pinned.push_back({.created = now, .holds = {{.kind = backup::PinKind::kArchiveBase}}});
   }
   EXPECT_EQ(pinned.size(), 12U);
 }
@@ -144,7 +144,7 @@ TEST(Keeping, EachCutLeavesABaseWithAllLaterSegments) {
   for (int hour = 0; hour < 9; ++hour)
     archive.segments.push_back(SegmentOf(chain, 1'001 + 10 * hour));
   std::vector<Manifest> backups = {BackupAt(6), BackupAt(3), BackupAt(0)};
-  backups[1].holds = backups[2].holds = {{.by = kArchiveHold}};
+  backups[1].holds = backups[2].holds = {{.kind = backup::PinKind::kArchiveBase}};
 
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
   ASSERT_EQ(cuts.size(), 3U);
@@ -162,7 +162,7 @@ TEST(Keeping, TheLastCutReleasesTheBasesOfAStoppedArchive) {
   const ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}},
                                .segments = {SegmentOf(chain, 1'001)}};
   std::vector<Manifest> backups = {BackupAt(6), BackupAt(0)};
-  backups[1].holds = {{.by = kArchiveHold}};
+  backups[1].holds = {{.kind = backup::PinKind::kArchiveBase}};
 
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
   ASSERT_EQ(cuts.size(), 1U);

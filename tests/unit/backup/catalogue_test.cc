@@ -315,8 +315,8 @@ TEST(Listing, NamesTheNewestUnusableBackupsThatAreNewer) {
   EXPECT_TRUE(found[0].may_have_good_copy);
   EXPECT_FALSE(found[1].may_have_good_copy);
   EXPECT_TRUE(listing.UnusableAfter(make(8, "")).empty());
-  const Listing drilled{.backups = {make(6, "drill 1: verify: a byte differs"), make(4, "")},
-                        .strangers = {}};
+  Listing drilled{.backups = {make(6, "a byte differs"), make(4, "")}, .strangers = {}};
+  drilled.backups[0].quarantine_cause = QuarantineCause::kFailedDrill;
   EXPECT_TRUE(drilled.UnusableAfter(drilled.backups[1]).front().may_have_good_copy);
 }
 

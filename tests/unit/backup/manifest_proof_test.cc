@@ -56,7 +56,7 @@ TEST_F(ManifestProofTest, ProvesWhatWasSignedAndNothingElse) {
 
 // Earlier versions marked a fetched backup only with a hold.
 TEST_F(ManifestProofTest, KnowsAFetchedBackupWithoutItsHold) {
-  manifest_.holds = {{.by = "fetch", .since = kNow}};
+  manifest_.holds = {{.by = "fetch", .since = kNow, .is_legacy = true}};
   Result<Manifest> read = ParseManifest(Text(manifest_));
   ASSERT_TRUE(read.ok()) << read.status().message();
   read->holds.clear();
@@ -75,6 +75,7 @@ TEST_F(ManifestProofTest, OutlivesWhatHappensInTheCatalogue) {
       manifest.holds.push_back({.by = "manual", .since = kNow});
       manifest.notes.emplace_back("a note");
       manifest.quarantined = "a doubt";
+      manifest.quarantine_cause = QuarantineCause::kFailedDrill;
     });
     ASSERT_TRUE(changed.ok());
     EXPECT_EQ(*ProveStored(files_, dir_.path(), manifest_.id, keys), ManifestProof::kProven);

@@ -22,8 +22,8 @@ class ReclaimPlanTest : public ::testing::Test {
     }
   }
   Brief& Backup(char id) { return backups_.at(static_cast<std::size_t>('h' - id)); }
-  void PinBy(char id, const std::string& by) {
-    Backup(id).holds.push_back({.by = by, .since = kNow, .until = kNow + Seconds(60)});
+  void PinBy(char id, PinKind kind) {
+    Backup(id).holds.push_back({.kind = kind, .since = kNow, .until = kNow + Seconds(60)});
   }
   std::string Plan(std::uint64_t bytes) const {
     constexpr std::array kVerbs = {"expire ", "offload ", "cut ", "delete "};
@@ -39,8 +39,8 @@ class ReclaimPlanTest : public ::testing::Test {
 };
 
 TEST_F(ReclaimPlanTest, GivesUpTheLeastValuableFirstAndNothingInVain) {
-  PinBy('a', "alert EtcdQuorumLost");
-  PinBy('d', kArchiveHold);
+  PinBy('a', PinKind::kAlert);
+  PinBy('d', PinKind::kArchiveBase);
   options_.expired = {"e"};
   options_.offloadable = {"c", "d", "f", "h"};
   options_.cuts = {{.base = "f", .bytes = 50, .released = {"d"}}};
@@ -54,9 +54,9 @@ TEST_F(ReclaimPlanTest, GivesUpTheLeastValuableFirstAndNothingInVain) {
 TEST_F(ReclaimPlanTest, SparesPinsAndTheLastBackupOfEachHistory) {
   Backup('a').cluster_id = 7;
   Backup('b').revision = 1'000;
-  PinBy('c', "manual");
-  PinBy('d', "mass deletion");
-  Backup('e').holds.push_back({.by = "alert EtcdDataLost"});
+  PinBy('c', PinKind::kOperator);
+  PinBy('d', PinKind::kMassDeletion);
+  Backup('e').holds.push_back({.kind = PinKind::kAlert});
   EXPECT_EQ(Plan(100), "delete f; ");
   EXPECT_EQ(Plan(101), "");
 }

@@ -70,10 +70,10 @@ class SharingTest : public CopiesTest {
     return MakeOffloader(source_, {destination_}, MakeContext())->Offload(id, {});
   }
   void MakeBase(const std::string& id) {
-    EXPECT_TRUE(
-        backup::Pin(posix_, source_.directory, id,
-                    {.by = backup::kArchiveHold, .until = clock_.Now() + std::chrono::days(3)})
-            .ok());
+    EXPECT_TRUE(backup::Pin(posix_, source_.directory, id,
+                            {.kind = backup::PinKind::kArchiveBase,
+                             .until = clock_.Now() + std::chrono::days(3)})
+                    .ok());
   }
   Ids ListObjects(const std::string& prefix) const {
     Ids names;

@@ -159,7 +159,7 @@ TEST_F(Maintenance, AcceptsOnlyARecentVerifiedBackupWithThisClusterId) {
   bad[2].cluster_id += 1;
   bad[3].verification_level = 0;
   bad[4].quarantined = "hash mismatch";
-  bad[5].attestation.reason = backup::kAssembledReason;
+  bad[5].backup_origin = backup::BackupOrigin::kAssembled;
   for (std::size_t i = 0; i < bad.size(); ++i) {
     EXPECT_FALSE(IsRecentBackup(bad[i], look, clock.Now())) << i;
   }
