@@ -10,6 +10,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/clock.h"
 #include "exporter/etcd/watch.h"
+#include "exporter/offsite/offload.h"
 #include "exporter/snapshot/take.h"
 
 namespace warden::archive {
@@ -82,7 +83,9 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                .find_key_change =
                    [this](const std::string& base) {
                      return FindOtherRecipients(*config_.backup, context_.env.files, base);
-                   }},
+                   },
+               .are_copies_pruned =
+                   std::ranges::any_of(config.backup->destinations, offsite::CanHoldOffloaded)},
               store_) {
   const auto& drill = config.backup->drill;
   const CopierContext copier_context{.env = context.env,

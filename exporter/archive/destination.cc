@@ -17,7 +17,7 @@ Files::Path StatePath(const Files::Path& catalogue, const std::string& destinati
 
 bool IsChainGone(const ArchiveStore& store, const DeletedSegments& deleted,
                  const std::string& chain, std::int64_t until) {
-  return deleted.Has(chain, until) && store.Load(chain).status().code() == Code::kNotFound;
+  return deleted.HasExpired(chain, until) && store.Load(chain).status().code() == Code::kNotFound;
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ Result<offsite::Names> ArchiveDestination::ListExpired(const CopiedArchive& stat
   for (const SegmentFile& segment : there.listing().segments) {
     // Files of other etcd-wardens stay.
     if (!state.until.contains(segment.chain)) continue;
-    if (deleted.Has(segment.chain, segment.last) && !is_newest(segment)) {
+    if (deleted.HasExpired(segment.chain, segment.last) && !is_newest(segment)) {
       expired.push_back(segment.name);
     } else {
       with_segments.insert(segment.chain);
@@ -160,7 +160,7 @@ Status ArchiveDestination::ForgetExpired(const DeletedSegments& deleted,
                                          CopiedArchive& state) const {
   WARDEN_RETURN_IF_ERROR(ForgetUploads([&](const std::string& name) {
     const Result<SegmentFile> segment = ParseCopyName(name);
-    return segment.ok() && deleted.Has(segment->chain, segment->last);
+    return segment.ok() && deleted.HasExpired(segment->chain, segment->last);
   }));
   std::erase_if(state.until, [&](const auto& chain) {
     return IsChainGone(store_, deleted, chain.first, chain.second);

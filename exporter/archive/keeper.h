@@ -43,6 +43,7 @@ struct KeeperContext {
   std::uint64_t mass_deletion = 0;  // as in the configuration
   // Why the copies of this backup need other keys than those of today; empty: they do not.
   std::function<std::string(const std::string&)> find_key_change = {};
+  bool are_copies_pruned = false;  // a destination applies retention to the copies of backups
 };
 
 class Keeper final : public backup::ArchiveWindow {
@@ -83,10 +84,12 @@ class Keeper final : public backup::ArchiveWindow {
                      const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
                      const std::stop_token& stop);
   void NoticeMassDeletions();
+  Status NoticeUnseenDeletion(const ArchiveListing& listing, const backup::Summary& summary);
   void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
   Result<std::vector<WindowCut>> FindCuts();
-  Status Carry(const KeepPlan& plan);
+  // A cut sets `keep_offsite_until`.
+  Status Carry(const KeepPlan& plan, std::optional<WallTime> keep_offsite_until = {});
   Status LookAfterChain(const ArchiveReader& archive, const Chain& chain,
                         const Inspection& inspection, bool is_growing, const std::stop_token& stop);
   Status MergeSegments(const ArchiveListing& listing, const DigestKeys& keys,
@@ -113,6 +116,7 @@ class Keeper final : public backup::ArchiveWindow {
   std::vector<deletions::DeletionIncident>
       unkept_;  // mass deletions whose earlier state is not pinned yet
   SteadyTime keep_again_{};
+  std::string counted_backup_;  // the last one in which NoticeUnseenDeletion found a deletion
   Recorded seen_;
   SteadyTime looked_{};
   std::optional<SteadyTime> watched_;

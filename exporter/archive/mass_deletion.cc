@@ -60,6 +60,16 @@ Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& file
   return backup::Pin(files, catalogue, closest->id, hold).status();
 }
 
+// Returns nullopt for old manifests, which do not say.
+Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& catalogue,
+                                               const std::string& id) {
+  WARDEN_ASSIGN_OR_RETURN(const auto manifest, backup::ReadManifest(files, catalogue, id));
+  const Json::json_pointer live("/keys/live");
+  const Json& contents = manifest.contents;
+  const bool is_known = contents.contains(live) && contents[live].is_number_unsigned();
+  return is_known ? std::optional(contents[live].get<std::uint64_t>()) : std::nullopt;
+}
+
 }  // namespace
 
 std::vector<deletions::DeletionIncident> FindMassDeletions(
@@ -113,6 +123,36 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
   hold.incident = incident.id;
   WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, catalogue, kept->id, hold).status());
   return kept->id;
+}
+
+Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
+                                 const backup::Summary& summary, std::int64_t seen_after_revision,
+                                 std::uint64_t keys_min) {
+  const auto is_snapshot = [](const backup::Brief& each) {
+    return each.verified() && !each.is_assembled;
+  };
+  const auto after = std::ranges::find_if(summary.backups, is_snapshot);
+  if (keys_min == 0 || after == summary.backups.end()) return false;
+  // The schedule and the archive often take two backups of the same state.
+  const auto before = std::find_if(after + 1, summary.backups.end(), [&](const auto& each) {
+    return is_snapshot(each) && each.revision != after->revision;
+  });
+  if (before == summary.backups.end() || before->revision >= seen_after_revision) return false;
+  // A restore or a rollback is not a deletion.
+  if (before->cluster_id != after->cluster_id || before->revision > after->revision) return false;
+  if (std::ranges::count(before->holds, backup::PinKind::kNearDeletion, &backup::Hold::kind) > 0) {
+    return false;
+  }
+  WARDEN_ASSIGN_OR_RETURN(const auto had, CountKeys(files, catalogue, before->id));
+  WARDEN_ASSIGN_OR_RETURN(const auto has, CountKeys(files, catalogue, after->id));
+  // Without the events, turnover cannot be told from an accident, hence the higher threshold.
+  if (!had || !has || *has + std::max(keys_min, *had / 10) > *had) return false;
+  const backup::Hold pin = backup::Hold::Of(
+      backup::PinKind::kNearDeletion, after->started, after->started + kAssembledHold,
+      fmt::format("the next backup has {} fewer keys, and the archive missed the changes",
+                  *had - *has));
+  WARDEN_RETURN_IF_ERROR(backup::Pin(files, catalogue, before->id, pin).status());
+  return true;
 }
 
 std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,

@@ -145,11 +145,15 @@ Status ArchiveReader::AddRemote() {
 }
 
 std::int64_t ArchiveReader::DeletedUntil(const Chain& chain) const {
-  if (chain.is_fetched()) {
-    // Another machine has applied the retention, so its chain begins with the first file.
-    const auto own = listing_.SegmentsOf(chain);
-    return own.empty() ? listing_.NewestOf(chain) : own.front().first - 1;
-  }
+  const auto own = listing_.SegmentsOf(chain);
+  const std::int64_t before_first = own.empty() ? listing_.NewestOf(chain) : own.front().first - 1;
+  // Another machine has applied the retention, so its chain begins with the first file.
+  if (chain.is_fetched()) return before_first;
+  if (remote_ == nullptr) return DeletedHereUntil(chain);
+  return std::clamp(before_first, deleted_.ExpiredUntil(chain.id), DeletedHereUntil(chain));
+}
+
+std::int64_t ArchiveReader::DeletedHereUntil(const Chain& chain) const {
   const auto until = deleted_.until.find(chain.id);
   return until == deleted_.until.end() ? 0 : until->second;
 }

@@ -44,7 +44,7 @@ SegmentCollection::SegmentCollection(const Context& context) : context_(context)
 void SegmentCollection::AddChain(const Chain& chain, std::int64_t until) {
   std::optional<std::size_t> widest;  // the last group with a local file
   for (const SegmentFile& file : context_.archive.listing().SegmentsOf(chain)) {
-    if (file.is_open || file.last <= context_.archive.DeletedUntil(chain)) continue;
+    if (file.is_open || file.last <= context_.archive.DeletedHereUntil(chain)) continue;
     if (file.is_there) listing_[file.name] = ObjectState::kListed;
     // Later local segments are still pending, and later copies come from before a rollback.
     if ((file.is_here ? file.first : file.last) > until) continue;
@@ -248,7 +248,7 @@ void SegmentCollection::FinishReport() {
   for (const Chain& chain : archive.listing().chains) {
     const auto until = context_.state.until.find(chain.id);
     if (chain.is_fetched() || until == context_.state.until.end()) continue;
-    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedUntil(chain));
+    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedHereUntil(chain));
     for (const Hole& hole : FindHoles(chain.id, archive.listing().SegmentsOf(chain), after,
                                       until->second, condition)) {
       report.holes.push_back(hole);

@@ -1,0 +1,172 @@
+// What a lack of local space may take from the archive, here and at a real directory destination.
+#include "exporter/archive/keeper.h"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "exporter/archive/copies.h"
+#include "exporter/archive/mass_deletion.h"
+#include "exporter/backup/events.h"
+#include "exporter/backup/summary_cache.h"
+#include "exporter/offsite/copier.h"
+#include "tests/unit/archive/recorded.h"
+#include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/temp_dir.h"
+
+namespace warden::archive {
+namespace {
+
+constexpr std::chrono::hours kWindow{24};
+
+struct KeeperDisk {
+  testing::TempDir dir_;
+  PosixFiles files_;
+};
+
+// Two bases, with archived changes between and after them.
+class KeeperTest : public ::testing::Test, protected KeeperDisk, protected ArchiveWriter {
+ protected:
+  KeeperTest() : ArchiveWriter(files_, dir_ / "backups") {
+    destination_.name = "far";
+    destination_.remote = (dir_ / "far").string();
+    destination_.retention = {.rules = {{.keep_last = 1}}, .keep_verified_min = 1};
+    std::filesystem::create_directory(destination_.remote);
+    backup::DeclareBackupEvents(instruments_, "prod");
+
+    history_.Play(10);
+    first_ = AddBackup(history_, clock_.Now());
+    history_.Play(12);
+    const testing::History at_second = history_;
+    history_.Play(8);
+    Record(history_, first_.revision.value_or(0) - 1, 1);
+    second_ = AddBackup(at_second, clock_.Now());
+    EXPECT_EQ(keeper_.Look({}).message(), "");
+  }
+
+  // Uploads and prunes backups and segments.
+  void Reconcile() {
+    const Deadline deadline{.at = real_clock_.Steady() + Seconds(60)};
+    const offsite::CopyContext context{{files_, clock_, log_}, instruments_};
+    offsite::DestinationCopier copier({.cluster = "prod", .directory = catalogue_}, destination_,
+                                      context);
+    ASSERT_EQ(copier.CopyPending(deadline).message(), "");
+    SegmentCopier segments({{.clock = real_clock_, .log = log_},
+                            "prod",
+                            catalogue_,
+                            board_,
+                            [&] { return keys_; },
+                            [] {}},
+                           store_, destination_);
+    ASSERT_EQ(segments.Look({}).message(), "");
+    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    const Result<CheckReport> report = there.Check(there.LoadState(), {.prunes = true}, deadline);
+    ASSERT_EQ(report.status().message(), "");
+    EXPECT_EQ(report->faults, std::vector<std::string>());
+  }
+  // Whether the destination has the first base, and the changes just after it.
+  bool CanRestoreFromDestination(const ArchiveStore* local) {
+    const auto there =
+        RemoteArchive::Open(files_, {.destination = destination_,
+                                     .scratch = dir_ / "scratch",
+                                     .deadline = {.at = real_clock_.Steady() + Seconds(60)}});
+    const auto reader = ArchiveReader::Open(local, there->get(), keys_);
+    const bool has_base = std::filesystem::exists(dir_ / "far" / backup::ManifestName(first_.id));
+    return has_base && Find(*reader, EarlyMoment()).ok();
+  }
+  Moment EarlyMoment() const { return {.revision = first_.revision.value_or(0) + 1}; }
+  void SetKeyCount(const backup::Manifest& backup, std::uint64_t keys) {
+    const auto change = [&](backup::Manifest& each) { each.contents["keys"]["live"] = keys; };
+    ASSERT_TRUE(backup::ChangeManifest(files_, catalogue_, backup.id, change).ok());
+  }
+  std::optional<MassDeletion> FindReportedDeletion() {
+    EXPECT_TRUE(keeper_.ListCuts().ok());
+    const auto summary =
+        backup::SummaryCache::Of(files_, catalogue_)->Read(backup::Freshness::kFiles);
+    return NewestMassDeletion({}, summary->get());
+  }
+
+  SystemClock real_clock_;
+  testing::RecordingLogger log_;
+  metrics::Instruments instruments_;
+  config::DestinationConfig destination_;
+  testing::History history_{1};
+  backup::Manifest first_;
+  backup::Manifest second_;
+  StandingBoard board_;
+  Activity activity_{{}, clock_.Now()};
+  Keeper keeper_{{.env = {files_, clock_, log_},
+                  .cluster = "prod",
+                  .catalogue = catalogue_,
+                  .board = board_,
+                  .keep_within = kWindow,
+                  .base_age_max = kWindow,
+                  .ask_for_backup = [] { return Status(); },
+                  .keys = [this] { return keys_; },
+                  .activity = &activity_,
+                  .mass_deletion = 100,
+                  .are_copies_pruned = true},
+                 store_};
+};
+
+TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutHereUntilTheWindowHasPassed) {
+  Reconcile();
+  ASSERT_TRUE(CanRestoreFromDestination(nullptr));
+  ASSERT_EQ(keeper_.CutBefore(second_.id).message(), "");
+  ASSERT_EQ(keeper_.Look({}).message(), "");
+  const std::size_t local_segments = store_.List()->segments.size();
+
+  const auto let_time_pass = [&](Nanoseconds time, bool is_recording) {
+    clock_.Advance(time);
+    if (is_recording) board_.SetRecorded({.covered = clock_.Now()});
+    ASSERT_EQ(keeper_.Look({}).message(), "");
+    Reconcile();
+  };
+  let_time_pass(kWindow, true);
+  EXPECT_TRUE(CanRestoreFromDestination(nullptr));
+  EXPECT_TRUE(CanRestoreFromDestination(&store_));
+  EXPECT_EQ(store_.List()->segments.size(), local_segments) << "a repair would undo the cut";
+
+  const auto count_copies = [&] { return files_.List(dir_ / "far/archive")->size(); };
+  const std::size_t copies = count_copies();
+  let_time_pass(kWindow, false);
+  EXPECT_EQ(count_copies(), copies);
+  let_time_pass(Seconds(1), true);
+  EXPECT_LT(count_copies(), copies);
+  EXPECT_FALSE(CanRestoreFromDestination(nullptr));
+}
+
+TEST_F(KeeperTest, NothingIsCutUntilTheStateBeforeAMassDeletionIsPinned) {
+  ASSERT_FALSE(keeper_.ListCuts()->empty());
+  etcd::WatchMessage deletion{.cluster_id = kClusterId, .ends_a_revision = true};
+  for (int i = 0; i < 500; ++i) {
+    const testing::Written tombstone{.revision = {.main = history_.last() + 1, .sub = i},
+                                     .is_tombstone = true,
+                                     .fields = {.key = "/app/" + std::to_string(i)}};
+    deletion.events.push_back(EventOf(tombstone));
+  }
+  activity_.Add(deletion, 0, clock_.Now());
+  clock_.Advance(std::chrono::minutes(10));
+
+  EXPECT_FALSE(keeper_.CutBefore(second_.id).ok());
+  EXPECT_FALSE(keeper_.CutBefore("").ok());
+  EXPECT_TRUE(Find({.revision = history_.last()}).ok());
+  EXPECT_TRUE(Find(EarlyMoment()).ok());
+}
+
+TEST_F(KeeperTest, BackupsRevealAMassDeletionThatTheStoppedArchiveMissed) {
+  SetKeyCount(first_, 5'000);
+  SetKeyCount(second_, 4'000);
+  EXPECT_FALSE(FindReportedDeletion()) << "the archive has seen the changes, and judged them";
+
+  board_.SetFollowing(false, "no space");
+  SetKeyCount(second_, 4'800);
+  EXPECT_FALSE(FindReportedDeletion());
+  SetKeyCount(second_, 4'000);
+  EXPECT_TRUE(FindReportedDeletion());
+  const auto pins = backup::ReadManifest(files_, catalogue_, first_.id)->holds;
+  EXPECT_EQ(std::ranges::count(pins, backup::PinKind::kNearDeletion, &backup::Hold::kind), 1);
+}
+
+}  // namespace
+}  // namespace warden::archive
