@@ -190,19 +190,22 @@ function(c, w, p)
           # Or too few backups fit. The low watermark includes room for 3.
           or (max_over_time(etcdwarden_backup_store_free_bytes[%(window)s]) - %(low)s)
           / %(size)s + 3 < %(backups)s
+          # Or history was given up to make room.
+          or time() - %(thinned)s < 3600
         )
       ||| % {
         free: w.last('backup_store_free_bytes'),
         full: w.last('backup_store_full'),
         low: w.last('backup_store_low_bytes'),
         size: w.last('backup_last_success_size_bytes'),
+        thinned: w.last('backup_store_thinned_timestamp_seconds'),
         window: w.window('14m'),
         backups: w.threshold('backups', c.backup.free),
       }),
       summary: 'the backup disk of %s has {{ $value | humanize1024 }}B of free space' % w.clusterName,
       description: |||
-        The disk is full or nearly full. Backups and the archive stop at `backup.disk.min_free`. Add
-        space or shorten retention.
+        The disk is full or nearly full, or old backups were just given up to make room. Backups and
+        the archive stop at `backup.disk.min_free`. Add space or shorten retention.
       |||,
     },
 

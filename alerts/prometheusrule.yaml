@@ -554,13 +554,15 @@ spec:
             # Or too few backups fit. The low watermark includes room for 3.
             or (max_over_time(etcdwarden_backup_store_free_bytes[14m]) - last_over_time(etcdwarden_backup_store_low_bytes[3m]))
             / last_over_time(etcdwarden_backup_last_success_size_bytes[3m]) + 3 < 3 # threshold: backups
+            # Or history was given up to make room.
+            or time() - last_over_time(etcdwarden_backup_store_thinned_timestamp_seconds[3m]) < 3600
           )
         )
       for: 1m
       labels: {severity: warning}
       annotations:
         summary: the backup disk of etcd cluster {{ $labels.etcd_cluster }} has {{ $value | humanize1024 }}B of free space
-        description: The disk is full or nearly full. Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
+        description: The disk is full or nearly full, or old backups were just given up to make room. Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
     - alert: EtcdBackupTooOld
       expr: |-

@@ -226,8 +226,8 @@ tests:
             exp_annotations:
               summary: the backup disk of etcd cluster prod has 2.999kiB of free space
               description: >-
-                The disk is full or nearly full. Backups and the archive stop at
-                `backup.disk.min_free`. Add space or shorten retention.
+                The disk is full or nearly full, or old backups were just given up to make room.
+                Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: each replica's free space is compared with its own watermark
@@ -248,9 +248,20 @@ tests:
             exp_annotations:
               summary: the backup disk of etcd cluster prod has 7.999kiB of free space
               description: >-
-                The disk is full or nearly full. Backups and the archive stop at
-                `backup.disk.min_free`. Add space or shorten retention.
+                The disk is full or nearly full, or old backups were just given up to make room.
+                Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
+
+  - name: giving up history notifies for an hour, although the disk has room again
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_backup_store_free_bytes{etcd_cluster="prod"}', values: '90000x70'}
+      - {series: 'etcdwarden_backup_store_thinned_timestamp_seconds{etcd_cluster="prod"}', values: '-86400x9 600x60'}
+    promql_expr_test:
+      - {expr: &thinned 'count(ALERTS{alertname="EtcdBackupStoreLow", alertstate="firing"})', eval_time: 10m, exp_samples: []}
+      - {expr: *thinned, eval_time: 11m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *thinned, eval_time: 69m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *thinned, eval_time: 70m, exp_samples: []}
 
   - name: all backups are gone, in the only catalogue that had any
     interval: 1m

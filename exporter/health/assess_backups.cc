@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kJobsShown = 20;
 constexpr std::size_t kDrillsShown = 10;
 constexpr std::chrono::days kThinningReported{7};
+constexpr std::chrono::hours kThinningAlert{1};  // as in the rule of EtcdBackupStoreLow
 
 void AddFinding(Cluster& cluster, Severity severity, std::string found, std::string alert) {
   cluster.findings.push_back({.severity = severity,
@@ -53,13 +54,21 @@ void AddSpace(Cluster& cluster, const backup::Subject& catalogue) {
   if (!catalogue.thinning) return;
   const auto report = [&](const std::optional<WallTime>& time, const std::string& what) {
     if (!time || std::chrono::abs(catalogue.now - *time) > kThinningReported) return;
-    AddFinding(cluster, level == disk::Level::kOk ? Severity::kNote : Severity::kWarning,
+    const bool is_firing = level != disk::Level::kOk || catalogue.now - *time < kThinningAlert;
+    AddFinding(cluster, is_firing ? Severity::kWarning : Severity::kNote,
                "less is kept than configured: for lack of space, " + what + " " +
                    Relative(*time, catalogue.now),
                "EtcdBackupStoreLow");
   };
   report(catalogue.thinning->backup_deleted, "an old backup was deleted");
   report(catalogue.thinning->archive_shortened, "the archive window was shortened");
+  if (space.free_bytes < catalogue.thinning->awaited_free_bytes) {
+    AddFinding(
+        cluster, Severity::kWarning,
+        "thinning has stopped because the last deletion freed no space, as happens on a file "
+        "system with snapshots",
+        "EtcdBackupStoreLow");
+  }
 }
 
 void AddListing(Cluster& cluster, const BackupFacts& facts) {
@@ -198,7 +207,7 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
     AddFinding(
         cluster, Severity::kWarning,
         "an unusual number of keys were deleted " + Relative(deletion->time, now) + ", and " +
-            (deletion->backup.empty() ? "no backup of the earlier state exists yet"
+            (deletion->backup.empty() ? "no backup has the exact state before it yet"
                                       : "backup " + deletion->backup + " has the earlier state"),
         "EtcdMassDeletion");
     if (!deletion->incident.empty()) {
