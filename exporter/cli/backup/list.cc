@@ -31,6 +31,7 @@ struct BackupListFlags {
 };
 
 std::string DescribeTrigger(const backup::Trigger& trigger) {
+  if (!trigger.needed_by.empty()) return trigger.Describe();
   const std::string kind(backup::TriggerName(trigger.kind));
   return trigger.alertname.empty() ? kind : kind + " " + trigger.alertname;
 }
