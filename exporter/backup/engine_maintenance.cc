@@ -1,6 +1,7 @@
 // The engine's work between jobs.
 #include "exporter/backup/engine.h"
 #include "exporter/backup/housekeeper.h"
+#include "exporter/backup/trouble.h"
 #include "exporter/base/background.h"
 
 namespace warden::backup {
@@ -9,13 +10,22 @@ Housekeeper Engine::MakeHousekeeper(const Settings& settings, const std::stop_to
   // A clock that has just jumped ahead must not end pins early.
   const Nanoseconds step = ClockStep();
   const WallTime now = context_.env.clock.Now();
+  const auto find_live_trouble = [this, &settings, stop] {
+    constexpr Seconds kTimeout{5};
+    std::string mismatch = settings.distrust ? settings.distrust() : "";
+    if (!mismatch.empty()) return mismatch;
+    return FindTrouble(
+        settings.cluster->Observe(context_.env.WithStop(stop).After(kTimeout))->Wait());
+  };
   return Housekeeper({.env = context_.env.WithStop(stop),
                       .cluster = cluster_name_,
                       .directory = catalogue_.directory(),
                       .config = settings.config,
                       .sources = settings.reclaim,
                       .now = step > kClockSkewMax ? now - step : now,
-                      .is_awaited = is_awaited_});
+                      .is_awaited = is_awaited_,
+                      .find_live_trouble = find_live_trouble,
+                      .poll = context_.poll});
 }
 
 Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& history,

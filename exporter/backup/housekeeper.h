@@ -1,13 +1,13 @@
-// Keeps a backup directory within its disk budget: compresses older backups, and carries out
-// reclaim_plan.h. It changes no backup while data loss is on record or cannot be ruled out.
+// Keeps a backup directory within its disk budget: compresses older backups, and then makes room
+// with reclaimer.h. It removes no backup while data loss is on record or cannot be ruled out.
 #pragma once
 
-#include <optional>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "exporter/backup/jobs.h"
-#include "exporter/backup/reclaim_plan.h"
+#include "exporter/backup/reclaim_sources.h"
 #include "exporter/backup/summary.h"
 #include "exporter/base/env.h"
 #include "exporter/config/backup_config.h"
@@ -26,6 +26,9 @@ class Housekeeper {
     const ReclaimSources& sources;
     WallTime now{};  // against which pins and retention are judged
     std::function<bool()> is_awaited = [] { return false; };  // whether an urgent job is waiting
+    // Asks the cluster, as in trouble.h. Called only when history is about to be given up.
+    std::function<std::string()> find_live_trouble = [] { return std::string(); };
+    Milliseconds poll{1'000};
   };
   explicit Housekeeper(Context context) : context_(std::move(context)) {}
 
@@ -49,19 +52,16 @@ class Housekeeper {
   Status ReleaseAlertPins(const std::vector<Job>& history);
 
  private:
-  enum class Occasion { kPeriodic, kAfterBackup, kBeforeSnapshot };
-
-  Status CheckNoLoss(const etcd::MemberStatus& member) const;
   Result<SummaryPtr> ReadSummary() const;
-  Result<disk::Space> Measure(Occasion occasion) const;
-  Result<ReclaimOptions> ListOptions(const Summary& summary, Occasion occasion) const;
-  Status Reclaim(const disk::Budget& budget, Occasion occasion);
-  Status Offload(const std::string& id, Occasion occasion) const;
-  Status Execute(const ReclaimStep& step, Occasion occasion) const;
-  void Report(const ReclaimStep& step) const;
 
   const Context context_;
-  std::set<std::string> not_offloadable_;
 };
+
+// Fails if data loss is on record, or if a cluster in this state has lost data.
+Status CheckNoLoss(const Housekeeper::Context& context, std::uint64_t cluster_id,
+                   std::int64_t revision);
+
+// Adds to a failure for lack of space why no room was made, unless `refusal` is ok.
+Status ExplainLackOfSpace(const Status& failure, const Status& refusal);
 
 }  // namespace warden::backup

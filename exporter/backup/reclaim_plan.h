@@ -1,13 +1,15 @@
 // Decides what to give up when the backup disk is short of space. Pure.
 //
-// The least valuable goes first: expired backups, local files that a destination holds, the oldest
-// part of the archive, and then the oldest backups. Those that an alert has pinned go last.
+// The policy, which docs/backup/disk-space.md repeats:
+// 1. Value decides, not age. Quarantined snapshots go before good ones, apart from the newest,
+//    which is evidence. So do near-duplicates. (PlanReclaim)
+// 2. A minimum spread stays restorable: the newest backups, one that is at least a day old, and one
+//    that is at least a week old. Only a verified copy can replace their files. (spread.h)
+// 3. Nothing good is thinned or cut during trouble. (trouble.h)
+// 4. A safe step that is refused never falls through to a destructive one. (reclaimer.h)
+// 5. Giving up history notifies someone, and stops if it frees nothing. (reclaimer.h, thinning.h)
 //
-// These backups always stay on this disk:
-// - the `keep_verified_min` newest verified ones;
-// - the last one before each restore or rollback;
-// - those with any other pin, such as a user's or that of a mass deletion;
-// - unverified ones, which an operator has put there.
+// Pins apply too: kinds.h says which of them keep their file.
 #pragma once
 
 #include <set>
@@ -20,19 +22,23 @@
 namespace warden::backup {
 
 struct ReclaimOptions {
-  std::set<std::string> expired = {};      // no retention rule keeps them
-  std::set<std::string> offloadable = {};  // empty if offloading is not allowed
-  std::vector<ArchiveCut> cuts = {};       // likewise
-  bool may_delete = false;                 // backups that retention would keep
+  std::set<std::string> expired = {};  // no retention rule keeps them
+  OffloadCandidates offload = {};      // empty if offloading is not allowed
+  std::vector<ArchiveCut> cuts = {};   // likewise
+  bool may_delete_quarantined = false;
+  bool may_delete = false;  // good backups that retention would keep
   int keep_verified_min = 1;
   WallTime now{};
 };
 
 struct ReclaimStep {
-  enum class Kind { kExpire, kOffload, kCutArchive, kDelete };
+  enum class Kind { kExpire, kOffload, kDeleteQuarantined, kCutArchive, kDelete };
   Kind kind = Kind::kExpire;
   std::string id;  // of the backup, or ArchiveCut::base
   std::uint64_t bytes = 0;
+
+  // Whether a good state can no longer be restored from this host afterwards.
+  bool gives_up_history() const { return kind == Kind::kCutArchive || kind == Kind::kDelete; }
 };
 
 // The first steps that together free `bytes`. Returns none if all possible steps free less: when
@@ -41,7 +47,7 @@ struct ReclaimStep {
 std::vector<ReclaimStep> PlanReclaim(const std::vector<Brief>& backups,
                                      const ReclaimOptions& options, std::uint64_t bytes);
 
-// Whether a pin other than an alert's is active.
+// Whether a pin forbids offloading or thinning the backup.
 bool HasBindingPin(const std::vector<Hold>& holds, WallTime now);
 
 }  // namespace warden::backup

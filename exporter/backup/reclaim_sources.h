@@ -13,14 +13,23 @@
 
 namespace warden::backup {
 
+struct OffloadCandidates {
+  // The backups that a destination holds, or is due to get. Deleting one of them is never the
+  // answer to a lack of space, even while it cannot be offloaded yet.
+  std::set<std::string> ids = {};
+  // Copies have vanished or were damaged, for example by a lifecycle rule.
+  bool has_lost_copies = false;
+};
+
 // Removes local snapshot files that a destination holds. The backups stay listed.
 class Offloader {
  public:
   virtual ~Offloader() = default;
-  // The backups that can probably be offloaded. Does not contact a destination.
-  virtual std::set<std::string> ListCandidates() const = 0;
-  // Verifies the copy at a destination, makes sure that retention there keeps it, and only then
-  // removes the local file. kAborted: the destination is busy with an upload, so try again later.
+  // Does not contact a destination.
+  virtual Result<OffloadCandidates> ListCandidates() const = 0;
+  // Verifies the copy at a destination, makes sure that retention there keeps it and that the
+  // current key opens it, and only then removes the local file. kAborted: the destination is busy
+  // with an upload, so try again later.
   virtual Status Offload(const std::string& id, const std::stop_token& stop) = 0;
 };
 
@@ -35,8 +44,9 @@ struct ArchiveCut {
 class ArchiveWindow {
  public:
   virtual ~ArchiveWindow() = default;
-  // Oldest base first.
+  // Oldest base first. Fails while the state before a mass deletion is not pinned yet.
   virtual Result<std::vector<ArchiveCut>> ListCuts() = 0;
+  // Shortens only the local window. The destinations keep theirs.
   virtual Status CutBefore(const std::string& base) = 0;
 };
 

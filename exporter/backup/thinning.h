@@ -1,7 +1,9 @@
-// thinned.json: when a lack of space last made etcd-warden keep less than the rules ask for.
+// thinned.json: when a lack of space last made etcd-warden keep less than the rules ask for, which
+// raises EtcdBackupStoreLow, and whether that freed any space.
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 
 #include "exporter/backup/catalogue.h"
@@ -12,6 +14,9 @@ namespace warden::backup {
 struct Thinning {
   std::optional<WallTime> backup_deleted = {};
   std::optional<WallTime> archive_shortened = {};
+  // A deletion should have raised the free space to this many bytes, and did not, as happens on a
+  // file system with snapshots. Nothing more is given up until that much has been free.
+  std::optional<std::uint64_t> awaited_free_bytes = {};
 
   // Without a file, nothing was ever thinned.
   static Result<Thinning> Load(Files& files, const Files::Path& directory) {
@@ -23,6 +28,7 @@ struct Thinning {
   void ListFields(RecordFields& fields) {
     fields("backup_deleted", backup_deleted);
     fields("archive_shortened", archive_shortened);
+    fields("awaited_free_bytes", awaited_free_bytes, Presence::kOptional);
   }
 };
 

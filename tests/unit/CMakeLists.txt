@@ -155,7 +155,7 @@ warden_test(backup_test
           backup/retention_property_test.cc backup/retention_test.cc backup/revision_marks_test.cc
           backup/save_test.cc backup/schedule_property_test.cc backup/schedule_test.cc backup/summary_test.cc
           backup/timeline_test.cc
-          backup/legacy_text_test.cc backup/reclaim_plan_test.cc backup/worker_disk_test.cc disk/policy_test.cc disk/reservation_test.cc
+          backup/housekeeper_test.cc backup/legacy_text_test.cc backup/reclaim_plan_test.cc backup/worker_disk_test.cc disk/policy_test.cc disk/reservation_test.cc
           backup/worker_claims_test.cc backup/worker_orders_test.cc backup/worker_requests_test.cc
           backup/worker_restart_test.cc backup/worker_schedule_test.cc backup/worker_space_test.cc
           backup/worker_test.cc
@@ -164,7 +164,7 @@ warden_test(backup_test
 warden_test(archive_test
   SOURCES archive/copies_test.cc archive/deleted_test.cc archive/eras_test.cc archive/follower_test.cc
           archive/incidents_test.cc archive/inspector_test.cc archive/leases_test.cc archive/merge_test.cc archive/moment_test.cc
-          archive/recorder_test.cc archive/render_test.cc archive/restart_test.cc archive/retention_test.cc
+          archive/keeper_test.cc archive/recorder_test.cc archive/render_test.cc archive/restart_test.cc archive/retention_test.cc
           archive/segment_test.cc archive/standing_test.cc archive/time_search_test.cc
   DEPENDS warden_archive warden_test_databases)
 

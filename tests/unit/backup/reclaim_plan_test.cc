@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <random>
 
 #include "tests/unit/backup/backups.h"
 
@@ -26,7 +27,7 @@ class ReclaimPlanTest : public ::testing::Test {
     Backup(id).holds.push_back({.kind = kind, .since = kNow, .until = kNow + Seconds(60)});
   }
   std::string Plan(std::uint64_t bytes) const {
-    constexpr std::array kVerbs = {"expire ", "offload ", "cut ", "delete "};
+    constexpr std::array kVerbs = {"expire ", "offload ", "discard ", "cut ", "delete "};
     std::string text;
     for (const ReclaimStep& step : PlanReclaim(backups_, options_, bytes)) {
       text += kVerbs.at(static_cast<std::size_t>(step.kind)) + step.id + "; ";
@@ -35,14 +36,15 @@ class ReclaimPlanTest : public ::testing::Test {
   }
 
   std::vector<Brief> backups_;
-  ReclaimOptions options_{.may_delete = true, .keep_verified_min = 2, .now = kNow};
+  ReclaimOptions options_{
+      .may_delete_quarantined = true, .may_delete = true, .keep_verified_min = 2, .now = kNow};
 };
 
 TEST_F(ReclaimPlanTest, GivesUpTheLeastValuableFirstAndNothingInVain) {
   PinBy('a', PinKind::kAlert);
   PinBy('d', PinKind::kArchiveBase);
   options_.expired = {"e"};
-  options_.offloadable = {"c", "d", "f", "h"};
+  options_.offload.ids = {"c", "d", "f", "h"};
   options_.cuts = {{.base = "f", .bytes = 50, .released = {"d"}}};
   EXPECT_EQ(Plan(101), "expire e; offload c; ");
   EXPECT_EQ(Plan(550), "expire e; offload c; cut f; offload d; delete b; delete a; ");
@@ -63,14 +65,70 @@ TEST_F(ReclaimPlanTest, SparesPinsAndTheLastBackupOfEachHistory) {
 
 TEST_F(ReclaimPlanTest, BackupsFromTheFutureDoNotDisplaceTheNewest) {
   for (const char id : {'g', 'h'}) Backup(id).created += std::chrono::days(90);
-  EXPECT_EQ(Plan(400), "delete a; delete b; delete c; delete d; ");
+  EXPECT_EQ(Plan(400), "delete b; delete c; delete d; delete a; ");
   EXPECT_EQ(Plan(401), "");
 }
 
 TEST_F(ReclaimPlanTest, ChangesThatNoBackupHasAreTheLastResort) {
   options_.cuts = {{.base = "", .bytes = 5'000, .drops_unsaved_changes = true}};
-  EXPECT_EQ(Plan(100), "delete a; ");
+  EXPECT_EQ(Plan(100), "delete b; ");
   EXPECT_EQ(Plan(601), "cut ; ");
+}
+
+TEST_F(ReclaimPlanTest, QuarantinedSnapshotsAndNearDuplicatesGoFirst) {
+  for (const char id : {'f', 'g', 'h'}) Backup(id).quarantined = "corrupt";
+  PinBy('g', PinKind::kAlert);
+  Backup('c').created = Backup('d').created - std::chrono::minutes(1);
+  options_.cuts = {{.base = "e", .bytes = 100}};
+  EXPECT_EQ(Plan(600), "discard f; discard g; delete c; cut e; delete b; delete a; ");
+  EXPECT_EQ(Plan(601), "") << "the newest quarantined snapshot is evidence";
+}
+
+TEST_F(ReclaimPlanTest, RequestedBackupsGoBeforeScheduledOnes) {
+  Backup('e').came_over_http = true;
+  EXPECT_EQ(Plan(200), "delete e; delete b; ");
+}
+
+TEST_F(ReclaimPlanTest, TheSpreadLeavesOnlyForADestinationThatKeepsItsCopies) {
+  for (char id = 'a'; id <= 'f'; ++id) Backup(id).created -= std::chrono::days(2 * ('g' - id));
+  // c is eight days old, and f two. d is the next to be a week old.
+  EXPECT_EQ(Plan(400), "delete a; delete b; delete e; delete d; ");
+  EXPECT_EQ(Plan(401), "");
+  options_.offload.ids = {"a", "b", "c", "d", "e", "f"};
+  EXPECT_EQ(Plan(600), "offload a; offload b; offload e; offload c; offload d; offload f; ");
+  options_.offload.has_lost_copies = true;
+  EXPECT_EQ(Plan(300), "offload a; offload b; offload e; ");
+  EXPECT_EQ(Plan(301), "");
+}
+
+// A disk with room for a few backups, for two months.
+TEST(ReclaimPlanProperty, TheSpreadMovesWithTime) {
+  for (std::uint32_t seed = 0; seed < 20; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    const std::size_t room = 6 + random() % 5;
+    std::vector<Brief> backups;
+    for (int hour = 0; hour < 24 * 60; hour += 1 + static_cast<int>(random() % 3)) {
+      const WallTime now = kNow + std::chrono::hours(hour);
+      backups.insert(backups.begin(), {.id = std::to_string(hour),
+                                       .revision = hour,
+                                       .created = now,
+                                       .size_bytes = 1,
+                                       .verification_level = 2});
+      if (backups.size() <= room) continue;
+      const auto plan =
+          PlanReclaim(backups, {.may_delete = true, .keep_verified_min = 2, .now = now}, 1);
+      ASSERT_EQ(plan.size(), 1U);
+      std::erase_if(backups, [&](const Brief& each) { return each.id == plan[0].id; });
+      for (const int days : {1, 7}) {
+        const auto is_in_range = [&](const Brief& each) {
+          const auto age = now - each.created;
+          return age >= std::chrono::days(days) && age <= std::chrono::days(2 * days + 1);
+        };
+        ASSERT_TRUE(hour < 24 * days || std::ranges::any_of(backups, is_in_range)) << hour;
+      }
+    }
+  }
 }
 
 }  // namespace

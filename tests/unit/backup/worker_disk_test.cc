@@ -59,8 +59,9 @@ TEST_F(DiskBudgetTest, NoUnattendedTriggerUsesTheReserveOfEtcd) {
 
 TEST_F(DiskBudgetTest, OnlyThinDeletesForSpaceAndRecordsIt) {
   Start();
+  Schedule();  // the first to reach the age of a day
   const std::string oldest = Schedule();
-  for (int i = 0; i < 3; ++i) Schedule();
+  for (int i = 0; i < 2; ++i) Schedule();
   std::set<std::string> expected = Remaining();
   disk_.SetFreeBytes(kEnough - 1);
   RunJobOf({});
@@ -72,6 +73,20 @@ TEST_F(DiskBudgetTest, OnlyThinDeletesForSpaceAndRecordsIt) {
   expected.erase(oldest);
   EXPECT_EQ(Remaining(), expected);
   EXPECT_EQ(Thinning::Load(disk_, kDirectory)->backup_deleted, clock_.Now());
+}
+
+TEST_F(DiskBudgetTest, ABackupThatDoesNotFitDuringTroubleSaysWhy) {
+  settings_.config.disk.when_full = config::WhenFull::kThin;
+  Start();
+  for (int i = 0; i < 4; ++i) Schedule();
+  etcd::ClusterView corrupt = testing::MakeView();
+  corrupt.endpoints.back().status.value->alarms = {{1, etcd::AlarmType::kCorrupt}};
+  cluster_.SetView(corrupt);
+  disk_.SetFreeBytes(kEnough - 1);
+  const Job job = RunJobOf({});
+  EXPECT_EQ(job.stage, "write");
+  EXPECT_NE(job.error.find("CORRUPT"), std::string::npos) << job.error;
+  EXPECT_EQ(Backups(), 4U);
 }
 
 TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetDeletesNothing) {

@@ -6,8 +6,10 @@
 
 #include "exporter/backup/compress.h"
 #include "exporter/backup/local_forms.h"
+#include "exporter/base/text.h"
 #include "exporter/offsite/recall.h"
 #include "tests/unit/offsite/copies.h"
+#include "tests/unit/support/process.h"
 #include "tests/unit/support/thorough.h"
 
 namespace warden::offsite {
@@ -49,9 +51,9 @@ class OffloadTest : public CopiesTest {
 
 TEST_F(OffloadTest, TheDestinationKeepsTheCopyWhileTheBackupIsListed) {
   ASSERT_TRUE(Compress().ok());
-  EXPECT_TRUE(Offloader()->ListCandidates().contains(old_.id));
+  EXPECT_TRUE(Offloader()->ListCandidates()->ids.contains(old_.id));
   ASSERT_TRUE(Offload().ok());
-  EXPECT_FALSE(Offloader()->ListCandidates().contains(old_.id));
+  EXPECT_FALSE(Offloader()->ListCandidates()->ids.contains(old_.id));
 
   Store(3);
   std::filesystem::remove_all(source_.directory / backup::kCopiesName);
@@ -67,7 +69,7 @@ TEST_F(OffloadTest, TheDestinationKeepsTheCopyWhileTheBackupIsListed) {
 
 TEST_F(OffloadTest, NeedsADestinationThatWillKeepTheCopy) {
   const auto expect_refusal = [&](const char* why) {
-    EXPECT_TRUE(Offloader()->ListCandidates().empty()) << why;
+    EXPECT_TRUE(Offloader()->ListCandidates()->ids.empty()) << why;
     EXPECT_EQ(Offload().code(), Code::kFailedPrecondition) << why;
     EXPECT_EQ(State(), "plain") << why;
   };
@@ -79,6 +81,40 @@ TEST_F(OffloadTest, NeedsADestinationThatWillKeepTheCopy) {
   KeepLast(2);
   ASSERT_TRUE(TheStore().SaveClaims({}).ok());
   expect_refusal("another host's copy");
+}
+
+TEST_F(OffloadTest, ACopyForALostKeyIsUploadedAgainFirst) {
+  const auto use_new_key = [&](const std::string& name) {
+    ASSERT_EQ(testing::Run({"age-keygen", "-o", dir_ / name}).exit_code, 0);
+    const std::string recipient = testing::Run({"age-keygen", "-y", dir_ / name}).output;
+    destination_.age_recipients = {std::string(Trim(recipient))};
+  };
+  use_new_key("lost");
+  const backup::Manifest backup = Store(3);
+  ASSERT_TRUE(Copy().ok());
+  use_new_key("current");
+
+  EXPECT_TRUE(Offloader()->ListCandidates()->ids.contains(backup.id));
+  ASSERT_EQ(Offloader()->Offload(backup.id, {}).message(), "");
+  ASSERT_TRUE(Copy().ok());
+  ASSERT_FALSE(std::filesystem::exists(source_.directory / backup.file));
+  EXPECT_EQ(Fetch(backup.id, {.identity_file = dir_ / "current"}).status().message(), "");
+  EXPECT_TRUE(IsIntact(source_, backup, posix_, Patience()));
+}
+
+TEST_F(OffloadTest, ABackupThatAwaitsItsUploadIsNotLeftToThinning) {
+  const backup::Manifest backup = Store(3);
+  EXPECT_TRUE(Offloader()->ListCandidates()->ids.contains(backup.id));
+  EXPECT_EQ(Offloader()->Offload(backup.id, {}).code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(IsIntact(source_, backup, posix_, Patience()));
+}
+
+TEST_F(OffloadTest, ReportsADestinationThatHasLostACopy) {
+  ASSERT_TRUE(Offload().ok());
+  EXPECT_FALSE(Offloader()->ListCandidates()->has_lost_copies);
+  std::filesystem::remove(copy_);
+  Copy().IgnoreError("the loss is checked below");
+  EXPECT_TRUE(Offloader()->ListCandidates()->has_lost_copies);
 }
 
 TEST_F(OffloadTest, YieldsToAnUploadAndToANewPin) {

@@ -1,0 +1,84 @@
+#include "exporter/backup/spread.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace warden::backup {
+namespace {
+
+constexpr std::chrono::minutes kNearDuplicateWithin{15};
+
+using History = std::vector<const Brief*>;  // newest first
+
+std::set<std::string> FindIndispensable(const std::vector<Brief>& backups, int keep_verified_min,
+                                        WallTime now) {
+  std::set<std::string> ids;
+  // After a clock step it is unknown which dates are right, so each side keeps its newest.
+  int future = 0;
+  int past = 0;
+  const Brief* next = nullptr;
+  for (const Brief& backup : backups) {
+    if (!backup.verified() && backup.quarantined.empty()) ids.insert(backup.id);
+    if (!backup.verified() || backup.is_assembled) continue;
+    const int rank = backup.IsFromFuture(now) ? ++future : ++past;
+    const bool ends_history = next != nullptr && (next->cluster_id != backup.cluster_id ||
+                                                  next->revision < backup.revision);
+    if (rank <= keep_verified_min || ends_history) ids.insert(backup.id);
+    next = &backup;
+  }
+  return ids;
+}
+
+void AddAnchor(const History& history, Seconds age, WallTime now, Spread& spread) {
+  const auto is_old_enough = [&](const Brief* backup) { return now - backup->created >= age; };
+  const auto first_old = std::ranges::find_if(history, is_old_enough);
+  // Retention can drop an alert's backup at any age, so another one makes a better anchor.
+  const auto is_routine = [](const Brief* backup) { return !backup->came_over_http; };
+  const auto choose = [&](auto begin, auto end, std::set<std::string>& ids) {
+    const auto routine = std::find_if(begin, end, is_routine);
+    if (begin != end) ids.insert((routine != end ? *routine : *begin)->id);
+  };
+  choose(first_old, history.end(), spread.anchors);
+  choose(std::make_reverse_iterator(first_old), history.rend(), spread.successors);
+}
+
+std::set<std::string> FindNearDuplicates(const History& history) {
+  std::set<std::string> ids;
+  const Brief* kept = nullptr;
+  for (const Brief* backup : history) {
+    const bool is_duplicate = kept != nullptr && kept->cluster_id == backup->cluster_id &&
+                              (kept->revision == backup->revision ||
+                               kept->created - backup->created < kNearDuplicateWithin);
+    if (is_duplicate) {
+      ids.insert(backup->id);
+    } else {
+      kept = backup;
+    }
+  }
+  return ids;
+}
+
+}  // namespace
+
+Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& expired,
+                  int keep_verified_min, WallTime now) {
+  History history;
+  const Brief* evidence = nullptr;
+  for (const Brief& backup : backups) {
+    if (backup.local.form == LocalForm::kOffloaded || expired.contains(backup.id)) continue;
+    if (backup.verified() && !backup.is_assembled && !backup.IsFromFuture(now)) {
+      history.push_back(&backup);
+    }
+    if (evidence == nullptr && !backup.quarantined.empty()) evidence = &backup;
+  }
+  Spread spread{.indispensable = FindIndispensable(backups, keep_verified_min, now),
+                .anchors = {},
+                .successors = {},
+                .near_duplicates = FindNearDuplicates(history)};
+  if (evidence != nullptr) spread.indispensable.insert(evidence->id);
+  AddAnchor(history, std::chrono::days(1), now, spread);
+  AddAnchor(history, std::chrono::weeks(1), now, spread);
+  return spread;
+}
+
+}  // namespace warden::backup

@@ -1,0 +1,26 @@
+// Finds the trouble during which nothing good may be thinned or cut, because the operator is about
+// to need old backups. Pure. Data loss has a record of its own (loss_record.h).
+//
+// Each function returns the trouble as a clause, such as "no member responds", or "".
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/backup/brief.h"
+#include "exporter/backup/lineage.h"
+#include "exporter/etcd/view.h"
+
+namespace warden::backup {
+
+// A hash mismatch, until a later backup shows that the members agree. For a day, also a mass
+// deletion, a restore, or the preparation of one. `backups` has the newest first.
+std::string FindRecordedTrouble(const std::vector<Brief>& backups, const Lineage& lineage,
+                                WallTime now);
+
+// A CORRUPT alarm.
+std::string FindTrouble(const etcd::MemberStatus& member);
+// The same for every member. If none responds, trouble cannot be ruled out.
+std::string FindTrouble(const etcd::ClusterView& view);
+
+}  // namespace warden::backup
