@@ -11,6 +11,7 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/offsite/copier.h"
 #include "tests/unit/archive/recorded.h"
+#include "tests/unit/offsite/copies.h"
 #include "tests/unit/support/recording_logger.h"
 #include "tests/unit/support/temp_dir.h"
 
@@ -47,7 +48,7 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
   // Uploads and prunes backups and segments.
   void Reconcile() {
     const Deadline deadline{.at = real_clock_.Steady() + Seconds(60)};
-    const offsite::CopyContext context{{files_, clock_, log_}, instruments_};
+    const offsite::CopyContext context{{files_, copier_clock_, log_}, instruments_};
     offsite::DestinationCopier copier({.cluster = "prod", .directory = catalogue_}, destination_,
                                       context);
     ASSERT_EQ(copier.CopyPending(deadline).message(), "");
@@ -64,13 +65,15 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
     ASSERT_EQ(report.status().message(), "");
     EXPECT_EQ(report->faults, std::vector<std::string>());
   }
+  std::unique_ptr<RemoteArchive> OpenDestination() {
+    return *RemoteArchive::Open(files_, {.destination = destination_,
+                                         .scratch = dir_ / "scratch",
+                                         .deadline = {.at = real_clock_.Steady() + Seconds(60)}});
+  }
   // Whether the destination has the first base, and the changes just after it.
   bool CanRestoreFromDestination(const ArchiveStore* local) {
-    const auto there =
-        RemoteArchive::Open(files_, {.destination = destination_,
-                                     .scratch = dir_ / "scratch",
-                                     .deadline = {.at = real_clock_.Steady() + Seconds(60)}});
-    const auto reader = ArchiveReader::Open(local, there->get(), keys_);
+    const auto there = OpenDestination();
+    const auto reader = ArchiveReader::Open(local, there.get(), keys_);
     const bool has_base = std::filesystem::exists(dir_ / "far" / backup::ManifestName(first_.id));
     return has_base && Find(*reader, EarlyMoment()).ok();
   }
@@ -87,6 +90,7 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
   }
 
   SystemClock real_clock_;
+  offsite::WallClock copier_clock_;  // rclone needs real deadlines
   testing::RecordingLogger log_;
   metrics::Instruments instruments_;
   config::DestinationConfig destination_;
@@ -114,10 +118,11 @@ TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutHereUntilTheWindowHasPassed) {
   ASSERT_TRUE(CanRestoreFromDestination(nullptr));
   ASSERT_EQ(keeper_.CutBefore(second_.id).message(), "");
   ASSERT_EQ(keeper_.Look({}).message(), "");
-  const std::size_t local_segments = store_.List()->segments.size();
+  const std::int64_t first_here = store_.List()->segments.front().first;
 
   const auto let_time_pass = [&](Nanoseconds time, bool is_recording) {
     clock_.Advance(time);
+    copier_clock_.Advance(clock_.Now() - copier_clock_.Now());
     if (is_recording) board_.SetRecorded({.covered = clock_.Now()});
     ASSERT_EQ(keeper_.Look({}).message(), "");
     Reconcile();
@@ -125,14 +130,13 @@ TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutHereUntilTheWindowHasPassed) {
   let_time_pass(kWindow, true);
   EXPECT_TRUE(CanRestoreFromDestination(nullptr));
   EXPECT_TRUE(CanRestoreFromDestination(&store_));
-  EXPECT_EQ(store_.List()->segments.size(), local_segments) << "a repair would undo the cut";
+  EXPECT_EQ(store_.List()->segments.front().first, first_here) << "a repair would undo the cut";
 
-  const auto count_copies = [&] { return files_.List(dir_ / "far/archive")->size(); };
-  const std::size_t copies = count_copies();
+  const auto first_there = [&] { return OpenDestination()->listing().segments.front().first; };
   let_time_pass(kWindow, false);
-  EXPECT_EQ(count_copies(), copies);
+  EXPECT_LT(first_there(), first_here);
   let_time_pass(Seconds(1), true);
-  EXPECT_LT(count_copies(), copies);
+  EXPECT_EQ(first_there(), first_here);
   EXPECT_FALSE(CanRestoreFromDestination(nullptr));
 }
 
@@ -141,8 +145,8 @@ TEST_F(KeeperTest, NothingIsCutUntilTheStateBeforeAMassDeletionIsPinned) {
   etcd::WatchMessage deletion{.cluster_id = kClusterId, .ends_a_revision = true};
   for (int i = 0; i < 500; ++i) {
     const testing::Written tombstone{.revision = {.main = history_.last() + 1, .sub = i},
-                                     .is_tombstone = true,
-                                     .fields = {.key = "/app/" + std::to_string(i)}};
+                                     .fields = {.key = "/app/" + std::to_string(i)},
+                                     .is_tombstone = true};
     deletion.events.push_back(EventOf(tombstone));
   }
   activity_.Add(deletion, 0, clock_.Now());

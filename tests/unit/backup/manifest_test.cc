@@ -70,6 +70,7 @@ Manifest FullManifest() {
                           .reason = "the leader was not asked"};
   manifest.revision = 4242;
   manifest.quarantined = "mismatch: other data on m3 (a5c40fe21b7d396)";
+  manifest.quarantine_cause = QuarantineCause::kHashMismatch;
   manifest.contents = {{"keys", {{"live", 7}}}, {"revision", 4242}};  // sorted, as it is read
   manifest.notes = {"the member has no leader", "revisions are missing"};
   return manifest;
