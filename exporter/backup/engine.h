@@ -122,6 +122,7 @@ class Engine {
   const std::function<bool()> is_awaited_;
   Nanoseconds wall_over_steady_;             // to tell when the wall clock was set
   bool has_new_backup_ = false;              // and Maintain has not finished since
+  bool needs_compression_ = false;           // also after a quarantined backup
   std::string last_failure_;                 // of Maintain, so that it is logged once
   std::weak_ptr<etcd::Cluster> discovered_;  // the connection that DiscoverMembers has completed
 };

@@ -36,7 +36,7 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   const Status released = has_new_backup_ ? housekeeper.ReleaseAlertPins(history) : Status();
 
   // Compression comes first, because it frees space without giving anything up.
-  Status compressed = has_new_backup_ ? housekeeper.CompressOlderBackups() : Status();
+  Status compressed = needs_compression_ ? housekeeper.CompressOlderBackups() : Status();
   if (compressed.code() == Code::kAborted) return kResumeAfter;
   // After a refusal, the database may have outgrown the newest backup, and room for one of that
   // size would not help. The next job makes room for the real size.
@@ -47,6 +47,7 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   if (compressed.code() == Code::kResourceExhausted)
     compressed = housekeeper.CompressOlderBackups();
   has_new_backup_ = false;
+  needs_compression_ = false;
 
   Status failure = reclaimed;
   if (failure.ok()) failure = compressed;

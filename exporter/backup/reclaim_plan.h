@@ -24,7 +24,7 @@ namespace warden::backup {
 struct ReclaimOptions {
   std::set<std::string> expired = {};  // no retention rule keeps them
   OffloadCandidates offload = {};      // empty if offloading is not allowed
-  std::vector<ArchiveCut> cuts = {};   // likewise
+  std::vector<ArchiveCut> cuts = {};   // empty if cutting is not allowed
   bool may_delete_quarantined = false;
   bool may_delete = false;  // good backups that retention would keep
   int keep_verified_min = 1;

@@ -89,6 +89,19 @@ TEST_F(DiskBudgetTest, ABackupThatDoesNotFitDuringTroubleSaysWhy) {
   EXPECT_EQ(Backups(), 4U);
 }
 
+TEST_F(DiskBudgetTest, QuarantinedSnapshotsAreCompressedAlthoughTheirJobsFail) {
+  settings_.is_one_shot = true;  // so that a job ends only after the housekeeping
+  settings_.config.disk.compress = true;
+  Start();
+  Schedule();
+  settings_.distrust = [] { return "the members differ"; };
+  Restart();
+  const Job job = RunJobOf({});
+  EXPECT_EQ(job.state, JobState::kFailed);
+  EXPECT_EQ(ReadBackup(disk_, kDirectory, job.backup_ids.at(0))->local.form,
+            LocalForm::kCompressed);
+}
+
 TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetDeletesNothing) {
   settings_.config.disk.when_full = config::WhenFull::kThin;
   Start();
