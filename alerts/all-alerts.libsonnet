@@ -59,7 +59,7 @@ function(c, w, p)
     EtcdRevisionDivergence: all([
       '%s > %d' % [behind('etcdwarden_member_revision', 'etcdwarden_member_revision'), c.divergence.revisions],
       '%s < %d' % [behind(committed, applied), c.divergence.entries],
-    ]) + unlessRemoved,
+    ]) + unlessRemoved + '\nor ' + member('etcdwarden_finding{alert="EtcdRevisionDivergence"}'),
     EtcdDatabaseSizeSkew: all([
       '%s / min by (%s) (%s) > %g' % [cluster(inUse), w.cluster, inUse, c.sizeSkew.ratio],
       '%s > %d' % [cluster(inUse), c.sizeSkew.bytes],

@@ -165,8 +165,8 @@ function(c, w, p)
     EtcdRevisionDivergence: p.incident('EtcdRevisionDivergence') {
       group: 'membership',
       backup: true,
-      headline: '%s is missing revisions' % member,
-      condition: 'The member is over 10,000 revisions behind, but fewer than 100 Raft entries.',
+      headline: '%s has diverged from the other members' % member,
+      condition: 'Its revision differs from theirs at the same applied Raft index.',
     },
 
     EtcdDatabaseSizeSkew: p.incident('EtcdDatabaseSizeSkew') {

@@ -997,8 +997,8 @@ spec:
       for: 10m
       labels: {backup: 'true', severity: critical}
       annotations:
-        summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is missing revisions
-        description: 'The member is over 10,000 revisions behind, but fewer than 100 Raft entries. Members are serving inconsistent data. First step: identify the inconsistent member with `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}`, and replace it.'
+        summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has diverged from the other members
+        description: 'Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: identify the inconsistent member with `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}`, and replace it.'
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
     - alert: EtcdVersionSkew
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdVersionSkew"}

@@ -142,7 +142,8 @@ Seconds DefaultDelay(const AlertDefinition& kind, bool is_critical) {
 
 bool NeedsHistory(const AlertDefinition& kind) {
   return kind.impact == Impact::kRisk || kind.name == "EtcdDatabaseFilling" ||
-         kind.name == "EtcdHashMismatch" || kind.name == "EtcdMemberRestarting";
+         kind.name == "EtcdHashMismatch" || kind.name == "EtcdMemberRestarting" ||
+         kind.name == "EtcdRevisionDivergence";
 }
 
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster) {

@@ -11,8 +11,8 @@ namespace warden::diagnosis {
 
 // A healthy member is a handful of raft entries behind.
 inline constexpr std::uint64_t kLagEntries = 1'000;
-// A member has inconsistent data if it is more than this many revisions behind, although it lags by
-// fewer than this many Raft entries.
+// A gap of more than this many revisions needs no second view to confirm it. A member with this
+// many unapplied Raft entries may be installing a snapshot. See revision_gaps.h.
 inline constexpr std::int64_t kDivergenceRevisions = 10'000;
 inline constexpr std::uint64_t kDivergenceEntries = 100;
 inline constexpr double kSizeSkewRatio = 1.5;

@@ -151,6 +151,7 @@ void Trends::Add(const Verdict& verdict, const etcd::ClusterView& view) {
   newest_ = view.began;
   const WallTime now = view.started;
   AddOutages(verdict, view);
+  revision_gaps.Add(view, verdict.cluster_id);
   AddEvents(timeline.events, verdict, now);
   incidents.Add(verdict, now);
   std::map<std::string, SteadyTime> working;

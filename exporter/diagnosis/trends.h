@@ -10,6 +10,7 @@
 
 #include "exporter/diagnosis/incident_log.h"
 #include "exporter/diagnosis/readings.h"
+#include "exporter/diagnosis/revision_gaps.h"
 #include "exporter/diagnosis/verdict.h"
 
 namespace warden::diagnosis {
@@ -51,6 +52,7 @@ struct Trends {
   // By member ID: when its unplanned outage started, and when it was last seen in maintenance.
   std::map<std::uint64_t, WallTime> down_since;
   std::map<std::uint64_t, SteadyTime> last_maintenance;
+  RevisionGaps revision_gaps;
   Timeline timeline;
   IncidentLog incidents;
   std::optional<SteadyTime> first_observed;

@@ -46,12 +46,24 @@ tests:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
             exp_annotations: &EtcdRevisionDivergence
               summary: >-
-                member a3 of etcd cluster prod is missing revisions
+                member a3 of etcd cluster prod has diverged from the other members
               description: >-
                 Members are serving inconsistent data. First step: identify the inconsistent member
                 with `etcd-warden endpoint hashkv --cluster prod`, and replace it.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
       - eval_time: 30m
+        alertname: EtcdRevisionDivergence
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
+            exp_annotations: *EtcdRevisionDivergence
+
+  - name: a small gap counts once the daemon has confirmed it
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_finding{etcd_cluster="prod",instance="a",member_id="a3",alert="EtcdRevisionDivergence"}'
+        values: '1x15'
+    alert_rule_test:
+      - eval_time: 11m
         alertname: EtcdRevisionDivergence
         exp_alerts:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}

@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: critical, backup: 'true', etcd_cluster: prod, member_id: a3}
             exp_annotations:
               summary: >-
-                member a3 of etcd cluster prod is missing revisions
+                member a3 of etcd cluster prod has diverged from the other members
               description: >-
                 Members are serving inconsistent data. First step: identify the inconsistent member
                 with `etcd-warden endpoint hashkv --cluster prod`, and replace it.
