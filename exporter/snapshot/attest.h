@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,6 +69,10 @@ struct AttestContext {
   etcd::Cluster& cluster;
   config::AttestPolicy policy = config::AttestPolicy::kFollowers;
   std::uint64_t cluster_id = 0;  // of the snapshot: voters of another cluster are not asked
+  // Members that an earlier backup found inconsistent. They are asked even if they lead.
+  std::set<std::uint64_t> suspects = {};
+  // Members whose own snapshot was just rejected. They count as differing unless they now agree.
+  std::set<std::uint64_t> outvoted = {};
 };
 
 // Asks the voters for their hash at `revision`, the snapshot's. Blocks until the deadline at most,

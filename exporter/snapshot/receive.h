@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -91,6 +92,7 @@ struct Context {
   std::optional<config::MinFree> min_free = {};
   // Called before the space for a member's snapshot is reserved; may be empty.
   std::function<void(const etcd::MemberStatus&)> make_room = {};
+  std::set<std::uint64_t> suspects = {};  // as in AttestContext
 };
 
 // The time that streaming a database of this size may take: a start, and a floor under the rate.

@@ -5,6 +5,7 @@
 
 #include "exporter/base/version.h"
 #include "exporter/diagnosis/diagnose.h"
+#include "exporter/diagnosis/revision_gaps.h"
 #include "exporter/diagnosis/thresholds.h"
 #include "exporter/etcd/membership.h"
 
@@ -49,7 +50,7 @@ std::vector<Source> RankSources(const etcd::ClusterView& view,
       etcd::AgreedMembers(view, cluster_id).value_or(etcd::MemberList());
   const diagnosis::Verdict verdict =
       diagnosis::Diagnose({.view = view, .cluster_id = cluster_id, .members = &members});
-  using Rank = std::tuple<bool, bool, bool, bool, bool, std::uint64_t, Nanoseconds>;
+  using Rank = std::tuple<bool, bool, bool, bool, bool, bool, std::uint64_t, Nanoseconds>;
   std::vector<std::pair<Rank, Source>> ranked;
   for (const auto& [id, endpoint] : by_member) {
     const etcd::MemberStatus& status = *endpoint->status.value;
@@ -64,9 +65,13 @@ std::vector<Source> RankSources(const etcd::ClusterView& view,
                   .raft_lag = member == nullptr ? 0 : member->lag.value_or(0),
                   .works = verdict.Works(id)};
     const bool far_behind = source.raft_lag > diagnosis::kLagEntries;
+    // The others would confirm such a snapshot as an earlier state, although it lacks writes.
+    const bool lacks_revisions = std::ranges::any_of(by_member, [&](const auto& other) {
+      return diagnosis::CountMissingRevisions(status, *other.second->status.value).value_or(0) > 0;
+    });
     const Rank rank{IsCorrupt(status), !source.works, far_behind,
                     // Where etcd asks for users, it gives a snapshot to none but root.
-                    view.auth_enabled != false && !endpoint->knows_user,
+                    view.auth_enabled != false && !endpoint->knows_user, lacks_revisions,
                     source.works && source.role == Role::kLeader,
                     // A few entries are the skew of asking, not a lag.
                     source.works ? source.raft_lag / 100 : source.raft_lag,

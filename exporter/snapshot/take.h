@@ -10,7 +10,8 @@ namespace warden::snapshot {
 // StreamTimeLimit, whose database is damaged, or whose data the voters contradict is left for the
 // next best, up to three; a failure to write, a refusal of our credentials and the deadline end it
 // at once. If the voters contradict the last one, it is taken all the same: whether it is kept is
-// the caller's affair. The caller renames the file and syncs its directory.
+// the caller's affair. The attestation also records the members whose snapshots were rejected. The
+// caller renames the file and syncs its directory.
 TakeOutcome Take(const Context& context, const Files::Path& path, const Deadline& deadline);
 
 // The same from this member and no other.

@@ -6,9 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "exporter/etcd/membership.h"
+#include "exporter/mvcc/hashes.h"
+#include "exporter/snapshot/take.h"
 #include "tests/unit/snapshot/attest_fixture.h"
 #include "tests/unit/support/golden_text.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/memory_files.h"
 
 namespace warden::snapshot {
 namespace {
@@ -135,6 +139,12 @@ TEST_F(AttestTest, AMemberThatFailsTheSecondQuestionHasNoVote) {
 
 const std::string kFuture = "etcdserver: mvcc: required revision is a future revision";
 
+etcd::ClusterView MakeViewWithLag(std::size_t member) {
+  etcd::ClusterView view = MakeView();
+  view.endpoints.at(member - 1).status.value->raft_applied_index = 39;  // the snapshot has 40
+  return view;
+}
+
 TEST_F(AttestTest, WaitsForAMemberThatIsAMomentBehind) {
   SayAll(WholeHash());
   Refuse(3, kFuture);
@@ -145,7 +155,59 @@ TEST_F(AttestTest, WaitsForAMemberThatIsAMomentBehind) {
   EXPECT_EQ(Asked(), "3 3 2");
 }
 
+TEST_F(AttestTest, AMemberThatHasAppliedTheSnapshotButLacksItsRevisionDiffers) {
+  SayAll(WholeHash());
+  Refuse(3, kFuture);
+  cluster_.OnHash([&](const Deadline&) { clock_.Advance(Seconds(6)); });
+  const Attestation attestation = Ask();
+  EXPECT_EQ(attestation.verdict, Verdict::kAttested);
+  EXPECT_EQ(attestation.differing, std::vector{etcd::Describe(testing::MakeMember(3))});
+}
+
+TEST_F(AttestTest, AsksALeaderThatHasDifferedBefore) {
+  SayAll(WholeHash());
+  const AttestContext context{.env = {.clock = clock_},
+                              .cluster = cluster_,
+                              .cluster_id = testing::kClusterId,
+                              .suspects = {testing::kMemberIds[1]}};
+  EXPECT_EQ(Attest(context, *keys_, kRevision, context.env.After(Seconds(60))).agreed, 3);
+}
+
+TEST_F(AttestTest, TakeKeepsTheVerdictOnARejectedSnapshot) {
+  const std::string database = testing::MakeEtcdDatabase(65536);
+  cluster_.SetDatabase(database);
+  testing::MemoryFile file(database);
+  const std::uint32_t hash =
+      *mvcc::HashKv(*mvcc::KeySpace::Open(file, file.size()), testing::kDatabaseRevision, -1, {});
+  for (const bool is_silent : {false, true}) {
+    const std::size_t before = cluster_.asked().size();
+    cluster_.SetView(MakeView());
+    // m2 sends the first snapshot. It has no vote on the second one.
+    cluster_.OnHash([&](const Deadline&) {
+      for (const int n : {1, 3}) {
+        etcd::KvHash answer = Answer(n, cluster_.asked().size() == before + 1 ? kOtherHash : hash);
+        answer.revision = answer.current_revision = testing::kDatabaseRevision;
+        Say(n, answer);
+      }
+      Refuse(2, "etcdserver: mvcc: required revision has been compacted");
+      etcd::ClusterView view = MakeView();
+      if (is_silent) testing::FailStatus(view.endpoints[1]);
+      cluster_.SetView(view);
+    });
+    testing::MemoryFiles files;
+    ASSERT_TRUE(files.MakeDirectories("/b").ok());
+    const Env env{.files = files, .clock = clock_};
+    const TakeOutcome outcome = Take({env, cluster_}, "/b/x", env.After(Seconds(60)));
+    ASSERT_TRUE(outcome.taken) << outcome.error.status.message();
+    EXPECT_EQ(outcome.taken->source.member_name, "m3");
+    EXPECT_EQ(outcome.taken->level(), Level::kAttested);
+    EXPECT_EQ(outcome.taken->attestation.differing,
+              std::vector{etcd::Describe(testing::MakeMember(2))});
+  }
+}
+
 TEST_F(AttestTest, DoesNotWaitForLongerThanFiveSeconds) {
+  cluster_.SetView(MakeViewWithLag(3));
   SayAll(WholeHash());
   Refuse(3, kFuture);
   cluster_.OnHash([&](const Deadline&) { clock_.Advance(Seconds(3)); });
@@ -169,6 +231,7 @@ TEST_F(AttestTest, GivesEachVoterAMinuteAndNoMoreThanTheDeadline) {
 }
 
 TEST_F(AttestTest, EndsWhenItIsStopped) {
+  cluster_.SetView(MakeViewWithLag(2));
   SayAll(WholeHash());
   Refuse(2, kFuture);
   cluster_.OnHash([&](const Deadline&) { stop_.request_stop(); });

@@ -161,5 +161,11 @@ TEST(RankSources, LeavesTheNameEmptyWhereNoMemberListSaysIt) {
   EXPECT_EQ(sources[0].member_name, "");
 }
 
+TEST(RankSources, PutsAMemberThatLacksRevisionsAfterTheLeader) {
+  etcd::ClusterView view = MakeView();
+  view.endpoints[1].status.value->revision -= 1;
+  EXPECT_EQ(Ranking(view), "m3 m1 m2");
+}
+
 }  // namespace
 }  // namespace warden::snapshot
