@@ -187,7 +187,8 @@ warden_module(backup
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
           prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
-          compress.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc trouble.cc worker.cc)
+          compress.cc inconsistent_members.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc
+          trouble.cc worker.cc)
 
 warden_module(offsite
   LAYER stores

@@ -94,6 +94,7 @@ struct HashCheckResult {
   int mismatched = 0;
   HashCalls calls;  // of the last check, whatever came of it
   std::vector<std::uint64_t> mismatched_ids;
+  std::vector<std::uint64_t> agreeing_ids;
 };
 
 // One thread that checks a cluster on schedule. Thread-safe.

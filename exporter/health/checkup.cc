@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/inconsistent_members.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/offsite/share.h"
@@ -15,6 +17,8 @@ constexpr Milliseconds kCheckupPageTimeMin{200};
 constexpr int kCheckupReadingsMax = 5;
 constexpr std::size_t kCheckupThreads = 8;
 constexpr Seconds kLossRecordPatience{2};
+constexpr Seconds kGapCheckTime{2};
+constexpr int kGapChecksMax = 8;
 // The daemon waits for a hanging member as long as the command does, and answers only then.
 constexpr Seconds kDaemonPatience{2};
 
@@ -109,6 +113,41 @@ Result<diagnosis::SharedReadings> Checkup::AwaitDaemon(const etcd::ClusterView& 
   return shared;
 }
 
+// A command cannot wait for scrapes to confirm a gap, so it queries the members again.
+void Checkup::ConfirmRevisionGaps(const etcd::ClusterView& view,
+                                  std::optional<std::uint64_t> cluster_id,
+                                  diagnosis::RevisionGaps& gaps) const {
+  gaps.Add(view, cluster_id);
+  if (!gaps.HasUnconfirmed()) return;
+  etcd::ClusterOptions options = etcd::OptionsOf(config_);
+  options.endpoints.clear();
+  for (const auto& [id, member] : etcd::StatusByMember(view, cluster_id))
+    options.endpoints.push_back(member->endpoint);
+  if (options.endpoints.size() < 2) return;
+  const auto cluster = etcd::MakeCluster(options, clock_);
+  const Deadline end{.at = clock_.Steady() + kGapCheckTime, .stop = deadline_.stop};
+  for (int i = 0; i < kGapChecksMax && gaps.HasUnconfirmed() && clock_.Steady() < end.at; ++i)
+    gaps.Add(cluster->Observe(end)->Wait(), cluster_id);
+}
+
+Result<std::vector<std::uint64_t>> Checkup::ReadMismatched(const etcd::ClusterView& view) const {
+  const auto ids = std::make_shared<std::vector<std::uint64_t>>();
+  if (!config_.backup) return *ids;
+  const auto read = [ids, files = &files_, directory = config_.backup->directory,
+                     members = etcd::AgreedMembers(view).value_or(etcd::MemberList()),
+                     now = clock_.Now()]() -> Status {
+    const auto cache = backup::SummaryCache::Of(*files, directory);
+    WARDEN_ASSIGN_OR_RETURN(const auto backups, IfPresent(cache->Read(backup::Freshness::kRecent)));
+    if (!backups) return {};
+    for (const auto& [id, found] : backup::FindInconsistentMembers(**backups, members, now))
+      ids->push_back(id);
+    return {};
+  };
+  const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
+  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, soon));
+  return *ids;
+}
+
 // The disk of the backups can hang, and must not keep the members from being shown.
 Result<std::optional<diagnosis::DataLoss>> Checkup::ReadLoss(
     const diagnosis::Evidence& evidence) const {
@@ -151,6 +190,7 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
         daemon.error()));
   }
   trends.AddReadingsOf(own);
+  ConfirmRevisionGaps(view, evidence.cluster_id, trends.revision_gaps);
   evidence.history = &trends;
 
   // An unreadable record makes the cluster's state unknown, unless the daemon has made the same
@@ -160,6 +200,11 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
     unchecked.push_back(DescribeUnchecked("data", diagnosis::kLossUnknown, loss.error()));
   } else if (!loss.ok() || loss->has_value()) {
     evidence.loss = loss;
+  }
+  if (!daemon.ok() && loss.ok()) {
+    evidence.mismatched = ReadMismatched(view)
+                              .IgnoreError("without a daemon, hashes are reported as unchecked")
+                              .value_or(std::vector<std::uint64_t>());
   }
 
   evidence.read_contents = [&] { return ReadBackupContents(config_, files_, clock_.Now()); };

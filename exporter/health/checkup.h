@@ -42,6 +42,9 @@ class Checkup {
   void ReadRepeatedly(const config::Endpoint& endpoint);
   diagnosis::Trends AwaitOwnReadings(const etcd::ClusterView& view);
   Result<diagnosis::SharedReadings> AwaitDaemon(const etcd::ClusterView& view);
+  void ConfirmRevisionGaps(const etcd::ClusterView& view, std::optional<std::uint64_t> cluster_id,
+                           diagnosis::RevisionGaps& gaps) const;
+  Result<std::vector<std::uint64_t>> ReadMismatched(const etcd::ClusterView& view) const;
   Result<std::optional<diagnosis::DataLoss>> ReadLoss(const diagnosis::Evidence& evidence) const;
 
   const config::ClusterConfig& config_;

@@ -5,11 +5,11 @@
 
 #include "exporter/archive/stored_subject.h"
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/inconsistent_members.h"
 #include "exporter/backup/resources.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/snapshot/vote.h"
 
 namespace warden::health {
 namespace {
@@ -89,38 +89,17 @@ std::optional<drill::DrillPlan> PlanOfDrills(const Sources& sources) {
   return plan;
 }
 
-snapshot::Vote VoteOf(const backup::Brief& attested, std::uint64_t member_id) {
-  if (attested.votes.empty()) return snapshot::FindVote(attested.attestation, member_id);
-  const auto vote = std::ranges::find(attested.votes, member_id, &snapshot::MemberVote::member_id);
-  if (vote == attested.votes.end()) return snapshot::Vote::kNone;
-  return vote->agrees ? snapshot::Vote::kSame : snapshot::Vote::kOther;
-}
-
-// Each backup compares the hashes of the followers, too. A member keeps its result while later
-// backups leave it out.
-bool DiffersFromBackups(std::uint64_t member_id, const backup::Summary& backups, WallTime since) {
-  constexpr int kConfirmedByQuorum = 3;
-  for (const backup::Brief& each : backups.backups) {
-    if (each.created < since) break;
-    if (each.verification_level < kConfirmedByQuorum) continue;
-    const snapshot::Vote vote = VoteOf(each, member_id);
-    if (vote != snapshot::Vote::kNone) return vote == snapshot::Vote::kOther;
-  }
-  return false;
-}
-
 std::vector<std::uint64_t> FindMismatched(const Sources& sources, const EtcdFacts& facts) {
-  std::vector<std::uint64_t> ids = facts.check.mismatched_ids;
+  const collector::HashCheckResult& check = facts.check;
+  std::vector<std::uint64_t> ids = check.mismatched_ids;
   const backup::SummaryPtr backups = sources.last_backups ? sources.last_backups() : nullptr;
-  if (backups == nullptr || backups->backups.empty() || !facts.subject.known) return ids;
-  // A later consistency check replaces the result of a backup. Among older backups, retention can
-  // have deleted the backup that has confirmed a member again.
-  const WallTime newest = std::min(backups->backups.front().created, facts.now);
-  const WallTime since =
-      std::max(facts.check.finished.value_or(WallTime()), newest - std::chrono::hours(24));
-  for (const etcd::Member& member : facts.subject.known->members) {
-    if (std::ranges::count(ids, member.id) == 0 && DiffersFromBackups(member.id, *backups, since))
-      ids.push_back(member.id);
+  if (backups == nullptr || !facts.subject.known) return ids;
+  for (const auto& [id, found] :
+       backup::FindInconsistentMembers(*backups, facts.subject.known->members, facts.now)) {
+    // A later consistency check replaces the result of a backup, if it included the member.
+    const bool is_cleared =
+        check.finished > found && std::ranges::count(check.agreeing_ids, id) > 0;
+    if (!is_cleared && std::ranges::count(ids, id) == 0) ids.push_back(id);
   }
   return ids;
 }

@@ -68,6 +68,13 @@ TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
   add_votes({{follower, true}});
   EXPECT_TRUE(judge().Find(follower)->is_healthy());
   EXPECT_FALSE(judge().Find(leader)->is_healthy());
+
+  // A snapshot that the others have outvoted counts against its own side only.
+  const std::uint64_t third = warden::testing::kMemberIds[3];
+  add_votes({{leader, false}, {follower, true}, {third, false}});
+  backups->backups.front().verification_level = 2;
+  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  EXPECT_TRUE(judge().Find(third)->is_healthy());
 }
 
 }  // namespace
