@@ -29,6 +29,18 @@ bool HasDefaultAddress(const EtcdCandidate& etcd) {
   return std::ranges::any_of(EndpointsOf(etcd), machine::IsDefaultAddress);
 }
 
+// Whether a plaintext etcd, running or not, owns 127.0.0.1:2379.
+bool IsDefaultInUse(const Candidates& candidates) {
+  bool is_down = candidates.default_address.hangs;
+  bool is_leftover = false;  // the port now belongs to an etcd with TLS
+  for (const EtcdCandidate& etcd : candidates.local) {
+    const machine::ClientAccess& access = etcd.access.value();
+    if (access.endpoint.tls && machine::HasDefaultPort(access.endpoint)) is_leftover = true;
+    if (IsPlainDefault(etcd) && access.has_data) is_down = true;
+  }
+  return candidates.default_address.responds || (is_down && !is_leftover);
+}
+
 // Whether an endpoint of the target leads from this host to the etcd.
 bool LeadsTo(const Target& target, const EtcdCandidate& etcd) {
   return std::ranges::any_of(target.cluster.endpoints, [&](const Endpoint& endpoint) {
@@ -62,6 +74,12 @@ Remedy ExplainUnpublished(const workload::Workload& workload) {
   }
   return cause.Then(
       Remedy("publish the port, or add etcd-warden to its network: ", {"help", {"compose"}}));
+}
+
+Remedy WarnOfUnusedConfig(const Status& failure) {
+  return fmt::format("warning: the configuration and its backups are not used: {}{}",
+                     failure.cause(),
+                     failure.Is(kAccessDenied) ? "; run with sudo to use them" : "");
 }
 
 // Prefers the etcd at the usual port: Kubespray can run a second one for Kubernetes events.
@@ -99,8 +117,12 @@ class TargetChooser {
     WARDEN_ASSIGN_OR_RETURN(const EtcdCandidate* etcd, ChooseWorkload(target));
     if (etcd != nullptr) WARDEN_RETURN_IF_ERROR(AddWorkload(target, *etcd));
     if (etcd == nullptr && !target.is_named) AddLocalBackups(target.cluster);
-    if (!ignored.ok() && !ConfigFileFor(flags_, environment_).empty())
-      notes_.emplace_back("the configuration and its backups are not used: " + ignored.cause());
+    target.config_failure = found_.config.ok() ? found_.skipped_config : found_.config.status();
+    Status unused = target.config_failure.ok() ? ignored : target.config_failure;
+    // Whoever bypasses the file with flags need not be allowed to read it.
+    const bool is_bypassed = ConfigFileFor(flags_, environment_).empty();
+    if (is_bypassed && (target.config_failure.ok() || unused.Is(kAccessDenied))) unused = {};
+    if (!unused.ok()) notes_.push_back(WarnOfUnusedConfig(unused));
     return target;
   }
 
@@ -139,6 +161,7 @@ class TargetChooser {
     if (file.empty()) return FromHost();
     if (environment_.is_from_variable) return FromConfig(file, "");
     NoteUnknown("etcd instances", found_.local_failure);
+    if (found_.config.status().Is(kAccessDenied)) return WithoutConfig(file);
     if (const auto name = MatchInstalledConfig(found_)) return FromConfig(file, *name);
     notes_.emplace_back(
         fmt::format("using the local etcd at 127.0.0.1:2379; add --config.file {} for the clusters "
@@ -146,6 +169,16 @@ class TargetChooser {
                     file));
     WARDEN_RETURN_IF_ERROR(flags_.etcdctl.status());
     return Target{.cluster = *flags_.etcdctl};
+  }
+
+  Result<Target> WithoutConfig(const std::string& file) {
+    const IfConfigDenied fallback = flags_.scope.if_denied;
+    if (fallback != IfConfigDenied::kFail && IsDefaultInUse(found_)) return FromEtcdctl();
+    if (fallback == IfConfigDenied::kUseLocalEtcd && HasLocalEtcd(found_)) {
+      if (Result<Target> target = FromHost(); target.ok()) return target;
+      notes_.clear();
+    }
+    return FromConfig(file, "");
   }
 
   // The etcd and the configuration of this host may belong to another cluster, so only flags
@@ -168,9 +201,10 @@ class TargetChooser {
   Result<Target> FromConfig(const std::string& file, const std::string& name) {
     if (file.empty()) return MissingConfigError();
     if (flags_.config_file.empty()) notes_.emplace_back("using " + file);
+    if (const Status loaded = found_.config.status(); !loaded.ok())
+      return flags_.config_file.empty() ? ExplainUnusableConfig(loaded) : loaded;
     Target target{.config_file = file, .is_named = true};
     if (flags_.scope.loads_config) return target;
-    WARDEN_RETURN_IF_ERROR(found_.config.status());
     WARDEN_ASSIGN_OR_RETURN(const auto* cluster, ChooseCluster(*found_.config, name));
     target.cluster = *cluster;
     if (flags_.names_config()) return target;  // a flag outranks ETCDCTL_USER
@@ -433,19 +467,13 @@ std::string ConfigFileFor(const TargetFlags& flags, const TargetEnvironment& env
 }
 
 std::optional<std::string> MatchInstalledConfig(const Candidates& candidates) {
+  if (!candidates.config.ok() || !IsDefaultInUse(candidates)) return "";
   const bool responds = candidates.default_address.responds;
   std::set<std::string> addresses = candidates.default_address.member_addresses;
-  bool is_down = candidates.default_address.hangs;
-  bool is_leftover = false;  // the port now belongs to an etcd with TLS
   for (const EtcdCandidate& etcd : candidates.local) {
-    const machine::ClientAccess& access = etcd.access.value();
-    if (access.endpoint.tls && machine::HasDefaultPort(access.endpoint)) is_leftover = true;
-    if (!IsPlainDefault(etcd) || !access.has_data) continue;
-    is_down = true;
-    for (const std::string& url : access.advertised) addresses.insert(etcd::AddressOf(url));
+    if (!IsPlainDefault(etcd) || !etcd.access->has_data) continue;
+    for (const std::string& url : etcd.access->advertised) addresses.insert(etcd::AddressOf(url));
   }
-  if (!responds && (!is_down || is_leftover)) return "";
-  if (!candidates.config.ok()) return std::nullopt;
   const auto is_same = [&](const Endpoint& endpoint) {
     if (machine::IsDefaultAddress(endpoint)) return !endpoint.tls || !responds;
     return addresses.contains(etcd::AddressOf(endpoint.url));

@@ -39,6 +39,7 @@ struct DefaultAddress {
 
 struct Candidates {
   Result<config::Config> config = config::Config();  // the content of ConfigFileFor
+  Status skipped_config = {};  // the result of loading the default file, if flags bypass it
   DefaultAddress default_address = {};
   std::vector<EtcdCandidate> local = {};
   Status local_failure = {};
@@ -62,7 +63,8 @@ Choice ChooseTarget(const TargetFlags& flags, const TargetEnvironment& environme
 // The configuration file that is in question; empty: none.
 std::string ConfigFileFor(const TargetFlags& flags, const TargetEnvironment& environment);
 // The cluster to use from the installed file; empty: its only one. nullopt: a plaintext etcd at
-// 127.0.0.1:2379 outranks the file, because scripts rely on this default of etcdctl.
+// 127.0.0.1:2379 outranks the file, because scripts rely on this default of etcdctl. A file that
+// cannot be loaded may describe that etcd, so it is never outranked.
 std::optional<std::string> MatchInstalledConfig(const Candidates& candidates);
 // False if the host has at most a packaged etcd that has never run.
 bool HasLocalEtcd(const Candidates& candidates);

@@ -69,6 +69,8 @@ class Discovery {
   Candidates Run(const TargetEnvironment& environment) {
     const std::string file = ConfigFileFor(flags_, environment);
     if (!file.empty()) found_.config = LoadConfig(file);
+    if (file.empty() && !environment.config_file.empty())
+      found_.skipped_config = LoadConfig(environment.config_file).status();
     if (!flags_.stateful_set.name.empty()) {
       auto opened = workload::OpenStatefulSet(flags_.stateful_set);
       found_.workload_failure = opened.status();
@@ -80,7 +82,7 @@ class Discovery {
     if (!is_decided) SearchHost();
     if (!is_decided && !file.empty()) {
       ProbeDefaultAddress();
-      is_decided = MatchInstalledConfig(found_).has_value();
+      is_decided = found_.config.ok() && MatchInstalledConfig(found_).has_value();
     }
     const ContainerUse use = flags_.scope.containers;
     const bool may_be_container =

@@ -129,7 +129,8 @@ Result<bool> RestartRunningService(const Installation& installation, const std::
   if (restarted.ok()) return true;
   return restarted.error()
       .WithContext("the files were written, but the service did not restart")
-      .WithRemedy("check `journalctl -u etcd-warden`, then run `systemctl restart etcd-warden`");
+      .WithRemedy(
+          "check `sudo journalctl -u etcd-warden`, then run `sudo systemctl restart etcd-warden`");
 }
 
 Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,

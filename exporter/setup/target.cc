@@ -36,6 +36,12 @@ Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
                     "; the clusters are " + Join(names, ", "));
 }
 
+Status ExplainUnusableConfig(const Status& failure) {
+  return failure.AndRemedy(
+      "to work without this configuration, specify the cluster with --endpoints or "
+      "ETCDCTL_ENDPOINTS, and use a snapshot file or --destination URL with --key-file");
+}
+
 Status MissingConfigError() {
   if (!GetVariable(kCommandVariable).empty()) {
     return {Code::kInvalidArgument, "this command needs the configuration of the etcd-warden pod",

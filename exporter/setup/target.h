@@ -23,6 +23,14 @@ enum class ContainerUse {
   kControl,         // it stops and starts the containers
 };
 
+// What a command does if this user may not read the installed configuration. Any other failure to
+// load it is always an error.
+enum class IfConfigDenied {
+  kFail,
+  kUseDefaultAddress,  // warn, and use a plaintext etcd at 127.0.0.1:2379, as etcdctl would
+  kUseLocalEtcd,       // warn, and use any etcd on this host
+};
+
 // What a command can work with. The default describes a plain etcd client.
 struct TargetScope {
   ContainerUse containers = ContainerUse::kPublishedPorts;
@@ -30,6 +38,7 @@ struct TargetScope {
   bool asks_peers = false;    // the other members can stand in for a stopped local member
   bool uses_local_backups = false;
   std::vector<std::string> host_members = {};  // the member names in --host
+  IfConfigDenied if_denied = IfConfigDenied::kFail;
 };
 
 // The command line, with etcdctl's variables filled in.
@@ -68,6 +77,7 @@ struct Target {
   bool asks_daemon = false;  // ContainerUse::kAskDaemon: run the command next to the members
   // The error to report instead of overwriting data, if the workload is only a guess.
   Status unconfirmed = {};
+  Status config_failure = {};  // why the default configuration, which is not in use, does not load
 };
 
 // Whether the text is the configuration of a new package, in which nobody has named a cluster.
@@ -80,6 +90,8 @@ std::string FindConfigFile(Files& files);
 // names.
 Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
                                                    const std::string& name);
+// Adds to the load error of the default configuration how to work without that file.
+Status ExplainUnusableConfig(const Status& failure);
 // The error of a command that needs a configuration file and has none.
 Status MissingConfigError();
 

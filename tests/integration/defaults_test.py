@@ -165,6 +165,14 @@ class WithTls(NodeTest):
         self.assertEqual(2, done.returncode, done.stdout)
         self.assertRegex(done.stderr, "healthcheck-client.key.*\n(.*\n)?hint: .*sudo")
 
+    def test_the_commands_that_init_prints_keep_sudo(self) -> None:
+        node = self.make_node("sudo", self.nodes["kubeadm"])
+        directory = self.state / "by-sudo"
+        init = ("init", f"--directory={directory}", "--destination=none", "-w=json")
+        steps = json.loads(self.type(node, *init, SUDO_UID="1000").stdout)["next_steps"]
+        for command in ("serve", "status", "recover"):
+            self.assertIn(f"sudo etcd-warden {command}", "\n".join(steps))
+
     def test_serve_is_an_exporter_without_a_file(self) -> None:
         argv = [*self.make_node("serve", self.nodes["rke2"]), str(BINARY), "serve"]
         daemon = Process(
@@ -247,6 +255,35 @@ class WithoutTls(NodeTest):
         done = self.type(self.make_node("stopped", {INSTALLED: text, **stopped}), "member", "list")
         self.assertEqual((1, ""), (done.returncode, done.stdout))
         self.assertIn(f"--config.file /{INSTALLED}", done.stderr)
+
+    def test_an_installed_file_that_cannot_be_loaded_is_never_ignored(self) -> None:
+        local = self.enterContext(self.make_cluster("plain", [Ports(2379, 2380)]))
+        text = "clusters: [{name: prod, endpoints: ['http://127.0.0.1:2379']}]"
+        node = self.make_node("typo", {INSTALLED: f"{text}\nscrap: {{}}"})
+        for command in ("doctor", "status", "member list", "recover --dry-run", "backup list"):
+            done = self.type(node, *command.split())
+            self.assertEqual(2, done.returncode, command)
+            self.assertRegex(done.stderr, r"(?s)scrap.*--destination")
+        # In a disaster, flags get past the file, but `doctor` still fails.
+        done = self.type(node, "member", "list", "--endpoints=127.0.0.1:2379")
+        self.assert_reaches(local, done)
+        self.assertIn("scrap", done.stderr)
+        done = self.type(node, "doctor", ETCDCTL_ENDPOINTS="127.0.0.1:2379")
+        self.assertEqual(1, done.returncode, done.stdout)
+        self.assertIn("scrap", done.stdout)
+
+        node = self.make_node("denied", {INSTALLED: text})
+        os.chown(self.state / "denied" / INSTALLED, 1, 1)
+        (self.state / "denied" / INSTALLED).chmod(0o600)
+        node += ["setpriv", "--ruid=2", "--bounding-set=-all", "--inh-caps=-all"]
+        done = self.type(node, "status", "-w", "summary")
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"(?s)etcd-1.*sudo etcd-warden status")
+        self.assertNotIn("init", done.stdout)
+        self.assert_reaches(local, self.type(node, "member", "list"))
+        done = self.type(node, "doctor")
+        self.assertEqual(2, done.returncode, done.stdout)
+        self.assertIn("sudo", done.stderr)
 
     def test_status_asks_the_peers_of_a_stopped_member(self) -> None:
         cluster = self.start_cluster("three", size=3)

@@ -62,7 +62,7 @@ Run DeclareAlarmList(CLI::App& app) {
   auto flags = std::make_shared<AlarmListFlags>();
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app, kEtcdctlFormats);
-  return OnTarget(std::move(flags), RunAlarmList);
+  return OnTarget(std::move(flags), RunAlarmList, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 }  // namespace warden::cli

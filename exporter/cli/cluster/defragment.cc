@@ -185,7 +185,7 @@ Run DeclareDefrag(CLI::App& app) {
   app.footer(
       "For etcdctl compatibility; prefer `defragment`. Defragments the members at the given\n"
       "endpoints regardless of free space. Blocks writes in a cluster of one or two members.");
-  return OnTarget(std::move(flags), RunDefrag);
+  return OnTarget(std::move(flags), RunDefrag, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 Run DeclareDefragment(CLI::App& app) {

@@ -43,6 +43,7 @@ struct Patient {
   std::optional<config::ValidConfig> file;
   std::vector<std::string> warnings;  // about values in the file
   config::ClusterConfig by_hand;
+  Status bypassed_config;  // the load error of a default file that flags have replaced
   std::vector<const config::ClusterConfig*> clusters;
   const offsite::RecoveryKit* kit = nullptr;
   bool has_webhook() const { return file && (*file)->webhook.has_value(); }
@@ -132,6 +133,14 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
     values = doctor::ExamineService(patient.config_file, *patient.file, daemon, env);
   for (const std::string& warning : patient.warnings)
     values.push_back({.severity = Severity::kWarning, .subject = "value", .found = warning});
+  if (!patient.bypassed_config.ok()) {
+    const bool is_denied = patient.bypassed_config.Is(kAccessDenied);
+    values.push_back(
+        {.severity = is_denied ? Severity::kNotChecked : Severity::kError,
+         .subject = "file",
+         .found = "the configuration cannot be loaded: " + patient.bypassed_config.cause(),
+         .advice = is_denied ? "run the command with sudo" : patient.bypassed_config.remedy()});
+  }
   if (!values.empty()) add("configuration", std::move(values));
   for (const config::ClusterConfig* cluster : patient.clusters) {
     if (env.stop.stop_requested()) return all;
@@ -195,6 +204,7 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   Patient patient;
   patient.config_file = target->config_file;
   patient.by_hand = target->cluster;
+  patient.bypassed_config = target->config_failure;
   const Status loaded = LoadPatient(flags.connection.cluster(), patient);
   if (!loaded.ok()) return Fail(console, kUsage, loaded);
   if (!patient.file) NoteUnusedConfig(console);

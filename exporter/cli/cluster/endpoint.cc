@@ -230,7 +230,8 @@ Result<std::unique_ptr<etcd::Cluster>> ConnectToChosen(const ConnectionFlags& fl
 
 Run DeclareEndpointStatus(CLI::App& app) {
   app.footer("Compatible with etcdctl. Use `status` to also check health.");
-  return OnTarget(DeclareEndpointCommand(app), RunEndpointStatus);
+  return OnTarget(DeclareEndpointCommand(app), RunEndpointStatus,
+                  setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 Run DeclareEndpointHashKv(CLI::App& app) {
@@ -239,7 +240,7 @@ Run DeclareEndpointHashKv(CLI::App& app) {
                  "Revision to hash (default: the latest that all endpoints have)")
       ->transform(DropLeadingZeros)
       ->type_name("REVISION");
-  return OnTarget(std::move(flags), RunEndpointHashKv);
+  return OnTarget(std::move(flags), RunEndpointHashKv, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 }  // namespace warden::cli

@@ -103,7 +103,7 @@ Run DeclareEndpointHealth(CLI::App& app) {
   flags->connection.Declare(app, "5s", {.limits_requests = true, .has_all_members = true});
   flags->format.Declare(app, kEtcdctlFormats);
   app.footer("Use `status` to find out why a member is unhealthy.");
-  return OnTarget(std::move(flags), RunEndpointHealth);
+  return OnTarget(std::move(flags), RunEndpointHealth, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 Run DeclareHealth(CLI::App& app) {
@@ -111,7 +111,7 @@ Run DeclareHealth(CLI::App& app) {
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app);
   app.footer("Use `status` to find out why a member is unhealthy.");
-  return OnTarget(std::move(flags), RunHealth);
+  return OnTarget(std::move(flags), RunHealth, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 }  // namespace warden::cli

@@ -100,14 +100,14 @@ Run DeclareMemberList(CLI::App& app) {
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app, kEtcdctlFormats);
   app.footer("Prints the member list that most endpoints report. Does not require quorum.");
-  return OnTarget(std::move(flags), RunMemberList);
+  return OnTarget(std::move(flags), RunMemberList, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 Run DeclareMembers(CLI::App& app) {
   auto flags = std::make_shared<MembersFlags>();
   flags->connection.Declare(app, "5s");
   flags->format.Declare(app);
-  return OnTarget(std::move(flags), RunMembers);
+  return OnTarget(std::move(flags), RunMembers, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 }  // namespace warden::cli

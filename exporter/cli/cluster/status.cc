@@ -195,6 +195,13 @@ Findings DescribeBackupsOf(const setup::Target& target, const health::Sources& s
                .Then("; for their state, run this command in the etcd-warden pod");
   } else if (config.backup) {
     return health::SummarizeBackups(sources);
+  } else if (target.config_failure.Is(kAccessDenied)) {
+    text = Remedy(
+        "not checked, and neither is data loss: this user cannot read the configuration; run ",
+        {.command = "status", .needs_root = true, .runs_elsewhere = true});
+  } else if (!target.config_failure.ok()) {
+    text = Remedy("not checked, and neither is data loss: the configuration cannot be loaded; run ",
+                  {.command = "check-config", .runs_elsewhere = true});
   } else if (config.name.empty()) {
     text = Remedy("no configuration in use, so data loss is not checked; run ",
                   {.command = "init", .needs_root = true}, " to set up backups");
@@ -291,7 +298,8 @@ int RunStatus(Console& console, const StatusFlags& flags) {
   // The chart's pod disappears with etcd's data, so only its backups on the node show the loss.
   const setup::TargetScope scope{.containers = setup::ContainerUse::kAskDaemon,
                                  .asks_peers = true,
-                                 .uses_local_backups = IsNodeTool()};
+                                 .uses_local_backups = IsNodeTool(),
+                                 .if_denied = setup::IfConfigDenied::kUseLocalEtcd};
   const auto resolved = flags.connection.Resolve(SystemClock(), console, scope);
   if (!resolved.ok()) return Fail(console, kUsage, resolved.error());
   const ConnectionFlags::Target& target = *resolved;

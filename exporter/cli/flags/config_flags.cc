@@ -35,7 +35,11 @@ void ConfigFlags::Declare(CLI::App& app) {
 Result<config::ValidConfig> ConfigFlags::Load(Console& console) const {
   if (has_place()) return place_->Load(console);
   WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseConfigFile(chosen_.empty() ? file_ : chosen_, console));
-  return config::Load(chosen_);
+  Result<config::ValidConfig> config = config::Load(chosen_);
+  if (config.ok() || !file_.empty()) return config;
+  return config.error().AndRemedy(
+      "to read backups without this configuration, use a snapshot file or --destination URL with "
+      "--key-file");
 }
 
 }  // namespace warden::cli

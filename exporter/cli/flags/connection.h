@@ -71,12 +71,14 @@ class ConnectionFlags {
 // A command that dials: `body` is given what its flags, in their member `connection`, resolve to;
 // flags that do not end it with kUsage and the reason.
 template <typename Flags>
-std::function<int(Console&)> OnTarget(std::shared_ptr<Flags> flags,
-                                      int (*body)(Console&, const Flags&, const Clock&,
-                                                  const ConnectionFlags::Target&)) {
-  return [flags = std::move(flags), body](Console& console) {
+std::function<int(Console&)> OnTarget(
+    std::shared_ptr<Flags> flags,
+    int (*body)(Console&, const Flags&, const Clock&, const ConnectionFlags::Target&),
+    setup::IfConfigDenied if_denied = setup::IfConfigDenied::kFail) {
+  return [flags = std::move(flags), body, if_denied](Console& console) {
     const SystemClock clock;
-    const Result<ConnectionFlags::Target> target = flags->connection.Resolve(clock, console);
+    const Result<ConnectionFlags::Target> target =
+        flags->connection.Resolve(clock, console, {.if_denied = if_denied});
     if (!target.ok()) return Fail(console, kUsage, target.error());
     return body(console, *flags, clock, *target);
   };

@@ -195,10 +195,16 @@ struct InitStep {
   std::string command = {};  // follows the text
 };
 
+// The installed files are not readable by ordinary users, and neither are files written with sudo.
+bool NeedsSudo(const InitFlags& flags) {
+  return flags.directory.empty() || (IsRoot() && !GetVariable("SUDO_UID").empty());
+}
+
 // A command for the new installation, whatever flags `init` had.
 Invocation WithNewConfig(Invocation invocation, const InitFlags& flags,
                          const setup::Installation& plan) {
   invocation.runs_elsewhere = true;
+  invocation.needs_root = invocation.needs_root || NeedsSudo(flags);
   if (flags.directory.empty()) return invocation;
   invocation.arguments.insert(invocation.arguments.end(),
                               {"--config.file", plan.config_file.string()});
@@ -212,12 +218,12 @@ std::vector<InitStep> ListNextSteps(const InitFlags& flags, const setup::Install
     return FormatInvocation(WithNewConfig(each, flags, plan));
   };
   InitStep start{"Start the daemon to take the first backup: ",
-                 "systemctl enable --now etcd-warden"};
+                 "sudo systemctl enable --now etcd-warden"};
   if (!plan.has_service) {
     start.command = format({"serve"}) + " --web.listen-address " + flags.listen_address;
   } else if (was_restarted) {
     start = {"The running service was restarted. Make sure it starts at boot: ",
-             "systemctl enable etcd-warden"};
+             "sudo systemctl enable etcd-warden"};
   }
   std::vector<InitStep> steps = {
       start,
@@ -331,6 +337,11 @@ int RunServiceUpdate(Console& console, const InitFlags& flags) {
 
 int RunInit(Console& console, const InitFlags& flags) {
   if (flags.updates_service) return RunServiceUpdate(console, flags);
+  // The hints of failed checks need sudo just like the next steps.
+  console.printer = [print = console.printer, needs_sudo = NeedsSudo(flags)](Invocation each) {
+    each.needs_root = each.needs_root || (needs_sudo && each.command != "help");
+    return print(each);
+  };
   const Interruption interruption;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const auto options = GatherOptions(console, flags, interruption.token());

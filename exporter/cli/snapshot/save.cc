@@ -200,7 +200,7 @@ Run DeclareSnapshotSave(CLI::App& app) {
       "another host. In scripts that pipe the snapshot, use `set -o pipefail`.\n"
       "\n"
       "For backups with retention and off-site copies, use `backup take`.");
-  return OnTarget(std::move(flags), RunSnapshotSave);
+  return OnTarget(std::move(flags), RunSnapshotSave, setup::IfConfigDenied::kUseDefaultAddress);
 }
 
 }  // namespace warden::cli

@@ -21,6 +21,8 @@ enum Fact {
   // The command; without one of these, a plain client.
   kStatus,
   kRecover,
+  kDoctor,
+  kLikeEtcdctl,
   // Flags and variables.
   kEndpointsFlag,
   kEndpointsVariable,
@@ -36,6 +38,8 @@ enum Fact {
   kInstalledFile,
   kFileHasDefault,  // the file names 127.0.0.1:2379
   kFileHasPublished,
+  kFileIsInvalid,
+  kFileIsDenied,
   kDefaultResponds,
   kDefaultHangs,
   kUnusedUnit,
@@ -83,6 +87,9 @@ class ChooseTargetTest : public ::testing::Test {
     TargetFlags flags{.etcdctl = ClusterAt("http://127.0.0.1:2379")};
     if (Has(kStatus)) flags.scope.containers = ContainerUse::kAskDaemon;
     if (Has(kRecover)) flags.scope.containers = ContainerUse::kControl;
+    if (Has(kStatus)) flags.scope.if_denied = IfConfigDenied::kUseLocalEtcd;
+    if (Has(kLikeEtcdctl)) flags.scope.if_denied = IfConfigDenied::kUseDefaultAddress;
+    flags.scope.loads_config = Has(kDoctor);
     if (Has(kOtherHostFlag)) flags.scope.host_members = {"other"};
     flags.has_tls = Has(kTlsFlag);
     flags.has_endpoints = Has(kEndpointsFlag) || Has(kEndpointsVariable);
@@ -116,6 +123,9 @@ class ChooseTargetTest : public ::testing::Test {
     found.config->clusters = {ClusterAt("http://file:2379")};
     if (Has(kFileHasDefault)) found.config->clusters = {ClusterAt("http://127.0.0.1:2379")};
     if (Has(kFileHasPublished)) found.config->clusters = {ClusterAt("http://127.0.0.1:22379")};
+    if (Has(kFileIsInvalid)) found.config = Status(Code::kInvalidArgument, "unknown key");
+    if (Has(kFileIsDenied))
+      found.config = Status(Code::kPermissionDenied, "denied", {}, kAccessDenied);
     found.default_address.responds = Has(kDefaultResponds);
     found.default_address.hangs = Has(kDefaultHangs);
     for (const auto& [fact, url] :
@@ -190,6 +200,30 @@ TEST_F(ChooseTargetTest, KeepsScriptsOnTheDefaultOfEtcdctl) {
       {{kSearchFails, kPublished}, "refused"},
   });
   EXPECT_TRUE(testing::HasParts(refusals_, {"EIO"}));
+}
+
+TEST_F(ChooseTargetTest, NeverIgnoresAFileThatCannotBeLoaded) {
+  for (const Fact host : {kDefaultResponds, kDefaultHangs, kStoppedPlain, kTlsService}) {
+    for (const Fact command : {kStatus, kRecover, kDoctor, kLikeEtcdctl})
+      Check({{{command, host, kInstalledFile, kFileIsInvalid}, "refused"}});
+    for (const Fact command : {kRecover, kDoctor})
+      Check({{{command, host, kInstalledFile, kFileIsDenied}, "refused"}});
+  }
+  Check({
+      {{kLikeEtcdctl, kTlsService, kInstalledFile, kFileIsDenied}, "refused"},
+      {{kStatus, kUnusedUnit, kInstalledFile, kFileIsDenied}, "refused"},
+      {{kStatus, kDefaultResponds, kConfigInVariable, kFileIsDenied}, "refused"},
+  });
+  for (const auto& [facts, target] : std::vector<std::pair<std::vector<Fact>, std::string>>{
+           {{kLikeEtcdctl, kDefaultResponds, kInstalledFile, kFileIsDenied},
+            "http://127.0.0.1:2379"},
+           {{kStatus, kTlsService, kInstalledFile, kFileIsDenied}, "https://own:2379"},
+           {{kRecover, kNamesHidden, kHidden, kInstalledFile, kFileIsInvalid},
+            "container/hidden"}}) {
+    notes_.clear();
+    Check({{facts, target}});
+    EXPECT_TRUE(testing::HasParts(notes_, {"warning"}));
+  }
 }
 
 TEST_F(ChooseTargetTest, AppliesTlsFlagsToTheDiscoveredEtcd) {
