@@ -126,8 +126,9 @@ void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment
   const ArchiveReader& archive = sources.archive;
   const Era era = archive.EraOf(found.base.manifest);
   const EraEnd end = FindEraEnd(archive, era);
-  const WallTime time =
-      end.revision == found.revision ? std::max(found.time, end.covered) : found.time;
+  // Rounded up, so that the printed time is not before the last change.
+  const WallTime time = std::chrono::ceil<Milliseconds>(
+      end.revision == found.revision ? std::max(found.time, end.covered) : found.time);
   found.remarks.push_back({.severity = Severity::kNote,
                            .subject = "state",
                            .found = "\"latest\" is revision " + std::to_string(found.revision) +

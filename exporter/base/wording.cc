@@ -44,9 +44,9 @@ std::string Elapsed(Nanoseconds took) {
 
 std::string Absolute(WallTime time) {
   std::string text = FormatTime(time);  // 2026-11-23T10:15:00.042Z
-  text.resize(text.find('.'));
+  text.resize(text.find(text.ends_with(".000Z") ? '.' : 'Z'));
   text[text.find('T')] = ' ';
-  return text;
+  return text + " UTC";
 }
 
 bool ComesBefore(std::string_view one, std::string_view other) {

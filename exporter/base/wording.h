@@ -15,7 +15,8 @@ std::string Relative(WallTime time, WallTime now);
 std::string Span(Nanoseconds span);
 // How long some work took: "669 ms", "1.7 s", "2 min 5 s".
 std::string Elapsed(Nanoseconds took);
-// "2026-11-23 10:15:00", in UTC.
+// "2026-11-23 10:15:00 UTC", or "2026-11-23 10:15:00.042 UTC" between seconds. Like FormatTime,
+// which suits tables better, it can be pasted into --at-time.
 std::string Absolute(WallTime time);
 
 // The order of names: runs of digits count as numbers, so that node-9 comes before node-10.

@@ -155,7 +155,8 @@ Result<WallTime> ParseTypedTime(std::string_view text, WallTime now, const TimeZ
 std::string FormatInZone(WallTime time, const TimeZone& zone) {
   const Seconds offset = zone.OffsetAt(time);
   const std::string hours = Absolute(WallTime(std::chrono::abs(offset))).substr(kDateLength + 1, 5);
-  return Absolute(time + offset) + (offset < Seconds(0) ? " -" : " +") + hours;
+  const std::string shifted = Absolute(time + offset);
+  return shifted.substr(0, shifted.rfind(' ')) + (offset < Seconds(0) ? " -" : " +") + hours;
 }
 
 }  // namespace warden::config

@@ -58,7 +58,7 @@ std::optional<Finding> FindExpiredCertificate(const Context& context,
   if (!validity || validity->not_after > context.evidence.view.started) return std::nullopt;
   return Finding{.cause = Cause::kPeerCertificateExpired,
                  .found = "the peer certificate of " + observed.member.Label() + " expired on " +
-                          Absolute(validity->not_after) + " UTC",
+                          Absolute(validity->not_after),
                  .advice = FirstStepFor(Cause::kPeerCertificateExpired)};
 }
 

@@ -100,11 +100,10 @@ std::optional<Finding> JudgeExpiry(const std::string& whose, const Validity& val
   };
   if (!is_within(kCertificateWarning, kCertificateWarningShare)) return std::nullopt;
   const bool is_critical = is_within(kCertificateCritical, kCertificateCriticalShare);
-  return Finding{
-      .severity = is_critical ? Severity::kError : Severity::kWarning,
-      .found = fmt::format("{} {} {}, on {} UTC", whose, end > now ? "expires" : "expired",
-                           Relative(end, now), Absolute(end)),
-      .alert = is_critical ? "EtcdCertificateExpiringSoon" : "EtcdCertificateExpiring"};
+  return Finding{.severity = is_critical ? Severity::kError : Severity::kWarning,
+                 .found = fmt::format("{} {} {}, on {}", whose, end > now ? "expires" : "expired",
+                                      Relative(end, now), Absolute(end)),
+                 .alert = is_critical ? "EtcdCertificateExpiringSoon" : "EtcdCertificateExpiring"};
 }
 
 void CheckServers(const Context& context) {

@@ -130,7 +130,7 @@ bool IsSaidElsewhere(const Finding& finding, const ClusterFacts& facts) {
 
 Finding ToCheck(Finding finding, std::string subject) {
   finding.subject = std::move(subject);
-  if (finding.since) finding.found += " (since " + Absolute(*finding.since) + " UTC)";
+  if (finding.since) finding.found += " (since " + Absolute(*finding.since) + ")";
   finding.advice = health::AdviseWithRunbook(finding);
   return finding;
 }

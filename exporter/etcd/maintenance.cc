@@ -39,7 +39,7 @@ std::string DescribeWindow(const MaintenanceWindow& window, WallTime now) {
     return fmt::format("the maintenance window of {} expired {}", window.member,
                        Relative(window.until, now));
   }
-  return fmt::format("{} is in maintenance until {} UTC ({} left)", window.member,
+  return fmt::format("{} is in maintenance until {} ({} left)", window.member,
                      Absolute(window.until), Span(window.until - now));
 }
 

@@ -87,7 +87,7 @@ void AddPendingCaRestart(Cluster& cluster, const collector::CertificateTimes& fi
   }
   if (names.empty()) return;
   Add(cluster, Severity::kWarning,
-      fmt::format("{} started before the CA certificate was issued on {} UTC, and etcd loads CAs "
+      fmt::format("{} started before the CA certificate was issued on {}, and etcd loads CAs "
                   "only at startup",
                   Join(names, ", "), Absolute(files.ca_not_before)),
       "EtcdCaRestartPending");

@@ -40,7 +40,7 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
     }
     remarks = {"the last change to " + mvcc::PrintableKey(change.key) + " is revision " +
                std::to_string(change.revision) +
-               (change.time ? ", made at " + Absolute(*change.time) + " UTC" : "")};
+               (change.time ? ", made at " + Absolute(RoundUpChangeTime(*change.time)) : "")};
     request.target = {.revision = change.revision - 1};
     return StateBefore{std::move(request)};
   }

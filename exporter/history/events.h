@@ -13,6 +13,12 @@
 
 namespace warden::history {
 
+// The time to print for a change. The archive has microseconds, and times are printed with
+// milliseconds, so a truncated time would select the state before the change in --at-time.
+inline WallTime RoundUpChangeTime(WallTime time) {
+  return std::chrono::ceil<Milliseconds>(time);
+}
+
 struct Event {
   enum class Kind { kCreated, kChanged, kDeletionBegan, kDeleted };
 

@@ -66,8 +66,8 @@ std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd&
   const Result<Validity> validity = ValidityOf(chain.front().get());
   if (!validity.ok()) return "has no readable dates";
   const WallTime now = env.clock.Now();
-  if (validity->not_after <= now) return "expired on " + Absolute(validity->not_after) + " UTC";
-  if (validity->not_before > now) return "is valid from " + Absolute(validity->not_before) + " UTC";
+  if (validity->not_after <= now) return "expired on " + Absolute(validity->not_after);
+  if (validity->not_before > now) return "is valid from " + Absolute(validity->not_before);
   for (const std::string& url : etcd.peer_urls) {
     const Result<HostAndPort> address = ParseHostAndPort(url);
     if (!url.starts_with("https://") || !address.ok()) continue;

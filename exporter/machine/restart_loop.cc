@@ -73,7 +73,7 @@ std::optional<RestartLoop> FindRestartLoop(const std::vector<PodRun>& runs, Wall
       "that the kubelet and the container runtime use the same cgroup driver";
   if (!stopped.was_ready) remedy += ". Probes also fail while the cluster has no quorum";
   if (has_restarted)
-    remedy += fmt::format(". If this is already fixed, check again after {} UTC", Absolute(until));
+    remedy += fmt::format(". If this is already fixed, check again after {}", Absolute(until));
   return RestartLoop{stopped.was_ready, {Code::kFailedPrecondition, cause, remedy}};
 }
 

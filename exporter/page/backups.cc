@@ -94,7 +94,7 @@ Html SizeAndFormOf(const backup::Brief& backup) {
 Html BackupTable(const Cluster& cluster, std::span<const backup::Brief> backups,
                  const Reader& reader) {
   Table table{.id = "backups-" + cluster.name,
-              .caption = "Recent backups for " + cluster.name + "; times in UTC",
+              .caption = "Recent backups for " + cluster.name,
               .columns = {{"Completed"},
                           {"Verified"},
                           {"Size", Column::Kind::kNumber},

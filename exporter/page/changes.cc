@@ -71,7 +71,7 @@ Html DrawBars(const Bars& bars, std::size_t lane) {
                  {"width", bars.Percent(0.8)},
                  {"y", std::to_string(foot - height)},
                  {"height", std::to_string(height)}},
-                Tag("title", Absolute(time) + " UTC: " + Count(count, unit)));
+                Tag("title", Absolute(time) + ": " + Count(count, unit)));
   }
   return html;
 }
@@ -79,7 +79,7 @@ Html DrawBars(const Bars& bars, std::size_t lane) {
 Html ChangesChart(const Cluster& cluster, const Bars& bars) {
   const int axis = 2 * kBarLane + 14;
   const Html svg = DrawBars(bars, 0) + DrawBars(bars, 1) +
-                   BarText("0", axis, "start", Absolute(bars.begin) + " UTC") +
+                   BarText("0", axis, "start", Absolute(bars.begin)) +
                    BarText("100%", axis, "end", "now");
   return Tag("figure", {{"class", "timeline"}},
              Tag("svg",
@@ -113,7 +113,7 @@ Html IncidentDetails(const Cluster& cluster, const deletions::DeletionIncident& 
                  RelativeTime(incident.began, now) + ": " + incident.Describe() + " (" +
                      incident.id + (state.empty() ? "" : ", " + state) + ")",
                  Tag("p", "The deletion began at " + Absolute(incident.began) +
-                              " UTC. Deleted keys: " + Join(sums, ", ") + ".") +
+                              ". Deleted keys: " + Join(sums, ", ") + ".") +
                      Tag("ul", keys) +
                      Tag("p", "This command previews the restore. Add --apply to write the keys:") +
                      Tag("pre", Tag("code", command)));
@@ -142,7 +142,7 @@ Html ChangesPart(const Cluster& cluster, const Reader& reader) {
                  ChangesChart(cluster, SumBars(*cluster.changes, reader.now)) +
                      Tag("div", {{"class", "incidents"}}, list) +
                      Tag("p", {{"class", "hint"}},
-                         "Recorded since " + Absolute(cluster.changes->since) + " UTC. " +
+                         "Recorded since " + Absolute(cluster.changes->since) + ". " +
                              Tag("code", "etcd-warden keys history --deleted") +
                              " lists the incidents in the whole archive."));
 }

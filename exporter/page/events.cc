@@ -48,7 +48,7 @@ Html OutcomeOf(const Job& job, WallTime now) {
 Html JobsTable(const Cluster& cluster, WallTime now) {
   const Table table{
       .id = "jobs-" + cluster.name,
-      .caption = "Backup jobs for " + cluster.name + ", newest first; times in UTC",
+      .caption = "Backup jobs for " + cluster.name + ", newest first",
       .columns = {
           {"Requested"}, {"State"}, {"Trigger"}, {"Result", Column::Kind::kLong}, {"Duration"}}};
   Html rows;
@@ -91,14 +91,13 @@ Html DrillOutcome(const drill::DrillReceipt& drill) {
 }
 
 Html DrillTable(const Cluster& cluster, WallTime now) {
-  const Table table{
-      .id = "drills-" + cluster.name,
-      .caption = "Restore drills for " + cluster.name + ", newest first; times in UTC",
-      .columns = {{"Ended"},
-                  {"State"},
-                  {"Backup", Column::Kind::kLong},
-                  {"Result", Column::Kind::kLong},
-                  {"etcd version"}}};
+  const Table table{.id = "drills-" + cluster.name,
+                    .caption = "Restore drills for " + cluster.name + ", newest first",
+                    .columns = {{"Ended"},
+                                {"State"},
+                                {"Backup", Column::Kind::kLong},
+                                {"Result", Column::Kind::kLong},
+                                {"etcd version"}}};
   Html rows;
   for (const drill::DrillReceipt& drill : cluster.backups->drills) {
     const Html mark = DrillMark(drill);
@@ -170,7 +169,7 @@ Html AlertsPart(const Model& model, WallTime now) {
   } else {
     const Table table{.id = "alerts",
                       .caption = "The last " + Count(model.alerts.size(), "alert") +
-                                 " from Alertmanager since etcd-warden started; times in UTC",
+                                 " from Alertmanager since etcd-warden started",
                       .columns = {{"Received"},
                                   {"Alert"},
                                   {"Cluster"},

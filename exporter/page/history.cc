@@ -106,7 +106,7 @@ Html ChartsTable(const Cluster& cluster, WallTime now) {
 
 Html EventsTable(const Cluster& cluster, WallTime now) {
   const Table table{.id = "events-" + cluster.name,
-                    .caption = "Events in " + cluster.name + ", newest first; times in UTC",
+                    .caption = "Events in " + cluster.name + ", newest first",
                     .columns = {{"Started"}, {"Duration"}, {"Event", Column::Kind::kLong}}};
   std::vector<std::pair<WallTime, Html>> rows;
   const auto add = [&](WallTime began, const std::string& duration, const Html& text) {

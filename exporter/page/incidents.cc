@@ -41,10 +41,10 @@ Html Story(const Cluster& cluster, const Incident& incident, WallTime now) {
   }
   Html items;
   for (const auto& [time, text] : ListSteps(cluster, incident)) {
-    const std::string full = FormatTime(time);
-    items += Tag("li", Tag("time", {{"datetime", full}}, full.substr(11, 8)) + Tag("span", text));
+    items += Tag("li",
+                 Tag("time", {{"datetime", FormatTime(time)}}, Absolute(time)) + Tag("span", text));
   }
-  html += Tag("ol", {{"aria-label", "Incident timeline (UTC)"}}, items);
+  html += Tag("ol", {{"aria-label", "Incident timeline"}}, items);
   return Tag("li", html);
 }
 

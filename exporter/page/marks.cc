@@ -102,7 +102,7 @@ Html FindingList(const Cluster& cluster, WallTime now) {
 }
 
 Html RelativeTime(WallTime time, WallTime now) {
-  return Tag("time", {{"datetime", FormatTime(time)}, {"title", Absolute(time) + " UTC"}},
+  return Tag("time", {{"datetime", FormatTime(time)}, {"title", Absolute(time)}},
              Relative(time, now));
 }
 

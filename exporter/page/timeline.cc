@@ -87,7 +87,7 @@ std::string DescribeVerification(const backup::Brief& backup) {
 }
 
 std::string Describe(const backup::Brief& backup, WallTime now) {
-  std::string text = Absolute(backup.created) + " UTC, " + DescribeVerification(backup) + ", " +
+  std::string text = Absolute(backup.created) + ", " + DescribeVerification(backup) + ", " +
                      FormatBytes(backup.size_bytes) + ", " + backup.asked_by;
   if (backup.pinned(now)) text += ", pinned";
   return text;
@@ -165,8 +165,7 @@ Html DestinationLane(const Backups& backups, const offsite::DestinationSubject& 
   Html html = LaneName("copies: " + destination.name, top) + LaneLine(y);
   for (const backup::Brief* backup : ChooseMarks(backups, scale)) {
     if (destination.copies->Find(backup->id) == nullptr) continue;
-    html += Use("mark-copy", scale.At(backup->created), y,
-                "copy of " + Absolute(backup->created) + " UTC");
+    html += Use("mark-copy", scale.At(backup->created), y, "copy of " + Absolute(backup->created));
   }
   return html;
 }
@@ -175,15 +174,15 @@ Html ArchiveLane(const archive::Standing& archive, const Scale& scale, int top) 
   const std::string y = std::to_string(top + 26);
   Html html = LaneName("recovery window", top) + LaneLine(top + 26);
   for (const archive::Kept::Span& span : archive.kept->spans) {
-    html += Tag("g", Tag("title", "recoverable from " + Absolute(span.from) + " to " +
-                                      Absolute(span.to) + " UTC") +
-                         Tag("line",
-                             {{"class", "span"},
-                              {"x1", scale.At(span.from)},
-                              {"x2", scale.At(span.to)},
-                              {"y1", y},
-                              {"y2", y}},
-                             {}));
+    html += Tag(
+        "g", Tag("title", "recoverable from " + Absolute(span.from) + " to " + Absolute(span.to)) +
+                 Tag("line",
+                     {{"class", "span"},
+                      {"x1", scale.At(span.from)},
+                      {"x2", scale.At(span.to)},
+                      {"y1", y},
+                      {"y2", y}},
+                     {}));
   }
   return html;
 }

@@ -64,8 +64,7 @@ Result<std::string> ReadCertifiedUser(const Credentials& credentials, WallTime n
   WARDEN_ASSIGN_OR_RETURN(const Validity validity, ValidityOf(chain.front().get()));
   if (validity.not_after >= now) return CommonNameOf(chain.front());
   return Status(Code::kUnauthenticated,
-                "the client certificate expired at " + Absolute(validity.not_after) + " UTC",
-                "renew it");
+                "the client certificate expired at " + Absolute(validity.not_after), "renew it");
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ std::string DescribeUndoneWrites(const ClusterSurvey& survey, const restore::Pla
       newest > plan.new_revision()
           ? " (at least " + std::to_string(*newest - plan.new_revision()) + ")"
           : "";
-  return "The writes to the restored cluster since " + Absolute(plan.created) + " UTC, " +
+  return "The writes to the restored cluster since " + Absolute(plan.created) + ", " +
          survey.Ago(plan.created) + ", are left out" + count + ". Their files are kept.";
 }
 

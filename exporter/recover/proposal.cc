@@ -225,7 +225,7 @@ std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decis
   // The time of a snapshot is not that of an earlier revision in it, and the files of a member
   // also change without a write.
   if (kept.state && kept.changed && !plan.moment && !survey.states[*kept.state].restorable) {
-    text += " of " + Absolute(*kept.changed) + " UTC, " + survey.Ago(*kept.changed);
+    text += " of " + Absolute(*kept.changed) + ", " + survey.Ago(*kept.changed);
   }
   const bool works = std::ranges::any_of(
       survey.members, [&](const MemberFacts& each) { return survey.Works(each); });

@@ -190,7 +190,7 @@ Status Recovery::ProposeContinuation() {
   const bool is_old = survey.now - journal_.updated > kInterruptionMax;
   const bool is_swapped = IsSwapped(survey, journal_);
   if (is_old && is_swapped && !old_works && !choice.empty()) {
-    return Refusal(interrupted + " UTC, and is not finished",
+    return Refusal(interrupted + ", and is not finished",
                    {"finish it with ", {"recover"}, ", and then run this command again"});
   }
   const std::vector<std::string> ahead = DescribeWritesAhead(survey, *plan_);
@@ -198,7 +198,7 @@ Status Recovery::ProposeContinuation() {
   if (is_old && (old_works || (!is_swapped && !ahead.empty()))) {
     const char* since =
         old_works ? "the members are now serving different data" : "newer data exists";
-    return Refusal(interrupted + " UTC, and " + since, end_it);
+    return Refusal(interrupted + ", and " + since, end_it);
   }
   proposal_.strategy = kContinueStrategy;
   proposal_.reasons = {"A restore was interrupted in the stage \"" +

@@ -24,6 +24,7 @@ foreach(subject auth cli copies copies_newest copies_s3 copies_trouble destinati
   warden_integration_test(${subject} ${subject}_test.py --verbose)
 endforeach()
 warden_integration_test(divergence divergence_test.py --verbose)
+warden_integration_test(pasted_times pasted_times_test.py --verbose)
 # In the words of destinations.py and copies_newest_test.py.
 warden_skips(integration.copies_s3 "no S3 server is here")
 warden_skips(integration.copies_newest "no S3 server is here" "no newer rclone is here")

@@ -32,7 +32,7 @@ std::string DescribeEndOfPins(const std::vector<backup::Hold>& holds) {
                          return each.until.value_or(WallTime::max());
                        }).until.value_or(WallTime::max());
   if (end == WallTime::max()) return "is pinned until you unpin it";
-  return "is pinned until " + Absolute(end) + " UTC";
+  return "is pinned until " + Absolute(end);
 }
 
 // Pins the backup with a hold, and unpins it without.

@@ -27,7 +27,6 @@ struct BackupRangesFlags {
 
 void AddPlace(const Console& console, const recovery_point::StoreRanges& place,
               std::vector<Row>& rows, Json& json) {
-  const auto format_time = console.is_screen() ? Absolute : FormatTime;
   const char* const local = console.is_screen() ? "(local)" : "(here)";
   const std::string name = place.destination.empty() ? local : place.destination;
   const auto add_gap = [&](const std::string& reason) {
@@ -40,7 +39,7 @@ void AddPlace(const Console& console, const recovery_point::StoreRanges& place,
     const std::string first = std::to_string(range.first_revision);
     const bool is_backup = range.chain.empty();
     const char* const continuous = console.is_screen() ? "continuous" : "every time and revision";
-    rows.push_back({name, format_time(range.from), range.has_times ? format_time(range.to) : "",
+    rows.push_back({name, FormatTime(range.from), range.has_times ? FormatTime(range.to) : "",
                     is_backup ? first : first + " to " + std::to_string(range.last_revision),
                     is_backup ? "backup " + (console.is_screen() ? ShortId(range.base) : range.base)
                     : range.has_times ? continuous
@@ -93,9 +92,9 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
     if (failure.ok()) failure = place.failure;
   }
   if (console.is_screen()) {
-    console.out << (newest ? "Latest recovery point: " + Relative(*newest, command.clock().Now()) +
-                                 ". Times are in UTC."
-                           : "No recovery points found.")
+    console.out << (newest
+                        ? "Latest recovery point: " + Relative(*newest, command.clock().Now()) + "."
+                        : "No recovery points found.")
                 << "\n\n";
   }
   const Table table{.header = {console.is_screen() ? "LOCATION" : "PLACE", "FROM", "TO",

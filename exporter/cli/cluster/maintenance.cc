@@ -66,7 +66,7 @@ class MaintenanceCommand {
     const std::string& name = outcome.member.name;
     const Invocation end{"maintenance end", {name, "--wait"}};
     Report(outcome,
-           fmt::format("{} is in maintenance until {} UTC and can be stopped; afterward, run `{}`",
+           fmt::format("{} is in maintenance until {} and can be stopped; afterward, run `{}`",
                        name, Absolute(outcome.window->until), console_.printer(end)),
            fmt::format("put {} in maintenance for {}", name, FormatDuration(request.duration)));
     return {};

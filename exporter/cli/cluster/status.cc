@@ -361,7 +361,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
     exit_code = verdict.IsHealthy() ? kSuccess : kFailed;
     if (WorstOf(credentials) == Severity::kError) exit_code = kFailed;
     if (flags.watches && format != Format::kJson)
-      console.out << "\nchecked at " << Absolute(clock.Now()) << " UTC\n";
+      console.out << "\nchecked at " << Absolute(clock.Now()) << "\n";
     if (!flags.watches || console.out.flush().fail()) break;
     Pause(kWatchPause, stop);
   }

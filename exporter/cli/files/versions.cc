@@ -82,15 +82,15 @@ Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
     Json json = Json::array();
     for (const std::string& host : repository.stored().Hosts()) {
       for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
-        rows.push_back({ShortVersionId(version), host, Absolute(version.since),
+        rows.push_back({ShortVersionId(version), host, FormatTime(version.since),
                         std::to_string(version.file_count), FormatBytes(version.size_bytes),
                         version.omitted.empty() ? "yes" : "no"});
         json.push_back(FileVersionToJson(version));
       }
     }
     if (rows.empty()) Note(console, "no control plane files are stored");
-    Print(console, flags.format.format(),
-          {"ID", "HOST", "SINCE (UTC)", "FILES", "SIZE", "COMPLETE"}, rows, json);
+    Print(console, flags.format.format(), {"ID", "HOST", "SINCE", "FILES", "SIZE", "COMPLETE"},
+          rows, json);
     return Status();
   });
 }
@@ -127,7 +127,7 @@ Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
   const Format format = flags.source.format.format();
   if (format != Format::kJson && !paths.empty()) console.out << Join(paths, "\n") << "\n";
   std::string what =
-      fmt::format("{} of {} from version {}, in effect since {} UTC", Count(paths.size(), "file"),
+      fmt::format("{} of {} from version {}, in effect since {}", Count(paths.size(), "file"),
                   version.host, ShortVersionId(version), Absolute(version.since));
   if (paths.size() < version.file_count) what += "; the rest already exist";
   flags.dry_run.Report(console, format, "extracted " + what, "extract " + what,

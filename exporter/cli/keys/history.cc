@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <ostream>
 
 #include "exporter/base/text.h"
-#include "exporter/base/wording.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/key_flags.h"
 #include "exporter/cli/output/output.h"
@@ -93,14 +93,16 @@ void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history:
   Json json = Json::array();
   for (const history::Event& each : found.events) {
     const std::string key = mvcc::PrintableKey(each.key);
-    const std::string time = each.time ? Absolute(*each.time) : "unknown";
+    std::optional<WallTime> at;
+    if (each.time) at = history::RoundUpChangeTime(*each.time);
+    const std::string time = at ? FormatTime(*at) : "unknown";
     rows.push_back({(each.is_late ? "before " : "") + time, std::to_string(each.revision),
                     std::string(EventName(each.kind)), FormatName(console, key),
                     DescribeFields(each), each.manager});
     const bool has_command = format == Format::kJson && is_latest_timeline && WritesVersion(each);
     const std::string command =
         has_command ? FormatRestoreCommand(console, flags, each.key, each.revision) : "";
-    json.push_back({{"time", TimeOrNull(each.time)},
+    json.push_back({{"time", TimeOrNull(at)},
                     {"time_is_late", each.is_late},
                     {"revision", each.revision},
                     {"change", EventName(each.kind)},
@@ -111,10 +113,10 @@ void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history:
                     {"manager", each.manager},
                     {"command", command}});
   }
-  Print(console, format,
-        {"TIME (UTC)", "REVISION", "CHANGE", "KEY", console.is_screen() ? "WRITTEN" : "FIELDS",
-         "MANAGER"},
-        rows, json);
+  Print(
+      console, format,
+      {"TIME", "REVISION", "CHANGE", "KEY", console.is_screen() ? "WRITTEN" : "FIELDS", "MANAGER"},
+      rows, json);
   if (found.may_have_more) Note(console, "there may be earlier changes; raise --limit to see them");
   if (found.events.empty()) Note(console, "no changes to these keys found in this period");
   if (is_latest_timeline) SuggestRestore(console, flags, found.events);
@@ -173,7 +175,7 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
   std::vector<Row> rows;
   rows.reserve(all.size());
   for (const deletions::DeletionIncident& each : all) {
-    rows.push_back({each.id, incidents.has_times ? Absolute(each.began) : "unknown",
+    rows.push_back({each.id, incidents.has_times ? FormatTime(each.began) : "unknown",
                     each.keys == 1 ? FormatName(console, each.Describe()) : each.Describe(),
                     each.DescribeState()});
   }
@@ -190,8 +192,7 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
     json.push_back(IncidentToJson(each, incidents.has_times, restore_command(each)));
   }
   Print(console, format,
-        {"INCIDENT", console.is_screen() ? "STARTED (UTC)" : "BEGAN (UTC)", "DELETED", "STATE"},
-        rows, json);
+        {"INCIDENT", console.is_screen() ? "STARTED" : "BEGAN", "DELETED", "STATE"}, rows, json);
   if (console.is_screen() && rows.empty()) console.out << "No deletions found in this period.\n";
   if (console.is_screen() && !advice.empty()) console.out << "\n";
   if (format != Format::kJson) console.out << advice;

@@ -39,7 +39,7 @@ Row ToBackupRow(const Console& console, const BackupListing& listing,
   }
   if (!backup.quarantined.empty()) confirmed = "QUARANTINED";
   return {console.is_verbose ? backup.id : ShortId(backup.id),
-          Absolute(backup.created),
+          FormatTime(backup.created),
           FormatBytes(backup.stored ? backup.stored->size_bytes : backup.size_bytes),
           backup.local.form == backup::LocalForm::kPlain ? "" : backup::FormName(backup.local.form),
           confirmed,
@@ -134,8 +134,8 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
     return fmt::format("{} has no backups.\n\n{}\n", listing.owner,
                        WrapCommand(label, console.printer(listing.if_empty), console.columns));
   }
-  Table table{.header = {"ID", "TAKEN (UTC)", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER",
-                         "CLASS", "TRIGGER", "PINNED", "ERROR"},
+  Table table{.header = {"ID", "TAKEN", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER", "CLASS",
+                         "TRIGGER", "PINNED", "ERROR"},
               .rows = {}};
   for (const backup::Manifest& backup : listing.backups) {
     table.rows.push_back(ToBackupRow(console, listing, backup, now));
@@ -170,11 +170,10 @@ std::string FormatDrills(const Console& console, const std::vector<drill::DrillR
     if (receipt.failed()) return "FAILED: " + receipt.failed_step + ": " + receipt.error;
     return receipt.is_files_only() ? "only the files were verified" : "ok";
   };
-  Table table{.header = {"ENDED (UTC)", "BACKUP", "FROM", "ETCD", "RESTORED IN", "RESULT"},
-              .rows = {}};
+  Table table{.header = {"ENDED", "BACKUP", "FROM", "ETCD", "RESTORED IN", "RESULT"}, .rows = {}};
   for (const drill::DrillReceipt& each : receipts) {
     table.rows.push_back(
-        {Absolute(each.finished), ShortId(each.backup_id), each.destination, each.etcd_version,
+        {FormatTime(each.finished), ShortId(each.backup_id), each.destination, each.etcd_version,
          each.restore_duration ? Elapsed(*each.restore_duration) : "", describe(each)});
   }
   const std::string more = KeepFirstRows(console, table, "drill");

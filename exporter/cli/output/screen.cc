@@ -50,10 +50,19 @@ std::size_t ShellWordLength(std::string_view text) {
   return end;
 }
 
+// The length of the time from Absolute() that the text starts with, or 0.
+std::size_t TimeLength(std::string_view text) {
+  constexpr std::string_view kZone = " UTC";
+  constexpr std::size_t kLengthMax = 27;
+  const std::size_t zone = text.substr(0, kLengthMax).find(kZone);
+  if (zone == std::string_view::npos) return 0;
+  return ParseTime(std::string(text.substr(0, zone)) + "Z").ok() ? zone + kZone.size() : 0;
+}
+
 // The length of the first word, quoted name or command in backticks. It also spans repeated blanks,
-// because a line break would hide their number.
+// because a line break would hide their number, and a time, which must be copied with its zone.
 std::size_t UnitLength(std::string_view text) {
-  for (std::size_t i = 0; i < text.size(); ++i) {
+  for (std::size_t i = TimeLength(text); i < text.size(); ++i) {
     const std::string_view before = i == 0 ? " " : text.substr(i - 1, 1);
     if (text[i] == ' ' && before != " " && text.substr(i + 1, 1) != " ") return i;
     const bool is_apostrophe = text[i] == '\'' && HasOnly(before, "`)");

@@ -20,6 +20,11 @@ TEST(Wrap, ContinuesBelowTheTextOfALabelOrANumber) {
   EXPECT_EQ(Wrap("a  short   line", 30), "a  short   line");
 }
 
+TEST(Wrap, KeepsATimeWithItsZone) {
+  EXPECT_EQ(Wrap("it was made at 2026-11-23 10:15:00.042 UTC, by m1", 40),
+            "it was made at\n2026-11-23 10:15:00.042 UTC, by m1");
+}
+
 TEST(Wrap, KeepsACommandOnOneLine) {
   EXPECT_EQ(WrapCommand("6. Rehearse it: ", "sudo etcd-warden recover --dry-run", 40),
             "6. Rehearse it:\n   sudo etcd-warden recover --dry-run");

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "tests/unit/support/transcript.h"
 
 namespace warden::config {
@@ -16,6 +19,27 @@ Result<WallTime> ParseInBerlin(const std::string& text) {
 std::string Understood(const std::string& text) {
   const Result<WallTime> time = ParseInBerlin(text);
   return time.ok() ? FormatTime(*time) : time.error().message();
+}
+
+TEST(TypedTime, ReadsEveryPrintedTimeAsTheSameMomentInEveryZone) {
+  std::mt19937_64 random(11);
+  const WallTime now = *ParseTime("2026-12-24T23:30:00Z");
+  const WallTime clock_change = *ParseTime("2026-10-25T01:00:00Z");  // in Europe
+  for (const char* name : {"UTC", "Europe/Berlin", "America/St_Johns", "Asia/Kathmandu",
+                           "Australia/Lord_Howe", "Pacific/Kiritimati"}) {
+    const TimeZone zone = *TimeZone::Load(name);
+    for (int i = 0; i < 200; ++i) {
+      const Milliseconds span = std::chrono::hours(i % 2 == 0 ? 2 : 24 * 730);
+      WallTime time =
+          clock_change - span / 2 +
+          Milliseconds(std::uniform_int_distribution<std::int64_t>(0, span.count())(random));
+      if (i % 3 == 0) time = std::chrono::floor<Seconds>(time);
+      for (const std::string& text : {Absolute(time), FormatTime(time), FormatInZone(time, zone)}) {
+        const Result<WallTime> parsed = ParseTypedTime(text, now, zone);
+        ASSERT_TRUE(parsed.ok() && *parsed == time) << text << " in " << name;
+      }
+    }
+  }
 }
 
 TEST(TypedTime, HasTheFormsThatPeopleType) {

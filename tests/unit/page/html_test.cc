@@ -54,7 +54,7 @@ TEST(Times, AreForMachinesToo) {
             "5 s ago</time>");
   EXPECT_EQ(FullTime(kQuarterPastTen, kQuarterPastTen + Seconds(5)).markup(),
             "<time datetime=\"2026-11-23T10:15:00.000Z\"><b>5 s ago</b>"
-            "<span class=\"sub\">2026-11-23 10:15:00</span></time>");
+            "<span class=\"sub\">2026-11-23 10:15:00 UTC</span></time>");
 }
 
 TEST(Several, SaysHowManyMoreThereAre) {
