@@ -127,6 +127,22 @@ TEST_F(CompressTest, KeepsThePlainFileIfItCannotFinish) {
   EXPECT_EQ(Suffixes(disk_), Ids({".db", ".json"}));
 }
 
+// Both files exist after a crash or `zstd -d`, and the compressed one may have rotted since.
+TEST_F(CompressTest, ALeftoverCompressedFileIsVerifiedBeforeThePlainOneGoes) {
+  const std::string snapshot = *disk_.ReadAll(plain_, 1 << 20);
+  ASSERT_TRUE(Compress(disk_).ok());
+  const std::string intact = *disk_.ReadAll(compressed_, 1 << 20);
+  std::string flipped = intact;
+  ++flipped[12];
+  for (const std::string& leftover : {intact, flipped, intact.substr(0, 30), std::string()}) {
+    ASSERT_TRUE(WriteAtomically(disk_, plain_, snapshot).ok());
+    ASSERT_TRUE(WriteAtomically(disk_, compressed_, leftover).ok());
+    EXPECT_TRUE(Compress(disk_).ok());
+    EXPECT_EQ(Suffixes(disk_), Ids({".db.zst", ".json"}));
+    EXPECT_TRUE(IsRestorable(disk_)) << leftover.size();
+  }
+}
+
 TEST_F(CompressTest, ATruncatedFileIsDamaged) {
   ASSERT_TRUE(Compress(disk_).ok());
   ASSERT_TRUE(

@@ -4,10 +4,12 @@
 #include <random>
 
 #include "exporter/backup/loss_record.h"
+#include "exporter/base/text.h"
 #include "exporter/offsite/offload.h"
 #include "exporter/offsite/rclone_override.h"
 #include "tests/long/simulation/bucket.h"
 #include "tests/unit/offsite/copies.h"
+#include "tests/unit/support/process.h"
 
 namespace warden::offsite {
 namespace {
@@ -118,6 +120,36 @@ TEST_F(SharingTest, CountsAllHostsCopiesOnlyAfterEachHasOptedIn) {
   EXPECT_TRUE(Has(ids[0])) << "only its own host deletes it";
   Sync("a");
   EXPECT_EQ(Known(), (Ids{ids[3], ids[2], ids[1]}));
+}
+
+TEST_F(SharingTest, CopiesForAnotherKeyDisplaceNothing) {
+  const auto make_key = [&](const std::string& name) {
+    EXPECT_EQ(testing::Run({"age-keygen", "-o", dir_ / name}).exit_code, 0);
+    return Ids{std::string(Trim(testing::Run({"age-keygen", "-y", dir_ / name}).output))};
+  };
+  const Ids own_key = destination_.age_recipients = make_key("a.key");
+  const Ids own = {Upload("a"), Upload("a")};
+  destination_.age_recipients = make_key("b.key");
+  UploadMany("b");
+  destination_.age_recipients = own_key;
+  Sync("a");
+  for (const std::string& id : own) {
+    ASSERT_TRUE(Has(id)) << "no other copy opens with this host's key";
+    const auto copy = dir_.Write("copy", bucket_.objects().at(id + ".db.zst.age").content);
+    EXPECT_EQ(testing::Run({"age", "-d", "-i", dir_ / "a.key", copy}).exit_code, 0);
+  }
+}
+
+// The size is unchanged, so only the record of the host that read the copies shows the damage.
+TEST_F(SharingTest, CopiesThatTheirHostFoundDamagedDisplaceNothing) {
+  const Ids intact = {Upload("a"), Upload("a")};
+  const Ids damaged = {Upload("b"), Upload("b")};
+  for (const std::string& id : damaged) bucket_.FlipByte(id + ".db.zst");
+  ASSERT_TRUE(
+      DestinationCopier(source_, destination_, MakeContext()).Verify(1U << 30, Patience()).ok());
+  ASSERT_EQ(LostOn("b"), damaged);
+  Sync("a");
+  EXPECT_TRUE(Has(intact[0]) && Has(intact[1]));
 }
 
 TEST_F(SharingTest, TellsAPrunedCopyFromALostOneEvenAfterARebuild) {
