@@ -188,7 +188,7 @@ warden_module(backup
           prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           compress.cc inconsistent_members.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc
-          trouble.cc worker.cc)
+          trouble.cc worker.cc erase.cc)
 
 warden_module(offsite
   LAYER stores
@@ -200,7 +200,7 @@ warden_module(offsite
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
-          host_exchange.cc hosts.cc sharing.cc azure_variables.cc
+          host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files
@@ -229,7 +229,7 @@ warden_module(recovery_point
   USES archive backup base config etcd metrics mvcc offsite snapshot
   SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc other_clusters.cc
           recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc verify.cc
-          verify_destination.cc)
+          verify_destination.cc backup_deletion.cc remnants.cc)
 
 warden_module(restore
   LAYER procedures
@@ -419,7 +419,7 @@ warden_module(cli
           service/install_node_tools.cc service/prepare_chart.cc service/watch_credentials.cc
           snapshot/diff.cc snapshot/get.cc snapshot/keys.cc snapshot/output.cc snapshot/restore.cc snapshot/save.cc
           snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc version.cc
-          files/seal.cc files/versions.cc
+          files/seal.cc files/versions.cc backup/delete.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

@@ -27,6 +27,7 @@ Run DeclareAlarmList(CLI::App& app);
 Run DeclareBackupAdopt(CLI::App& app);
 Run DeclareBackupAssemble(CLI::App& app);
 Run DeclareBackupCopy(CLI::App& app);
+Run DeclareBackupDelete(CLI::App& app);
 Run DeclareBackupFetch(CLI::App& app);
 Run DeclareBackupList(CLI::App& app);
 Run DeclareBackupPin(CLI::App& app);

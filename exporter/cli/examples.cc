@@ -35,6 +35,8 @@ etcd-warden backup pin 24ce8a4a --reason "before the upgrade"
 etcd-warden backup unpin 24ce8a4a
 etcd-warden backup release 24ce8a4a --reason "the drill host had bad RAM"
 etcd-warden backup prune --dry-run --explain
+etcd-warden backup delete 24ce8a4a --dry-run
+etcd-warden backup delete 24ce8a4a --destination offsite
 etcd-warden backup copy
 etcd-warden backup fetch 24ce8a4a --destination offsite
 etcd-warden backup rebuild --destination offsite

@@ -32,7 +32,7 @@ constexpr std::string_view kFiles = "Snapshot file commands";
 constexpr std::string_view kEtcdctl = "etcdctl-compatible commands";
 constexpr std::string_view kOther = "Other commands";
 
-constexpr std::array<Command, 71> kCommands = {{
+constexpr std::array<Command, 72> kCommands = {{
     {kSetUp, "init", "Generate the configuration and systemd unit", DeclareInit},
     {kSetUp, "prepare-chart", "Generate the keys, Secrets and values for Helm",
      DeclarePrepareChart},
@@ -55,6 +55,8 @@ constexpr std::array<Command, 71> kCommands = {{
     {kBackups, "backup release", "Release a backup from quarantine", DeclareBackupRelease},
     {kBackups, "backup prune", "Delete backups according to the retention policy",
      DeclareBackupPrune},
+    {kBackups, "backup delete", "Delete one backup and show where its data remains",
+     DeclareBackupDelete},
     {kBackups, "backup copy", "Upload backups to their destinations", DeclareBackupCopy},
     {kBackups, "backup fetch", "Download a backup from a destination", DeclareBackupFetch},
     {kBackups, "backup rebuild", "Rebuild the local index of a destination", DeclareBackupRebuild},

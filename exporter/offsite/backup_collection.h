@@ -11,6 +11,9 @@
 
 namespace warden::offsite {
 
+// The names that the files of a copy can have, the manifest first.
+Names ListNamesOfCopy(const std::string& id);
+
 // The caller holds the store's lock. `round` must outlive the collection.
 class BackupCollection final : public Collection {
  public:

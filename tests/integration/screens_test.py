@@ -50,6 +50,7 @@ WALK = """
 1 backup release {backup} --reason checked
 0 backup prune --dry-run --explain
 0 backup copy
+01 backup delete {backup} --dry-run
 0 backup list --destination far
 0 backup fetch {backup} --dry-run
 0 backup rebuild

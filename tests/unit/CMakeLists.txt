@@ -175,7 +175,7 @@ warden_test(year_test SLOW
   DEPENDS warden_backup)
 
 warden_test(stored_forms_test
-  SOURCES backup/compress_test.cc offsite/offload_test.cc snapshot/seekable_test.cc
+  SOURCES backup/compress_test.cc backup/erase_test.cc offsite/offload_test.cc snapshot/seekable_test.cc
   DEPENDS warden_offsite warden_test_databases)
 
 warden_test(offsite_test

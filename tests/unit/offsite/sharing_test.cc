@@ -5,6 +5,7 @@
 
 #include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/copy_deletion.h"
 #include "exporter/offsite/offload.h"
 #include "exporter/offsite/rclone_override.h"
 #include "tests/long/simulation/bucket.h"
@@ -150,6 +151,22 @@ TEST_F(SharingTest, CopiesThatTheirHostFoundDamagedDisplaceNothing) {
   ASSERT_EQ(LostOn("b"), damaged);
   Sync("a");
   EXPECT_TRUE(Has(intact[0]) && Has(intact[1]));
+}
+
+TEST_F(SharingTest, NoHostMissesACopyThatTheOperatorDeleted) {
+  destination_.retention->rules.front().keep_last = 10;
+  const std::string own = Take("a").id;
+  Sync("a");
+  const std::string foreign = Upload("b");
+  Upload("b");
+  Sync("a");
+  auto round =
+      ReadDestination(source_, destination_, {.updates_cache = true}, MakeContext(), Patience());
+  EXPECT_EQ(ExamineCopy(*round, own)->other_host, "");
+  EXPECT_NE(ExamineCopy(*round, foreign)->other_host, "");
+  for (const std::string& id : {own, foreign}) EXPECT_EQ(DeleteCopy(*round, id).message(), "");
+  for (const char* host : {"b", "a", "b"}) EXPECT_EQ(LostOn(host), Ids()) << host;
+  EXPECT_FALSE(Has(own) || Has(foreign));
 }
 
 TEST_F(SharingTest, TellsAPrunedCopyFromALostOneEvenAfterARebuild) {
