@@ -17,7 +17,7 @@ FIRST = "90ec834"
 UNIT = "etcd-warden.service"
 CONFIG = "/etc/etcd-warden/etcd-warden.yaml"
 CATALOGUE = "/var/lib/etcd-warden/prod"
-STORED = ROOT / "tests" / "released" / "stored" / "catalogue"
+STORED = ROOT / "tests" / "released" / "90ec834" / "stored" / "catalogue"
 MINE = f"""clusters:
   - {{name: prod, endpoints: ["http://127.0.0.1:2379"], backup: {{directory: {CATALOGUE}}}}}
 """

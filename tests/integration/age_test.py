@@ -102,7 +102,7 @@ class Age(ArchiveTest):
             shutil.copytree(stored / directory.name, directory)
         for state in (here / "copies" / "offsite").glob(".state"):
             state.unlink()  # it names the directory in which the data was made
-        keys = RELEASED / "surface" / "config"
+        keys = RELEASED / "90ec834" / "surface" / "config"
         identity = self.directory / "identity"
         text = (keys / "throw-away.age").read_text()
         identity.write_text(text.replace("AGE-THROW-AWAY-KEY-", "AGE-SECRET-KEY-"))
