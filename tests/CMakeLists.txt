@@ -57,7 +57,7 @@ add_subdirectory(long/simulation)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.
-foreach(commit 90ec834 566283d 771176c f946b4a 42de987)
+foreach(commit 90ec834 566283d 771176c f946b4a 42de987 41ef69e)
   warden_add_test(released.${commit}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released ${commit})
   set_tests_properties(released.${commit} PROPERTIES
@@ -69,6 +69,7 @@ foreach(commit 90ec834 566283d 771176c f946b4a 42de987)
   math(EXPR released_port "${released_port} + 100")
 endforeach()
 # These records start hundreds of programs, so they keep apart from the browser, which runs first.
-set_tests_properties(released.771176c released.f946b4a released.42de987 PROPERTIES COST 40)
+set_tests_properties(released.771176c released.f946b4a released.42de987 released.41ef69e
+  PROPERTIES COST 40)
 
 warden_exclude_other_tiers()

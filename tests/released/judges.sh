@@ -193,3 +193,14 @@ compare_scrubs() {
     | map(select(.key | endswith(".seg.zst")) | .value.read_at == $new[.key].read_at)
     | length > 0 and all' "$1" "$2" >/dev/null && echo "no segment was read again"
 }
+
+# Usage: list_hosts DESTINATION. Prints the IDs of the hosts that have a record there.
+list_hosts() { basename --multiple "$1"/meta/hosts/*.json | cut -d . -f 1 | sort --unique; }
+
+# Usage: describe_files ROOT. Prints the types, modes, link targets and digests of a node's files.
+describe_files() {
+  (cd "$1" && find etc/kubernetes/pki -printf '%p %y %m %l\n' -type f -exec sha256sum {} + | sort)
+}
+
+# Usage: compare_files ROOT VERSION
+compare_files() { diff "logs/files-$2" <(describe_files "$1") && echo "the files match the log"; }

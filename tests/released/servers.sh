@@ -170,3 +170,23 @@ renew_window() {
 
 # Usage: damage FILE. Keeps the size.
 damage() { printf damaged | dd of="$1" bs=1 seek=$(($(stat --format %s "$1") - 7)) conv=notrunc status=none; }
+
+bucket_address() { echo "$address:22422"; }
+
+# Serves the directory `bucket` as a read-only S3 bucket.
+start_bucket() {
+  start bucket "$here/bucket" "$(bucket_address)" &&
+    wait_for "curl --silent --fail http://$(bucket_address)/bucket"
+}
+
+# Usage: with_bucket_credentials COMMAND...
+with_bucket_credentials() {
+  AWS_ACCESS_KEY_ID=released AWS_SECRET_ACCESS_KEY=released-throw-away AWS_EC2_METADATA_DISABLED=true "$@"
+}
+
+# Puts the binary under test where the stored scripts in node-tools/ expect theirs.
+link_node_tools() {
+  local bin
+  bin=node-tools/$(<logs/node-tools)/bin
+  mkdir -p "$bin" && ln -s "$WARDEN" "$bin/etcd-warden" && chmod +x node-tools/{etcd-warden,recover}
+}

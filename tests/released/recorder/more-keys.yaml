@@ -4,6 +4,7 @@ clusters:
     endpoints: [http://10.0.0.11:2379]
     backup:
       directory: catalogue
+      retention: {scope: host, rules: [{keep_last: 1}]}
       destinations:
         - name: azure
           remote: azblob://backups/prod
