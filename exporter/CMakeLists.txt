@@ -142,7 +142,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
-          backup_disk.cc port_conflict.cc restart_loop.cc
+          backup_disk.cc mounts.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc

@@ -48,7 +48,12 @@ Path FindSiblingTarget(const Path& path) {
 
 class Collector {
  public:
-  explicit Collector(Files& files) : files_(files) {}
+  Collector(Files& files, const std::vector<machine::Mount>& initial_mounts)
+      : files_(files),
+        initial_mounts_(initial_mounts),
+        mounts_(machine::ListMounts(files)
+                    .IgnoreError("the link count still reveals a replaced file")
+                    .value_or(std::vector<machine::Mount>())) {}
 
   void Visit(const Path& path) {
     if (!visited_.insert(path).second) return;
@@ -66,8 +71,27 @@ class Collector {
   }
 
  private:
+  bool IsStale(const Path& path) const {
+    std::error_code ignored;
+    if (std::filesystem::hard_link_count(path, ignored) == 0) return true;
+    const machine::Mount* mount = machine::FindMount(mounts_, path);
+    if (mount == nullptr) return false;
+    const auto initial = std::ranges::find(initial_mounts_, mount->id, &machine::Mount::id);
+    return mount->IsDeleted() || (initial != initial_mounts_.end() &&
+                                  initial->point == mount->point && initial->root != mount->root);
+  }
+
   Status Read(const Path& path) {
     WARDEN_ASSIGN_OR_RETURN(PathInfo info, InspectPath(path));
+    if (IsStale(path)) {
+      const Status stale(
+          Code::kFailedPrecondition,
+          fmt::format("{} was replaced or removed on the host, but the old one is still mounted",
+                      path.string()),
+          "restart the pod or container");
+      Omit(stale.message());
+      return {};
+    }
     if (info.entry.kind == TreeEntry::Kind::kOther) return {};  // sockets and devices have no data
     if (info.entry.kind == TreeEntry::Kind::kDirectory) {
       WARDEN_RETURN_IF_ERROR(AddDirectory(path));
@@ -120,6 +144,8 @@ class Collector {
   }
 
   Files& files_;
+  const std::vector<machine::Mount>& initial_mounts_;
+  const std::vector<machine::Mount> mounts_;
   Collected collected_;
   std::set<Path> visited_;
   std::set<Path> directories_;
@@ -128,8 +154,9 @@ class Collector {
 
 }  // namespace
 
-Collected Collect(Files& files, const Selection& selection) {
-  Collector collector(files);
+Collected Collect(Files& files, const Selection& selection,
+                  const std::vector<machine::Mount>& initial_mounts) {
+  Collector collector(files, initial_mounts);
   for (const std::string& problem : selection.problems) collector.Omit(problem);
   for (const Path& path : selection.paths) {
     const Path normal = path.lexically_normal();

@@ -5,6 +5,7 @@
 
 #include "exporter/base/file_tree.h"
 #include "exporter/host_files/discover.h"
+#include "exporter/machine/mounts.h"
 #include "exporter/offsite/file_versions.h"
 
 namespace warden::host_files {
@@ -16,6 +17,10 @@ struct Collected {
 
 // A path that is unreadable or too large is listed in `version.omitted`, so that one bad path does
 // not leave the keys unprotected. Earlier paths get the space first.
-Collected Collect(Files& files, const Selection& selection);
+//
+// So is a path whose bind mount, as in a container, still shows a file that the host has replaced.
+// If the old file was only renamed, that shows as a difference from `initial_mounts`.
+Collected Collect(Files& files, const Selection& selection,
+                  const std::vector<machine::Mount>& initial_mounts = {});
 
 }  // namespace warden::host_files

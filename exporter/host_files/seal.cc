@@ -23,11 +23,12 @@ constexpr Seconds kEncryptTimeout{60};
 constexpr Seconds kWatchOverdue{120};
 constexpr std::chrono::hours kCronOverdue{25};
 
-Collected CollectSettled(const config::FilesConfig& config, const Env& env) {
+Collected CollectSettled(const config::FilesConfig& config, const Env& env,
+                         const std::vector<machine::Mount>& initial_mounts) {
   const auto collect = [&] {
     Selection selection = Discover(env.files);
     selection.paths.insert(selection.paths.end(), config.paths.begin(), config.paths.end());
-    return Collect(env.files, selection);
+    return Collect(env.files, selection, initial_mounts);
   };
   Collected collected = collect();
   if (env.clock.Now() - collected.version.since >= kSettleTime) return collected;
@@ -102,12 +103,13 @@ Status SealArchive(const config::ClusterConfig& cluster, SealMode mode, Collecte
   return {};
 }
 
-std::set<std::string> SealAndListProblems(const Files::Path& config_file, const Env& env) {
+std::set<std::string> SealAndListProblems(const Files::Path& config_file, const Env& env,
+                                          const std::vector<machine::Mount>& initial_mounts) {
   const auto clusters = LoadClustersToSeal(env.files, config_file);
   if (!clusters.ok()) return {clusters.error().message()};
   std::set<std::string> problems;
   for (const config::ClusterConfig& cluster : *clusters) {
-    const Result<Collected> sealed = Seal(cluster, SealMode::kWatch, env);
+    const Result<Collected> sealed = Seal(cluster, SealMode::kWatch, env, initial_mounts);
     if (sealed.ok()) {
       problems.insert(sealed->version.omitted.begin(), sealed->version.omitted.end());
     } else {
@@ -155,9 +157,10 @@ Result<std::vector<config::ClusterConfig>> LoadClustersToSeal(Files& files,
                 Remedy("see ", {"help", {"control-plane-files"}}));
 }
 
-Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, const Env& env) {
+Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, const Env& env,
+                       const std::vector<machine::Mount>& initial_mounts) {
   const config::FilesConfig& config = *cluster.backup->files;
-  Collected collected = CollectSettled(config, env);
+  Collected collected = CollectSettled(config, env, initial_mounts);
   collected.version.host = HostName();
   collected.version.recipients = config.age_recipients;
   const Status sealed = SealArchive(cluster, mode, collected, env);
@@ -177,9 +180,15 @@ Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, cons
 }
 
 void WatchAndSeal(const Files::Path& config_file, const Env& env) {
+  // Exiting would renew a stale mount, but if the file is gone from the host, the container runtime
+  // would then create a directory in its place.
+  const std::vector<machine::Mount> initial_mounts =
+      machine::ListMounts(env.files)
+          .IgnoreError("the link count still reveals a replaced file")
+          .value_or(std::vector<machine::Mount>());
   std::set<std::string> logged;
   while (!env.stop.stop_requested()) {
-    std::set<std::string> problems = SealAndListProblems(config_file, env);
+    std::set<std::string> problems = SealAndListProblems(config_file, env, initial_mounts);
     for (const std::string& problem : problems) {
       if (logged.contains(problem) || env.stop.stop_requested()) continue;
       env.log.Log(LogLevel::kWarn, "cannot encrypt all control plane files", {{"error", problem}});

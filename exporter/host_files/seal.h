@@ -36,7 +36,9 @@ Result<std::vector<config::ClusterConfig>> LoadClustersToSeal(Files& files,
 enum class SealMode { kPreview, kOnce, kWatch };
 
 // Encrypts the files unless they are unchanged, and reports the outcome to the daemon.
-Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, const Env& env);
+// For `initial_mounts`, see Collect.
+Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, const Env& env,
+                       const std::vector<machine::Mount>& initial_mounts = {});
 
 // Seals until stopped, and follows changes of the configuration. Errors are only logged, because a
 // sidecar that exits would make the daemon's pod unready.

@@ -2,7 +2,7 @@
 # kubectl, which tests/deploy/tools/build makes.
 
 foreach(subject application chart compose config dependencies files install manifests monitoring
-                node node_tools pod prepare_chart publish released_values rule_overrides)
+                node node_mounts node_tools pod prepare_chart publish released_values rule_overrides)
   warden_add_test(deploy.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
             --verbose)

@@ -17,7 +17,7 @@ from harness.services import STAND_INS, UNITS, ServiceTest, enter_namespaces
 from harness.support import BINARY, ROOT, cluster_section, write_config
 
 from lab import sandbox
-from lab.process import environment
+from lab.process import Process, environment
 from lab.waiting import wait_until
 
 SERVICE_USER = 12_345
@@ -192,6 +192,36 @@ class ControlPlaneFiles(ServiceTest):
         marker = self.marker.encode()
         for form in (marker, base64.b64encode(marker), marker.hex().encode()):
             self.assertEqual([], [name for name, content in found.items() if form in content])
+
+    def test_a_mounted_file_that_was_replaced_is_not_current(self) -> None:
+        self.use_host("cp-1")
+        host = Path("/run/host")
+        # As in a container. One old file is unlinked, one has a second link, and one is renamed.
+        names = {"unlinked": KEYS, "linked": CA_KEY, "renamed": Path("/etc/kubernetes/admin.conf")}
+        for name, path in names.items():
+            self.write(host / name, "old")
+            self.mount("--bind", host / name, path)
+        (host / "second-link").hardlink_to(host / "linked")
+        report = Path("/run/sealed-cp-1/prod.json")
+
+        def list_omitted() -> list[str]:
+            return json.loads(report.read_text())["version"].get("omitted", [])
+
+        with Process("seal", [str(INSTALLED), "files", "seal", "--watch"], self.state / "seal.log"):
+            wait_until(report.exists, 60, "the files are sealed")
+            self.assertEqual([], list_omitted())
+            (host / "renamed").rename(host / "renamed.old")
+            for name in names:
+                self.write(host / "new", "new")
+                (host / "new").replace(host / name)
+            wait_until(lambda: len(list_omitted()) == len(names), 60, "all three are reported")
+        for command in ("backup take", "backup copy"):
+            self.call(INSTALLED, *command.split())
+        self.assertFalse(self.is_protected())
+        self.assertEqual(
+            set(self.originals) - {EXTRA, *names.values()}, set(read_tree(self.extract()))
+        )
+        self.call(INSTALLED, "files", "seal", codes=(1,))
 
     def test_each_host_and_backup_gets_its_own_version(self) -> None:
         backups = {}

@@ -98,7 +98,9 @@ controlPlaneFiles:
   # age public keys whose private keys are not in the cluster. With backups.drillsDecrypt=false, the default is
   # backups.ageRecipients.
   ageRecipients: []
-  paths: []  # more paths on the node, including an encryption configuration outside /etc/kubernetes
+  # More paths on the node, including an encryption configuration outside /etc/kubernetes. Keep that file in a directory
+  # of its own, so that the pod can follow when it is replaced.
+  paths: []
 
 # The etcd-warden configuration; see docs/reference/configuration.md. Lists are replaced, not merged. The default
 # suits kubeadm: it connects to the local member and discovers the others. Add the node addresses to `endpoints` if

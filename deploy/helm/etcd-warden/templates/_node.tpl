@@ -34,10 +34,26 @@ variables and read-only mounts, because the endpoint, region and CA can come fro
 {{- end }}
 {{- end }}
 
-{{- /* The paths that only the seal-files container can read. */}}
+{{- /* The mounts of the seal-files container. A mounted file keeps its old contents when the node replaces it, so a
+configuration file is mounted through its directory. That is not worth exposing a system directory, or the kubelet's
+with every pod's Secrets. `files seal` reports it when a file in one of those has been replaced. */}}
 {{- define "etcd-warden.sealedPaths" -}}
-{{- $usual := list "/etc/kubernetes" "/var/lib/kubelet/pki" "/var/lib/kubelet/config.yaml" "/var/lib/kubelet/kubeadm-flags.env" }}
-{{- concat $usual (default list .Values.controlPlaneFiles.paths) | uniq | toYaml }}
+{{- $system := print "^(/[^/]*|/var/[^/]+|/(bin|boot|dev|home|lib|lib64|proc|root|run|sbin|sys|usr|var/run|etc/systemd)/.*"
+      "|/etc/(default|etcd-warden|pki|ssh|ssl|ssl/private|sysconfig|systemd)"
+      "|/var/lib/(containerd|containers|docker|etcd|etcd-warden|k0s|k0s/kubelet|kubelet|rancher|rancher/[^/]+))$" }}
+{{- $paths := list "/etc/kubernetes" "/var/lib/kubelet/pki" "/var/lib/kubelet/config.yaml" "/var/lib/kubelet/kubeadm-flags.env" }}
+{{- range .Values.controlPlaneFiles.paths }}
+{{- $path := clean . }}
+{{- if and (regexMatch "\\.(ya?ml|json|conf|env)$" $path) (not (regexMatch $system (dir $path))) }}{{ $path = dir $path }}{{ end }}
+{{- $paths = append $paths $path }}
+{{- end }}
+{{- range $path := uniq $paths }}
+{{- $isCovered := false }}
+{{- range $paths }}{{ if hasPrefix (print . "/") $path }}{{ $isCovered = true }}{{ end }}{{ end }}
+{{- if not $isCovered }}
+- {{ quote $path }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "etcd-warden.sealContainer" -}}
