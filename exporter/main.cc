@@ -3,6 +3,9 @@
 
 #include <exception>
 #include <iostream>
+#include <string_view>
+#include <system_error>
+#include <thread>
 
 #include "exporter/base/openssl_lifetime.h"
 #include "exporter/base/static_program.h"
@@ -11,6 +14,32 @@
 #include "exporter/cli/output/console.h"
 #include "exporter/cli/output/screen_buffer.h"
 #include "exporter/cli/output/visible_output.h"
+
+namespace {
+
+// gRPC ignores a failure to start its threads, and then waits for them forever.
+warden::Status CheckThreadsStart() {
+  try {
+    std::thread([] {}).join();
+    return {};
+  } catch (const std::system_error& error) {
+    const warden::Status failure(warden::Code::kFailedPrecondition,
+                                 "cannot start a thread: " + error.code().message());
+    if (error.code() != std::errc::operation_not_permitted)
+      return failure.WithRemedy("raise the limit on processes or memory, such as TasksMax=");
+    return failure.WithRemedy(
+        warden::Remedy("a system call filter must allow clone3 or fail it with ENOSYS. For the "
+                       "systemd service, run ",
+                       {.command = "init", .arguments = {"--update-service"}, .needs_root = true},
+                       "; for a container, upgrade its runtime"));
+  }
+}
+
+bool OnlyPrintsText(std::string_view command) {
+  return command == "version" || command == "--version" || command == "help" || command == "--help";
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   const warden::SystemClock clock;
@@ -49,8 +78,10 @@ int main(int argc, char** argv) {
   mallopt(M_MMAP_THRESHOLD, 4 << 20);
   warden::AvoidNamePlugins();
   warden::KeepOpenSslAtExit();
-  if (const warden::Status kernel = warden::CheckKernel(); !kernel.ok()) {
-    err << "etcd-warden: " << kernel.message() << "\n";
+  warden::Status host = warden::CheckKernel();
+  if (host.ok() && argc > 1 && !OnlyPrintsText(argv[1])) host = CheckThreadsStart();
+  if (!host.ok()) {
+    err << "etcd-warden: " << host.message() << "\n";
     return warden::cli::kFailed;
   }
   try {

@@ -29,6 +29,8 @@ when an alert fires, uploads them to off-site storage, and tests restores.
 Its commands recover from quorum loss, replace failed members, restore
 deleted keys, and roll a cluster back to a point in time.
 
+The service needs systemd 239 or later.
+
 Off-site copies need rclone, encryption needs age, and restore tests need an
 etcd binary.
 

@@ -90,6 +90,9 @@ Result<InstalledService> ReadInstalledService(Files& files) {
   service.starts_watcher = std::ranges::any_of(settings["ExecStartPost"], [](const auto& command) {
     return std::ranges::count(machine::SplitWords(command), kWatcherCommand) > 0;
   });
+  const std::vector<std::string>& errors = settings["SystemCallErrorNumber"];
+  service.has_outdated_filter =
+      !settings["SystemCallFilter"].empty() && !errors.empty() && errors.back() == "EPERM";
   return service;
 }
 

@@ -28,6 +28,9 @@ struct InstalledService {
   Files::Path config_file = {};  // empty: ExecStart= does not specify it
   std::vector<Credential> credentials = {};
   bool starts_watcher = false;
+  // Earlier units fail unlisted system calls with EPERM. If systemd's list lacks clone3, as on
+  // RHEL 8, no thread can start.
+  bool has_outdated_filter = false;
 };
 
 // Returns kNotFound if the service is not installed.

@@ -113,6 +113,20 @@ Findings JudgeServiceFiles(const Result<ServiceState>& service,
   return checks;
 }
 
+// Newer versions of systemd run the service despite that filter, so it matters only if it is down.
+Findings CheckSystemCallFilter(const ServiceState& service, Files& files) {
+  if (service.Property("SubState") == "running") return {};
+  const auto installed = ReadInstalledService(files).IgnoreError("ReadServiceState has read it");
+  if (!installed || !installed->has_outdated_filter) return {};
+  return {{.severity = Severity::kWarning,
+           .subject = "startup",
+           .found = "the unit's system call filter keeps the service from starting with older "
+                    "versions of systemd, such as RHEL 8's",
+           .advice = Remedy(
+               "run ", {.command = "init", .arguments = {"--update-service"}, .needs_root = true},
+               ", and restart the service")}};
+}
+
 std::string AdviseOnRestart(const Result<ServiceState>& service) {
   if (RunsInChartPod()) return "restart the pods with `kubectl rollout restart`";
   if (!service.ok()) return "restart the daemon";
@@ -159,6 +173,8 @@ Findings ExamineService(const Files::Path& config_file, const config::ValidConfi
   // `init` restarts the service itself, and a restart with unusable files would stop it.
   if (!daemon.should_run || WorstOf(checks) == Severity::kError) return checks;
 
+  if (service.ok())
+    std::ranges::move(CheckSystemCallFilter(*service, env.files), std::back_inserter(checks));
   if (service.ok() && service->Property("SubState") == "auto-restart") {
     checks.push_back({.severity = Severity::kWarning,
                       .subject = "startup",

@@ -32,10 +32,10 @@ using Path = Files::Path;
 constexpr std::size_t kProgramBytesMax = 1 << 30;
 constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
 constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
-// The first versions of systemd with LoadCredential=, and with the prefix "+" for a command of
-// root.
+// The first versions of systemd with LoadCredential=, and with @system-service. Without that group,
+// the unit's filter forbids nearly every system call.
 constexpr int kSystemdWithCredentials = 247;
-constexpr int kSystemdWithRootCommands = 231;
+constexpr int kOldestSystemd = 239;
 
 std::string FormatCredentials(const std::set<Path>& paths) {
   std::string text;
@@ -58,21 +58,12 @@ std::string FormatCopyCommands(const std::set<Path>& paths) {
 }
 
 // The settings that give the service copies of the TLS files. Empty if there are none.
-Result<std::string> FormatKeySettings(const config::TlsConfig& tls) {
+std::string FormatKeySettings(const config::TlsConfig& tls, std::optional<int> version) {
   std::set<Path> paths;
   for (const Path& file : {tls.ca_file, tls.cert_file, tls.key_file}) {
     if (!file.empty()) paths.insert(datadir::Shortest(std::filesystem::absolute(file)));
   }
-  if (paths.empty()) return std::string();
-  const std::optional<int> version = FindSystemdVersion();
-  if (version && *version < kSystemdWithRootCommands) {
-    return Status(
-        Code::kFailedPrecondition,
-        "systemd " + std::to_string(*version) +
-            " is too old to pass etcd's TLS keys to the service",
-        Remedy("run `init` with --directory, and start ",
-               {.command = "serve", .runs_elsewhere = true}, " as a user who can read them"));
-  }
+  if (paths.empty()) return "";
   const bool has_credentials = version && *version >= kSystemdWithCredentials;
   return "# systemd copies these files at each start. A renewal restarts the service.\n" +
          (has_credentials ? FormatCredentials(paths) : FormatCopyCommands(paths)) +
@@ -128,6 +119,12 @@ NewFile WatcherDropIn(const doctor::InstalledService& service) {
               service.binary.string() + " " + doctor::kWatcherCommand + " --detach\n"};
 }
 
+NewFile FilterDropIn() {
+  return {std::string(kUnitFile) + ".d/system-calls.conf",
+          "# Lets threads start if systemd's list of system calls lacks clone3, as on RHEL 8.\n"
+          "[Service]\nSystemCallErrorNumber=ENOSYS\n"};
+}
+
 }  // namespace
 
 // Reads "systemd 239 (239-82.el8)".
@@ -160,10 +157,19 @@ Result<std::vector<NewFile>> PlanServiceUpdate(Files& files) {
   const Path config = service->config_file.is_absolute() ? service->config_file : kInstalledConfig;
   WARDEN_ASSIGN_OR_RETURN(auto missing, PlanFilesServiceUpdate(files, binary, config));
   if (!service->starts_watcher) missing.push_back(WatcherDropIn(*service));
+  if (service->has_outdated_filter) missing.push_back(FilterDropIn());
   return missing;
 }
 
 Status PlanService(Files& files, const InitOptions& options, Installation& plan) {
+  const std::optional<int> version = FindSystemdVersion();
+  if (version && *version < kOldestSystemd) {
+    return {Code::kFailedPrecondition,
+            fmt::format("the service needs systemd {} or later, but this host has {}",
+                        kOldestSystemd, *version),
+            Remedy("run `init` with --directory, and start ",
+                   {.command = "serve", .runs_elsewhere = true}, " in another way")};
+  }
   WARDEN_ASSIGN_OR_RETURN(const bool is_taken, recover::HasOtherDaemon(files));
   if (is_taken) {
     return {Code::kFailedPrecondition,
@@ -208,13 +214,14 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
     return {Code::kInvalidArgument, "a systemd unit cannot use the path " + path.string(),
             "use a path without spaces and special characters"};
   }
-  WARDEN_ASSIGN_OR_RETURN(const std::string keys, FormatKeySettings(tls));
+  const std::string keys = FormatKeySettings(tls, version);
   const std::string drop_in = FormatDropIn(keys, plan);
   if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
   // An existing unit is kept, and can be from an earlier version.
   const auto kept = doctor::ReadInstalledService(files).IgnoreError("`doctor` reports it");
   if (has_unit && !keys.empty() && kept && !kept->starts_watcher && kept->binary.is_absolute())
     plan.files.push_back(WatcherDropIn(*kept));
+  if (has_unit && kept && kept->has_outdated_filter) plan.files.push_back(FilterDropIn());
   if (options.files) {
     if (has_unit && kept) program = kept->binary;
     if (!program.is_absolute()) {

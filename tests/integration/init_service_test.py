@@ -1,8 +1,9 @@
 #!/usr/bin/env -S python3 -B
-"""`init` on a host where a package, a pod or another host's backups are already present."""
+"""`init` on a host where a package, a pod or other backups are present, or systemd is old."""
 
 import os
 import re
+import shutil
 import subprocess
 import unittest
 from pathlib import Path
@@ -18,6 +19,7 @@ SERVICE_USER, OTHER_USER = 12_345, 12_346
 CONFIG = Path("/etc/etcd-warden/etcd-warden.yaml")
 BACKUPS = Path("/var/lib/etcd-warden/prod")
 INSTALLED = Path("/run/bin/etcd-warden")
+UNIT = UNITS / "etcd-warden.service"
 IN_POD = ("setpriv", "--bounding-set=-all", "--inh-caps=-all", str(INSTALLED))
 LISTEN = "--web.listen-address=127.0.0.1:12379"
 
@@ -27,6 +29,16 @@ def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         command, env=variables, cwd="/", capture_output=True, text=True, timeout=180, check=False
     )
+
+
+def run_as_on_rhel8(*command: str | Path) -> list[str]:
+    """The arguments that run a command with the service's user and system call filter."""
+    shutil.copy(STAND_INS / "rhel8-filter", "/run/bin")  # the user may be unable to read the clone
+    units = [UNIT, *sorted(UNITS.glob("etcd-warden.service.d/*.conf"))]
+    user = (f"--reuid={SERVICE_USER}", f"--regid={SERVICE_USER}", "--clear-groups")
+    variables = ("HOME=/var/lib/etcd-warden", "TMPDIR=/run/tmp")
+    prefix = ("env", "--chdir=/", *variables, "setpriv", *user, "/run/bin/rhel8-filter")
+    return [*map(str, (*prefix, *units, "--", *command))]
 
 
 def wait_for_backup() -> None:
@@ -50,7 +62,7 @@ class Init(ServiceTest):
         Path("/etc/default/etcd-warden").write_text(f"ARGS={LISTEN}\n")
         unit = (ROOT / "deploy/systemd/etcd-warden.service").read_text()
         unit = unit.replace("/usr/bin/etcd-warden", str(INSTALLED))
-        (UNITS / "etcd-warden.service").write_text(unit)
+        UNIT.write_text(unit)
         # The installation does not depend on the data.
         self.cluster = self.start_cluster(self._testMethodName, size=1, is_old=False)
         self.addCleanup(run, "systemctl", "stop", "etcd-warden")
@@ -64,9 +76,9 @@ class Init(ServiceTest):
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
-    def init(self, code: int, destination: str | Path = "none") -> str:
+    def init(self, code: int, destination: str | Path = "none", *more: str) -> str:
         flags = ("--cluster=prod", f"--destination={destination}", *self.cluster.client_flags())
-        return self.expect(code, INSTALLED, "init", *flags)
+        return self.expect(code, INSTALLED, "init", *flags, *more)
 
     def write_pod_config(self) -> str:
         backup = {"directory": str(BACKUPS), "schedules": [{"every": "1h"}]}
@@ -81,6 +93,38 @@ class Init(ServiceTest):
         self.init(0)
         self.expect(0, "systemctl", "enable", "--now", "etcd-warden")
         wait_for_backup()
+
+    def test_the_service_works_with_the_system_calls_of_rhel_8(self) -> None:
+        Path("/run/systemd/version").write_text("239")
+        Path("/var/lib/copies").mkdir()
+        self.init(0, "/var/lib/copies", "--encrypt")
+        serve = run_as_on_rhel8(INSTALLED, "serve", LISTEN)
+        with Process("daemon", serve, self.state / "daemon.log") as daemon:
+            copies = Path("/var/lib/copies/prod")
+            wait_until(lambda: list(copies.glob("2*.json")), 90, "an encrypted copy", [daemon])
+        shutil.copy(shutil.which("etcd"), "/run/bin")
+        self.expect(0, *run_as_on_rhel8(INSTALLED, "drill", "--etcd=/run/bin/etcd"))
+
+    def test_an_earlier_unit_fails_on_rhel_8_until_it_is_updated(self) -> None:
+        self.init(0)
+        UNIT.write_text(UNIT.read_text().replace("ErrorNumber=ENOSYS", "ErrorNumber=EPERM"))
+        advice = self.expect(1, *run_as_on_rhel8(INSTALLED, "serve", LISTEN))
+        [remedy] = re.findall(r"`sudo\s+etcd-warden\s+([^`]*)`", advice)
+        # The stand-in reports no state, so this one shows the service as starting.
+        systemctl = Path("/run/bin/systemctl")
+        systemctl.write_text("#!/bin/sh\necho LoadState=loaded; echo SubState=start\n")
+        systemctl.chmod(0o755)
+        doctor = ("env", f"PATH=/run/bin:{os.environ['PATH']}", INSTALLED, "doctor", "-w=json")
+        self.assertIn(remedy, run(*doctor).stdout)
+        self.expect(0, INSTALLED, *remedy.split())
+        self.assertNotIn(remedy, run(*doctor).stdout)
+        with Process("daemon", run_as_on_rhel8(INSTALLED, "serve", LISTEN), self.state / "new.log"):
+            wait_for_backup()
+
+    def test_a_systemd_that_cannot_run_the_service_is_refused(self) -> None:
+        Path("/run/systemd/version").write_text("238")
+        self.assertIn("239", self.init(2))
+        self.assertFalse(CONFIG.exists())
 
     def test_a_pod_keeps_its_directory_until_it_is_removed(self) -> None:
         config = self.write_pod_config()

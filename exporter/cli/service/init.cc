@@ -442,7 +442,7 @@ Run DeclareInit(CLI::App& app) {
       ->type_name("KEY")
       ->needs("--control-plane-files");
   app.add_flag("--update-service", flags->updates_service,
-               "Add certificate reloading and the backup.files unit to an existing service")
+               "Bring an existing service up to date, and add its missing helper units")
       ->excludes("--destination", "--directory", "--key-file", "--web.listen-address",
                  "--control-plane-files");
   flags->endpoints.Declare(app);
