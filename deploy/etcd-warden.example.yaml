@@ -132,7 +132,7 @@ clusters:
         merge_after: 5m                       # small segments are merged as they age
         mass_deletion: 100                    # alert when this many keys are deleted
       disk:
-        min_free: [etcd, 17%]                 # free space to leave; the largest applies
+        min_free: [etcd, 15%]                 # free space to leave; the largest applies
         compress: true                        # compress all backups except the newest
         when_full: thin                       # or refuse (the default), offload
       named_prefixes: [/vault/]               # prefixes to expose in metrics

@@ -142,7 +142,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
-          backup_disk.cc mounts.cc port_conflict.cc restart_loop.cc
+          backup_disk.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
@@ -354,7 +354,7 @@ warden_module(doctor
   LAYER faces
   USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
-          data_disk.cc disk_budget.cc
+          data_disk.cc disk_budget.cc disk_floor.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc directory_access.cc down_members.cc host_problems.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc

@@ -18,7 +18,7 @@ data:
           directory: /var/lib/etcd-warden/prod
           manifest_key_file: recovery.key
           retention: {rules: [{keep_last: 3}]}
-          disk: {min_free: [etcd, 17%]}
+          disk: {min_free: [etcd, 15%]}
           destinations:
             - name: offsite
               remote: DESTINATION

@@ -25,7 +25,7 @@ void ReadMinFreeTerm(Reading& reading, const TreeNode& node, MinFree& min_free) 
     if (*bytes > 0) WarnOfMissingUnit(reading, node);
   } else {
     reading.Fail(node, "must be etcd, a percentage or a size, not " + Quoted(*text),
-                 "for example, use 500MB or [etcd, 17%]");
+                 "for example, use 500MB or [etcd, 15%]");
   }
 }
 

@@ -64,8 +64,8 @@ Result<Space> MeasureWithout(const Reservation* own, Files& files, const Files::
 Status CheckFits(const Files::Path& directory, const Request& request, const Space& space) {
   if (Shortfall(request, space) == 0) return {};
   const std::string cause = fmt::format(
-      "there is not enough free space in {}: {} are needed, {} are free", directory.string(),
-      FormatBytes(RequiredBytes(request, space)), FormatBytes(space.free_bytes));
+      "there is not enough free space in {}: {} are free, and {} more are needed",
+      directory.string(), FormatBytes(space.free_bytes), FormatBytes(Shortfall(request, space)));
   if (request.purpose == Purpose::kOperator) {
     return {Code::kResourceExhausted, cause, "free some space"};
   }

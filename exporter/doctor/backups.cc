@@ -8,6 +8,7 @@
 #include "exporter/base/text.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/doctor/disk_budget.h"
+#include "exporter/doctor/disk_floor.h"
 #include "exporter/drill/programs.h"
 #include "exporter/health/overview.h"
 #include "exporter/machine/backup_disk.h"
@@ -62,6 +63,7 @@ Findings CheckRoom(const config::BackupConfig& config, DiskUse use, Files& files
   if (use.database_bytes == 0) return {};  // the checks of the endpoints say why
   use.space = *space;
   Findings checks = {CheckRoomForBackup(config, use)};
+  std::ranges::move(CheckDiskFloor(config, files), std::back_inserter(checks));
   // CheckBackupPolicy reports a missing retention policy.
   if (!config.retention) return checks;
   checks.push_back(CheckProjectedUse(config, use));

@@ -16,7 +16,11 @@ Finding CheckRoomForBackup(const config::BackupConfig& config, const DiskUse& us
                                      FormatBytes(use.database_bytes))};
   const disk::Level level = disk::Assess(budget, use.space);
   if (level == disk::Level::kOk) return check;
-  if (level == disk::Level::kFull) check.found = "the next backup does not fit: " + check.found;
+  if (level == disk::Level::kFull) {
+    const std::uint64_t missing = disk::Shortfall({disk::Purpose::kOptional, 0, budget}, use.space);
+    check.found = fmt::format("the next backup does not fit: {}; {} more are needed", check.found,
+                              FormatBytes(missing));
+  }
   // It is an error only if not even an operator could take a backup.
   const bool is_exhausted = disk::Shortfall({.bytes = use.database_bytes}, use.space) > 0;
   check.severity = is_exhausted ? Severity::kError : Severity::kWarning;

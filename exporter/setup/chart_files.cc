@@ -7,10 +7,12 @@
 #include <array>
 #include <memory>
 
+#include "exporter/base/host.h"
 #include "exporter/base/json.h"
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/text.h"
 #include "exporter/kubernetes/yaml.h"
+#include "exporter/machine/backup_disk.h"
 #include "exporter/setup/copies_plan.h"
 #include "exporter/setup/key_file.h"
 
@@ -41,6 +43,7 @@ config:
         schedules: [{{every: 1h, jitter: 5m}}]
         archive: {{keep_within: 24h}}
         drill: {{every: 24h}}{lock}
+{floor}
         retention:
           rules:
             - {{keep_last: 3, daily: 7, weekly: 4}}
@@ -165,7 +168,24 @@ ParsedJson SplitChartImage(std::string name) {
   return image;
 }
 
-std::string FormatChartValues(const ChartOptions& options, BackupChoices backups,
+// The chart cannot read the kubelet's settings, but this command can if it runs on a node. K3s on a
+// workstation says nothing about the kubeadm cluster that the values are for.
+std::string FormatChartFloor(Files& files) {
+  const auto kubelet = machine::ReadKubeletLimits(files).IgnoreError("the comment covers this");
+  const std::string usual = machine::FormatNodeFloor({});
+  const bool is_node = kubelet && *kubelet && !(*kubelet)->is_rancher;
+  const std::string floor = is_node ? machine::FormatNodeFloor(**kubelet) : usual;
+  if (floor != usual) {
+    return fmt::format("        disk: {{min_free: {}}}  # for the eviction thresholds of {}", floor,
+                       HostName());
+  }
+  return fmt::format(
+      "        # disk: {{min_free: {}}}  # the default; raise it if the kubelets evict pods "
+      "earlier",
+      usual);
+}
+
+std::string FormatChartValues(Files& files, const ChartOptions& options, BackupChoices backups,
                               const std::string& files_recipient) {
   ParsedJson choices;
   choices["controlPlaneFiles"]["enabled"] = options.saves_files;
@@ -182,6 +202,7 @@ std::string FormatChartValues(const ChartOptions& options, BackupChoices backups
   std::string text = fmt::format(fmt::runtime(kChartValues), fmt::arg("nodes", options.nodes),
                                  fmt::arg("cluster", options.cluster),
                                  fmt::arg("lock", options.nodes > 1 ? "\n        lock: {}" : ""),
+                                 fmt::arg("floor", FormatChartFloor(files)),
                                  fmt::arg("choices", kubernetes::FormatYaml(choices)));
   if (options.prometheus_release != "none")
     text += fmt::format(kChartStackValues, options.prometheus_release);
@@ -206,7 +227,7 @@ Result<ChartFiles> PlanChartFiles(Files& files, const ChartOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(const std::string files_recipient, RecipientOf(files_key));
   keys += "# The next key decrypts the control plane files. Never put it in a Secret.\n";
   keys += files_key + "\n";
-  const std::string values = FormatChartValues(options, backups, files_recipient);
+  const std::string values = FormatChartValues(files, options, backups, files_recipient);
   return ChartFiles{
       .files = {{directory / ".gitignore", Join({kKeyFileName, kChartSecretsName, ""}, "\n")},
                 {directory / kKeyFileName, keys},

@@ -127,9 +127,9 @@ class DiskBudget(unittest.TestCase):
 
     def test_the_floor_depends_on_who_shares_the_disk(self) -> None:
         for floor, *arguments in (
-            (["etcd", "17%"], "default"),
-            (["etcd", "17%"], "application-password", "storage.pvc.storageClassName=local-path"),
-            (["etcd", "17%"], "application-password"),
+            (["etcd", "15%"], "default"),
+            (["etcd", "15%"], "application-password", "storage.pvc.storageClassName=local-path"),
+            (["etcd", "15%"], "application-password"),
             ("1%", "application-password", "storage.pvc.storageClassName=gp3"),
             ("etcd", "application-password", "mode=sidecar"),
         ):
@@ -138,6 +138,17 @@ class DiskBudget(unittest.TestCase):
             self.assertEqual(disk, backup["disk"], arguments)
             self.assertEqual(5, backup["retention"]["keep_incidents"])
             self.assertEqual(3, backup["retention"]["rules"][0]["keep_last"])
+
+    def test_the_floor_is_lower_where_pods_are_evicted_later(self) -> None:
+        # A cluster reports these versions, but Helm 3 drops the suffix from --kube-version.
+        chart = shutil.copytree(CHART, self.directory / CHART.name)
+        source = (CHART / "templates/_disk.tpl").read_text()
+        for version in ("v1.33.4+k3s1", "v1.33.4+rke2r1"):
+            text = source.replace(".Capabilities.KubeVersion.Version", f'"{version}"')
+            (chart / "templates/_disk.tpl").write_text(text)
+            done = template(values("default"), ["storage.diskBudget=true"], chart=chart)
+            backup = load(config_text(load_all(done.stdout)))["clusters"][0]["backup"]
+            self.assertEqual(["etcd", "7%"], backup["disk"]["min_free"], version)
 
     def test_own_settings_win(self) -> None:
         own = ("disk.compress=false", "disk.min_free=2GB", "retention.rules[0].class=alert",

@@ -126,6 +126,17 @@ class Init(ServiceTest):
         self.assertIn("239", self.init(2))
         self.assertFalse(CONFIG.exists())
 
+    def test_the_floor_follows_the_kubelet(self) -> None:
+        kubelet = Path("/var/lib/kubelet/config.yaml")
+        kubelet.parent.mkdir()
+        kubelet.write_text("evictionHard: {nodefs.available: 1Gi, imagefs.available: 22%}\n")
+        self.init(0)
+        keys = ("AWS_ACCESS_KEY_ID=lab", "AWS_SECRET_ACCESS_KEY=lab")
+        storage = ("--destination=s3://bucket/prod", "--storage=endpoint=http://127.0.0.1:1")
+        self.expect(0, "env", *keys, INSTALLED, "prepare-chart", "/run/chart", *storage)
+        for file in (CONFIG, Path("/run/chart/values.yaml")):
+            self.assertRegex(file.read_text(), r"(?m)^[^#]*min_free: \[etcd, 22%, 1024MiB\]")
+
     def test_a_pod_keeps_its_directory_until_it_is_removed(self) -> None:
         config = self.write_pod_config()
         with Process("pod", [*IN_POD, "serve", config, LISTEN], self.state / "pod.log"):

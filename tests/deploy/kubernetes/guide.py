@@ -51,7 +51,7 @@ class Guide:
         self.credentials = f"AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY={self.password}"
         self.stack = Stack(cluster, shared)
 
-        # Backups leave 17% of the disk free, which this host may not have.
+        # Backups leave 15% of the disk free, which this host may not have.
         for node in self.nodes:
             node.shell("mount --mkdir -t tmpfs -o size=16G,mode=755 tmpfs /var/lib/etcd-warden")
         (self.home / "deploy").symlink_to(ROOT / "deploy")

@@ -62,7 +62,7 @@ class Scenario:
         self.add_backup_disk()
 
     def add_backup_disk(self) -> None:
-        """Backups leave 17% of a node's disk free, which the test host may not have."""
+        """Backups leave 15% of a node's disk free, which the test host may not have."""
         self.node.must("mount", "--mkdir", "-t", "tmpfs", "-o", "mode=700", "own", BACKUPS)
 
     def kubectl(self, *words: str) -> str:

@@ -33,6 +33,11 @@ TEST_F(ReservationTest, KeepsWhatIsNotWrittenYetFromOtherWork) {
   EXPECT_TRUE(CheckSpace(files_, "/b", Upkeep(600)).ok());
 }
 
+TEST_F(ReservationTest, ARefusalReportsTheShortfall) {
+  files_.SetFreeBytes(kFloor + kMarginBytes);
+  EXPECT_NE(CheckSpace(files_, "/b", Upkeep(25'000)).cause().find("25 kB"), std::string::npos);
+}
+
 TEST_F(ReservationTest, AWriterStopsAboveTheFloorWhileAnotherProgramFillsTheDisk) {
   constexpr std::uint64_t kChunk = 32'768;
   for (const std::uint64_t reserved : {0, 80'000'000}) {

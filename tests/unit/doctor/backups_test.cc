@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 
@@ -116,7 +117,7 @@ TEST_F(BackupCheck, WantsRoomForMoreThanOneBackupAboveTheFloor) {
   EXPECT_EQ(Verdicts(3 * kGigabyte), warning);
   EXPECT_EQ(Verdicts(11 * kGigabyte),
             "ok backup directory; error room for backups; warning backups; ");
-  cluster_.backup->disk.min_free = {.percent = 17};
+  cluster_.backup->disk.min_free = {.percent = 15};
   EXPECT_EQ(Verdicts(1), warning);
 }
 
@@ -128,10 +129,45 @@ TEST_F(BackupCheck, WarnsOfRetentionThatWillNotFitAndShowsTheSettingsForThisHost
   EXPECT_TRUE(testing::HasParts(check(2).found, {"4.8 GB", "73 GB"}));
   EXPECT_TRUE(testing::HasParts(check(3).advice.Format(), {"min_free: etcd,"}));
   ASSERT_TRUE(disk_.MakeDirectories("/var/lib/kubelet").ok());
-  EXPECT_TRUE(testing::HasParts(check(3).advice.Format(), {"min_free: [etcd, 17%],"}));
+  EXPECT_TRUE(testing::HasParts(check(3).advice.Format(), {"min_free: [etcd, 15%],"}));
 
   cluster_.backup->disk.compress = true;
   EXPECT_EQ(check(2).severity, Severity::kNote) << "it fits today, but not at the quota";
+}
+
+TEST_F(BackupCheck, PointsOutAFloorThatConflictsWithTheKubelet) {
+  const auto check = [&](int percent) {
+    cluster_.backup->disk.min_free = {.etcd_reserve = true, .percent = percent};
+    const Findings checks = Check(Seconds(0), 1);
+    const auto found = std::ranges::find(checks, "disk floor", &Finding::subject);
+    return found == checks.end() ? Finding() : *found;
+  };
+  EXPECT_EQ(check(17).severity, Severity::kWarning) << "also in a pod, which sees no kubelet";
+  EXPECT_TRUE(testing::HasParts(check(17).advice.Format(), {"[etcd, 15%]"}));
+  EXPECT_EQ(check(15).severity, Severity::kOk);
+  EXPECT_EQ(check(30).severity, Severity::kOk);
+
+  ASSERT_TRUE(disk_.MakeDirectories("/var/lib/kubelet").ok());
+  const auto configure = [&](std::string_view text) {
+    ASSERT_TRUE(WriteAtomically(disk_, "/var/lib/kubelet/config.yaml", text).ok());
+  };
+  configure("imageGCHighThresholdPercent: 70");
+  EXPECT_EQ(check(17).severity, Severity::kOk);
+  configure("evictionHard: {nodefs.available: 20%}");
+  EXPECT_TRUE(testing::HasParts(check(17).advice.Format(), {"[etcd, 20%]"}));
+  EXPECT_EQ(check(20).severity, Severity::kOk);
+  configure("evictionHard: {");
+  EXPECT_EQ(check(15).severity, Severity::kNotChecked);
+}
+
+TEST_F(BackupCheck, PointsOutTheFloorOfADedicatedDiskOnZfs) {
+  cluster_.backup->disk.min_free = {.percent = 1};
+  ASSERT_TRUE(disk_.MakeDirectories("/proc/self").ok());
+  for (const std::string type : {"ext4", "zfs"}) {
+    const std::string table = "2 1 0:9 / /backups rw - " + type + " pool rw\n";
+    ASSERT_TRUE(WriteAtomically(disk_, "/proc/self/mountinfo", table).ok());
+    EXPECT_EQ(Verdicts(1).find("warning disk floor") != std::string::npos, type == "zfs");
+  }
 }
 
 TEST(BackupPolicy, NamesWhatIsMissing) {

@@ -5,7 +5,9 @@
 {{- $onNode := regexMatch "^$|local-?path|host-?path" (default "" (.Values.storage.pvc).storageClassName) }}
 {{- if eq $type "member" }}etcd
 {{- else if and (eq $type "pvc") (not $onNode) }}1%
-{{- else }}[etcd, 17%]
+{{- /* K3s and RKE2 evict pods below 5% free, and other kubelets below 15%. */}}
+{{- else if regexMatch "[+-](k3s|rke2)" .Capabilities.KubeVersion.Version }}[etcd, 7%]
+{{- else }}[etcd, 15%]
 {{- end }}
 {{- end }}
 
