@@ -66,10 +66,17 @@ class LintTest(unittest.TestCase):
         (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
         (self.tree / name).write_text(text)
 
-    def lint(self, since: str = "base") -> tuple[int, set[tuple[str, str]]]:
+    def release(self) -> None:
+        """Commits the tree, and adds a record of that commit."""
+        self.commit()
+        head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.tree, text=True)
+        self.write(f"tests/released/{head[:7]}/record.txt", "")
+        self.commit()
+
+    def lint(self, *flags: str, since: str = "base") -> tuple[int, set[tuple[str, str]]]:
         """Returns the exit code, and each rejected file with its tool."""
         done = subprocess.run(
-            [LINT, f"--tree={self.tree}", f"--since={since}"],
+            [LINT, f"--tree={self.tree}", f"--since={since}", *flags],
             capture_output=True,
             text=True,
             check=False,
@@ -127,6 +134,44 @@ class LintTest(unittest.TestCase):
         self.assertEqual(self.lint(), (0, set()))
         self.write("exporter/new.h", "#pragma once\n\nint wrong_name();\n")
         self.assertEqual(self.lint(), (1, {("exporter/new.h", "clang-tidy")}))
+
+    def test_a_released_file_is_checked_if_it_or_the_settings_change_and_with_all(self) -> None:
+        self.write("tests/a.py", "import os\n")
+        self.release()
+        self.write("tests/b.py", "import os\n")
+        self.write("deploy/unquoted", FAULTY["deploy/unquoted"][0])
+        self.release()
+        self.assertEqual(self.lint(), (0, set()))
+        python = {("tests/a.py", "ruff"), ("tests/b.py", "ruff")}
+        self.assertEqual(self.lint("--all"), (1, {*python, ("deploy/unquoted", "shellcheck")}))
+        self.write("tests/a.py", "import sys\n")
+        self.assertEqual(self.lint(), (1, {("tests/a.py", "ruff")}))
+        self.commit()
+        self.write("tests/c.py", "import os\n")
+        self.assertEqual(self.lint(), (1, {("tests/a.py", "ruff"), ("tests/c.py", "ruff")}))
+        (self.tree / "tests/c.py").rename(self.tree / ".ruff.toml")
+        self.assertEqual(self.lint(), (1, python))
+
+    def test_a_record_of_an_unknown_commit_exempts_nothing(self) -> None:
+        self.write("tests/a.py", "import os\n")
+        self.write("tests/released/0123abc/record.txt", "")
+        self.commit()
+        self.assertEqual(self.lint(), (1, {("tests/a.py", "ruff")}))
+
+    def test_a_changed_header_selects_its_source(self) -> None:
+        self.write("exporter/a.h", "#pragma once\n")
+        for name in "ab":
+            self.write(f"exporter/{name}.cc", f"int wrong_name_{name}();\n")
+        self.release()
+        self.write("exporter/a.h", "#pragma once\n\nint NewName();\n")
+        self.assertEqual(self.lint(), (1, {("exporter/a.cc", "clang-tidy")}))
+
+    def test_a_name_clash_between_folders_is_no_finding_and_hides_none(self) -> None:
+        for folder in "ab":
+            self.write(f"exporter/{folder}/a.cc", "struct Private {};\n")
+        self.assertEqual(self.lint(), (0, set()))
+        self.write("exporter/b/b.cc", NULL_POINTER)
+        self.assertEqual(self.lint(), (1, {("exporter/b/b.cc", "clang-tidy")}))
 
     def test_a_missing_history_is_not_a_pass(self) -> None:
         self.assertEqual(self.lint(since="0123abc"), (3, set()))
