@@ -27,14 +27,15 @@ go_for() {
 # Builds packages $4... of the module in directory $2 into directory $3, with the Go at $1, within
 # twenty minutes, downloads included. Leaves out symbols and the state of the repository around,
 # which nobody needs here. No compiler process collects garbage below a gigabyte: it took a sixth of
-# the time.
+# the time. The linker drops the debug information, so the compiler need not generate it.
 go_build() {
   local go=$1 module=$2 output=$3
   shift 3
   (
     cd "$module" &&
       GOFLAGS=-mod=readonly GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GOGC=off GOMEMLIMIT=1GiB \
-        timeout 20m "$go" build -trimpath -buildvcs=false -ldflags='-s -w' -o "$output/" "$@"
+        timeout 20m "$go" build -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags='-s -w' \
+        -o "$output/" "$@"
   )
 }
 
