@@ -27,6 +27,9 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
+      - uses: ./.github/actions/caches
+        with:
+          name: ci
       - run: .ci/run
 
   # The tests are compiled with Clang, but releases and plain CMake builds use GCC.
@@ -38,5 +41,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/caches
+        with:
+          name: gcc
       - run: deploy/dependencies --build
-      - run: cmake -B build -G Ninja -DWARDEN_TESTS=OFF && cmake --build build
+      - run: cmake -B build -G Ninja -DWARDEN_TESTS=OFF -DCMAKE_CXX_COMPILER_LAUNCHER=ccache
+      - run: cmake --build build
