@@ -76,9 +76,12 @@ class Pod(Process):
         variables |= {each["name"]: self._here(each["value"]) for each in container.get("env", [])}
         self.working_directory = Path(self._here(container["workingDir"]))
         # The user of the container may not be able to enter the checkout.
-        program = root.parent / "etcd-warden"
+        program = root.parent / "bin" / "etcd-warden"
         if not program.exists():
+            program.parent.mkdir()
             shutil.copy(BINARY, program)
+            shutil.copy(shutil.which("etcd") or "etcd", program.parent)
+        variables["PATH"] = f"{program.parent}:{os.environ['PATH']}"
         as_user = []
         if self._user:
             ids = [f"--reuid={self._user}", f"--regid={self._user}", "--clear-groups"]

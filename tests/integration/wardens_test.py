@@ -76,11 +76,13 @@ class SharedWork(LabTest):
         wardens = self.start_wardens(count)
         self.wait_for_ticks(wardens, TICKS)
         ended = self.ended_ticks(wardens)
+        states = {job["state"] for warden in wardens for job in warden.jobs()}
+        self.assertIn("skipped", states, "no daemon has left a tick to another")
         for warden in wardens:
             warden.stop()
+        # A later tick may be taken twice, if its first daemon is stopped before it releases the lock.
         backups = self.backups_by_tick(count)
-        self.assertEqual({}, {tick: n for tick, n in backups.items() if n != 1})
-        self.assertEqual(set(), ended - set(backups), "ticks that nobody took a backup of")
+        self.assertEqual({}, {tick: backups[tick] for tick in ended if backups[tick] != 1})
 
     def test_two_daemons_take_one_backup_for_each_tick(self) -> None:
         self.assert_one_for_each_tick(2)
