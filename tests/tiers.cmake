@@ -20,18 +20,18 @@ string(REPLACE . _ packaged ${warden_packaged_etcd})
 
 # Regular expressions for whole names. The first tier that matches wins; everything else is in `full`.
 set(warden_tier_default
-  "(backup|base|bbolt|collector|diagnosis|keys|metrics|mvcc|recover|snapshot|webhook)_test"
+  "(backup|backup_policies|base|bbolt|collector|diagnosis|keys|metrics|mvcc|recover|snapshot|webhook)_test"
   "integration\\.(copies|quickstart|recover|scrape|snapshot|webhook)"
-  "integration\\.(archive|keys_restore|member_replace|moment|restore)_${packaged}"
+  "integration\\.(archive|keys_restore|member_replace(_.*_kills)?|moment|restore)_${packaged}"
   snapshot_hash)
 set(warden_tier_ci
-  ".*_(test|fuzz)"
+  ".*_(test|fuzz|smoke)"
   "(alerts|checks|docs|released|systems)\\..*"
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses|queries)"
   "deploy\\.(dependencies|install|node_tools|publish|rule_templates)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
-  "integration\\.(member_replace|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
+  "integration\\.(member_replace(_.*_kills)?|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
   "integration\\.(init_service|routes)"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
@@ -63,6 +63,23 @@ function(warden_add_test name)
     add_test(NAME ${name} CONFIGURATIONS OtherTier ${ARGN})
   endif()
   set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${warden_servers})
+endfunction()
+
+# unittest succeeds if -k matches nothing, as it would after a rename.
+function(warden_require_cases name)
+  set_tests_properties(${name} PROPERTIES FAIL_REGULAR_EXPRESSION "Ran 0 tests in [0-9.]+s\n\nOK\n")
+endfunction()
+
+# Registers a unittest FILE as two tests: NAME_smoke has one end-to-end CASE (Class.method), so that CI runs it,
+# and NAME has the other cases.
+function(warden_add_smoke_and_rest name file case)
+  set(python ${Python3_EXECUTABLE} -B)
+  set(file ${CMAKE_CURRENT_SOURCE_DIR}/${file})
+  warden_add_test(${name}_smoke COMMAND ${python} ${file} --verbose -k "*.${case}")
+  warden_add_test(${name} COMMAND ${python} ${PROJECT_SOURCE_DIR}/tests/other-cases ${case} ${file} --verbose)
+  warden_require_cases(${name}_smoke)
+  # The cases of a class share a state directory.
+  set_tests_properties(${name}_smoke ${name} PROPERTIES RESOURCE_LOCK ${name})
 endfunction()
 
 # Targets of other tiers are still built when they are named, or when a selected target needs them.

@@ -2,7 +2,7 @@
 # kubectl, which tests/deploy/tools/build makes.
 
 foreach(subject application chart compose config dependencies files install manifests monitoring
-                node node_mounts node_tools pod prepare_chart publish released_values rule_overrides)
+                node node_mounts node_tools prepare_chart publish released_values rule_overrides)
   warden_add_test(deploy.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
             --verbose)
@@ -19,23 +19,34 @@ warden_add_test(deploy.chart_rule_templates COMMAND ${templates} Chart)
 warden_skips(deploy.chart_rule_templates "deploy tools are not here")
 # This test takes half a minute, so it must not start last.
 set_tests_properties(deploy.install PROPERTIES COST 50)
-# Starts real servers.
-set_tests_properties(deploy.node deploy.pod PROPERTIES LABELS slow)
-warden_skips(deploy.pod "deploy tools are not here" "no S3 server is here")
+# These start real servers.
+set_tests_properties(deploy.node PROPERTIES LABELS slow)
+warden_add_smoke_and_rest(deploy.pod pod_test.py Installations.test_with_a_password)
+foreach(test deploy.pod deploy.pod_smoke)
+  set_tests_properties(${test} PROPERTIES LABELS slow TIMEOUT 600 COST 10 ENVIRONMENT WARDEN_BINARY=${warden_program})
+  warden_skips(${test} "deploy tools are not here" "no S3 server is here")
+endforeach()
 
 # The Debian package, the commands of the manual, a restore and the runbooks, on a Debian 12 that tests/deploy/debian-root
 # makes and the tests boot.
-foreach(subject debian manual procedures reconfigure recover renewal restore runbooks settings upgrade)
+warden_add_smoke_and_rest(deploy.debian debian_test.py Service.test_snapshots_copies_and_drills_work_in_there)
+set(booting manual procedures reconfigure recover renewal restore runbooks settings upgrade)
+foreach(subject IN LISTS booting)
   warden_add_test(deploy.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
             --verbose)
+endforeach()
+foreach(subject debian debian_smoke ${booting})
   set_tests_properties(deploy.${subject} PROPERTIES
     LABELS slow
     TIMEOUT 900
     RESOURCE_LOCK debian-root
     ENVIRONMENT WARDEN_BINARY=${warden_program})
-  warden_skips(deploy.${subject} "no Debian root is here")  # in the words of lab/debian.py
+  warden_skips(deploy.${subject} "no Debian root is here" "only root can boot")  # in the words of lab/debian.py
 endforeach()
+# Only this one runs without `tests/run --packaging`.
+set_property(TEST deploy.debian_smoke APPEND PROPERTY ENVIRONMENT WARDEN_PACKAGING=yes)
+set_tests_properties(deploy.debian_smoke PROPERTIES COST 100)
 set_tests_properties(deploy.procedures PROPERTIES TIMEOUT 2400)
 
 # The container images, which tests/deploy/image_test.py has deploy/container/build make and runs.

@@ -33,7 +33,7 @@ unittest.addModuleCleanup(scratch.cleanup)
 
 @functools.cache
 def package() -> Path:
-    if not shutil.which("dh") or not shutil.which("lintian"):
+    if not shutil.which("dh"):
         raise unittest.SkipTest("no Debian root is here, nor the tools that come with it")
     return build_package(Path(scratch.name), "1.0.0")
 
@@ -43,6 +43,7 @@ def run(*command: str | Path) -> str:
 
 
 class Package(unittest.TestCase):
+    @unittest.skipUnless(shutil.which("lintian"), "no Debian root is here, nor lintian")
     def test_lintian_has_nothing_to_say(self) -> None:
         done = subprocess.run(
             ["lintian", "--allow-root", "--fail-on=error,warning", package()],

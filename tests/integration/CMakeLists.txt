@@ -1,32 +1,45 @@
 # The built binary against real etcd, Prometheus and Alertmanager. Each file can also be run by itself,
 # with the binary's path in WARDEN_BINARY (build/dev/etcd-warden otherwise).
 
+set(integration_properties
+  LABELS slow
+  COST 10 # ctest starts higher costs first; tests that only compute keep the processors busy at the end
+  TIMEOUT 1200 # only catches hangs
+  ENVIRONMENT WARDEN_BINARY=${warden_program})
+
 function(warden_integration_test name)
   warden_add_test(integration.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN})
-  set_tests_properties(integration.${name} PROPERTIES
-    LABELS slow
-    COST 10 # ctest starts higher costs first; tests that only compute keep the processors busy at the end
-    TIMEOUT 1200 # only catches hangs
-    ENVIRONMENT WARDEN_BINARY=${warden_program})
+  set_tests_properties(integration.${name} PROPERTIES ${integration_properties})
 endfunction()
 
-warden_integration_test(page page_test.py --verbose)
-# In the words of browser.py and page_test.py.
-warden_skips(integration.page "no Chromium is here" "axe-core is not here")
+function(warden_integration_test_with_smoke subject case)
+  warden_add_smoke_and_rest(integration.${subject} ${subject}_test.py ${case})
+  set_tests_properties(integration.${subject} integration.${subject}_smoke PROPERTIES ${integration_properties})
+endfunction()
+
+warden_integration_test_with_smoke(copies_s3 ObjectStore.test_a_new_machine_learns_what_is_there_and_fetches_it)
+warden_integration_test_with_smoke(drill Drills_3_6.test_every_version_that_can_read_it_holds_what_the_backup_does)
+warden_integration_test_with_smoke(page Interactions.test_a_user_takes_pins_and_unpins)
+warden_integration_test_with_smoke(wardens SharedWork.test_two_daemons_take_one_backup_for_each_tick)
+foreach(suffix "" _smoke)
+  # In the words of browser.py, page_test.py and destinations.py.
+  warden_skips(integration.page${suffix} "no Chromium is here" "axe-core is not here")
+  warden_skips(integration.copies_s3${suffix} "no S3 server is here")
+endforeach()
+warden_skips(integration.drill_smoke "etcd 3.6 is not here")
 
 # The lock between wardens as a program, for lock_test.py.
 add_executable(lock_claimer harness/lock_claimer.cc)
 target_link_libraries(lock_claimer PRIVATE warden_etcd warden_options)
 
-foreach(subject auth cli copies copies_newest copies_s3 copies_trouble destination doctor drill inputs leftovers prometheus quickstart
-        reload runbooks scrape screens sidecar snapshot snapshot_files snapshot_forms trust wardens webhook)
+foreach(subject auth cli copies copies_newest copies_trouble destination doctor inputs leftovers prometheus quickstart
+        reload runbooks scrape screens sidecar snapshot snapshot_files snapshot_forms trust webhook)
   warden_integration_test(${subject} ${subject}_test.py --verbose)
 endforeach()
 warden_integration_test(divergence divergence_test.py --verbose)
 warden_integration_test(pasted_times pasted_times_test.py --verbose)
 # In the words of destinations.py and copies_newest_test.py.
-warden_skips(integration.copies_s3 "no S3 server is here")
 warden_skips(integration.copies_newest "no S3 server is here" "no newer rclone is here")
 warden_skips(integration.snapshot_forms "no FUSE is here")
 # Older patches that behave in a way of their own (tests/integration/harness/versions.py says which): here for
@@ -50,7 +63,14 @@ set(with_one_version archive_faults defragment keys_restore lock maintenance mem
     slow_backup space)
 
 # SUBJECT_test.py once for each version of etcd; further arguments are its environment.
+# If the variable class_of_SUBJECT is set to a file and a class, the subject is only that class.
 function(warden_version_tests subject versions)
+  set(file ${subject}_test.py)
+  set(classes *)
+  if(DEFINED class_of_${subject})
+    list(POP_FRONT class_of_${subject} file class)
+    set(classes *.${class})
+  endif()
   if(WARDEN_THOROUGH)
     list(APPEND versions ${older_patches})
     list(REMOVE_DUPLICATES versions)
@@ -74,7 +94,10 @@ function(warden_version_tests subject versions)
     elseif(NOT version IN_LIST versions)
       continue()
     endif()
-    warden_integration_test(${subject}_${suffix} ${subject}_test.py --verbose -k "*_${suffix}.*")
+    warden_integration_test(${subject}_${suffix} ${file} --verbose -k "${classes}_${suffix}.*")
+    if(class)
+      warden_require_cases(integration.${subject}_${suffix})
+    endif()
     # In the words of support.py.
     warden_skips(integration.${subject}_${suffix} "etcd ${version} is not here" "only root can mount")
     set_property(TEST integration.${subject}_${suffix} APPEND PROPERTY ENVIRONMENT ${ARGN})
@@ -136,7 +159,13 @@ warden_version_tests(keys_restore "3.4;3.6")
 warden_version_tests(keys_history "3.6")
 warden_version_tests(bundle "3.4;3.6")
 warden_version_tests(data_loss "3.6")
-warden_version_tests(member_replace "3.4;3.7")
+set(class_of_member_replace member_replace_test.py MemberReplace)
+set(class_of_member_replace_early_kills member_replace_test.py EarlyKills)
+set(class_of_member_replace_late_kills member_replace_test.py LateKills)
+set(member_replace_parts member_replace member_replace_early_kills member_replace_late_kills)
+foreach(subject IN LISTS member_replace_parts)
+  warden_version_tests(${subject} "3.4;3.7")
+endforeach()
 warden_version_tests(maintenance "3.4;3.7")
 warden_version_tests(member_changes "3.4;3.7")
 warden_version_tests(snapshot_salvage "${every_minor}")
@@ -215,9 +244,9 @@ warden_set_for_subjects(ENVIRONMENT_MODIFICATION "LAB_ETCD_FLAGS=unset:;PATH=pat
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock
                         member_changes member_service restore_kills space)
-warden_set_for_subjects(COST 100 age repairs shared_disk)
+warden_set_for_subjects(COST 100 age repairs shared_disk ${member_replace_parts})
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
-foreach(subject alertmanager copies_trouble kubeadm member_replace_3_4 member_replace_3_7 page patroni quickstart
+foreach(subject alertmanager copies_trouble kubeadm page patroni quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()

@@ -32,7 +32,7 @@ TIMEOUT = "--timeout=60s"
 STEPS = ("begun", "saved", "removing", "removed", "moved", "added", "started", "promoted", "done")
 
 
-class MemberReplace(VersionTest):
+class ReplaceTest(VersionTest):
     certificates: Certificates
 
     @classmethod
@@ -91,22 +91,7 @@ class MemberReplace(VersionTest):
         rows = json.loads(nodes.cluster.etcdctl("member", "list", "-w", "json"))["members"]
         return next(f"{row['ID']:x}" for row in rows if row["name"] == node.name)
 
-    def test_each_member_in_turn_under_load(self) -> None:
-        nodes = self.start("in-turn")
-        with Writer(nodes.cluster, timeout=2) as writer:
-            for node in sorted(nodes.all, key=lambda each: each.name == self.leader(nodes)):
-                before = self.id_of(nodes, node)
-                self.lose_data(node)
-                plan = self.command.run(*self.flags(nodes, node), "--plan")
-                self.assertEqual(0, plan.returncode, plan.stderr)
-                self.assertIn(f"etcdctl member remove {before}", plan.stdout)
-                done = self.command.run(*self.flags(nodes, node), timeout=120)
-                self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-                self.assert_replaced(nodes, node, before)
-        self.assertTrue(writer.written)
-        self.assertEqual(set(), writer.lost(), "etcd had taken these writes")
-
-    def test_killed_after_every_step(self) -> None:
+    def kill_and_resume(self, steps: Sequence[str]) -> None:
         nodes = self.start("killed")
         node = nodes.all[0]
         before = self.id_of(nodes, node)
@@ -128,17 +113,17 @@ class MemberReplace(VersionTest):
             "removing": [lambda: not (node.manifests / "etcd.yaml").exists(), is_set_to_join],
             "moved": [lambda: any(data.glob("member.replaced-*"))],
         }
-        for step in STEPS[1:-1]:
+        for step in steps:
             is_recorded = partial(has_recorded, step)
             for effect in effects.get(step, []):
                 self.kill_when(self.flags(nodes, node), is_recorded, effect)
             self.kill_when(self.flags(nodes, node), is_recorded)
-        self.assertTrue(any(data.glob("member.replaced-*")))
         begun = json.loads(journal.read_text())
         if begun["step"] != "done":
             done = self.command.run(*self.flags(nodes, node), timeout=120)
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
             self.assertEqual(begun["started"], json.loads(journal.read_text())["started"])
+        self.assertTrue(any(data.glob("member.replaced-*")))
         self.assert_replaced(nodes, node, before)
 
     def kill_when(self, arguments: Sequence[str], *conditions: Callable[[], bool]) -> None:
@@ -159,6 +144,23 @@ class MemberReplace(VersionTest):
                 run.kill()
             output, _ = run.communicate()
         self.assertTrue(is_due(), output)
+
+
+class MemberReplace(ReplaceTest):
+    def test_each_member_in_turn_under_load(self) -> None:
+        nodes = self.start("in-turn")
+        with Writer(nodes.cluster, timeout=2) as writer:
+            for node in sorted(nodes.all, key=lambda each: each.name == self.leader(nodes)):
+                before = self.id_of(nodes, node)
+                self.lose_data(node)
+                plan = self.command.run(*self.flags(nodes, node), "--plan")
+                self.assertEqual(0, plan.returncode, plan.stderr)
+                self.assertIn(f"etcdctl member remove {before}", plan.stdout)
+                done = self.command.run(*self.flags(nodes, node), timeout=120)
+                self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+                self.assert_replaced(nodes, node, before)
+        self.assertTrue(writer.written)
+        self.assertEqual(set(), writer.lost(), "etcd had taken these writes")
 
     def test_a_leader_with_other_data(self) -> None:
         nodes = self.start("different", is_old=True)
@@ -204,10 +206,21 @@ class MemberReplace(VersionTest):
         self.assertFalse(Path(f"{first.member.data}.replace.json").exists())
 
 
+# After each kill, the next run waits ten seconds for the lock. Two classes can wait concurrently.
+class EarlyKills(ReplaceTest):
+    def test_killed_after_every_step_before_the_removal(self) -> None:
+        self.kill_and_resume(STEPS[1 : STEPS.index("removed")])
+
+
+class LateKills(ReplaceTest):
+    def test_killed_after_every_step_from_the_removal_on(self) -> None:
+        self.kill_and_resume(STEPS[STEPS.index("removed") : -1])
+
+
 def load_tests(
     loader: unittest.TestLoader, _tests: unittest.TestSuite, _pattern: str | None
 ) -> unittest.TestSuite:
-    return for_every_minor(loader, [MemberReplace])
+    return for_every_minor(loader, [MemberReplace, EarlyKills, LateKills])
 
 
 if __name__ == "__main__":

@@ -71,7 +71,11 @@ def build_old_package(directory: Path, commit: str, binary: Path | None = None) 
 
 
 def skip_without_debian() -> None:
-    if os.geteuid() != 0 or not (BASE / ".made-by").exists():
+    if os.geteuid() != 0:
+        raise unittest.SkipTest("only root can boot a Debian")
+    if os.environ.get("WARDEN_PACKAGING") == "no":
+        raise unittest.SkipTest("no Debian root is here for this test: use tests/run --packaging")
+    if not (BASE / ".made-by").exists():
         raise unittest.SkipTest("no Debian root is here: tests/deploy/debian-root made none")
 
 

@@ -315,12 +315,18 @@ warden_test(cli_test
 if(NOT WARDEN_EACH_TEST)
   # These suites fail each file operation in turn, which takes too long for the default tier.
   set(fault_suites EveryFault.*:PowerCut.*)
-  set_property(TEST backup_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${fault_suites})
+  # These take half of the remaining time, so they run beside the other suites.
+  set(policy_suites Retention*:ScheduleProperty.*)
+  set_property(TEST backup_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${fault_suites}:${policy_suites})
   warden_add_test(backup_faults_test COMMAND backup_test --gtest_filter=${fault_suites})
-  set_tests_properties(backup_faults_test PROPERTIES TIMEOUT 2400 ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+  warden_add_test(backup_policies_test COMMAND backup_test --gtest_filter=${policy_suites})
+  set_tests_properties(backup_faults_test backup_policies_test PROPERTIES
+    TIMEOUT 2400
+    ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   add_custom_target(backup_faults_test ALL DEPENDS backup_test)
 
   set_tests_properties(backup_faults_test backup_test restore_test year_test PROPERTIES ${warden_computes})
   set_tests_properties(copy_faults_test etcd_test http_test offsite_test PROPERTIES COST 50)
-  set_tests_properties(recover_test PROPERTIES COST 200) # the default tier would otherwise end with it alone
+  # The default tier would otherwise end with one of these alone.
+  set_tests_properties(backup_policies_test recover_test PROPERTIES COST 200)
 endif()
