@@ -3,6 +3,20 @@
 set(warden_large_headers <algorithm> <chrono> <filesystem> <functional> <map> <memory> <optional>
                          <set> <string> <thread> <variant> <vector> <fmt/core.h> <nlohmann/json.hpp>)
 
+# Our own headers that most modules include, directly or not. Editing one of them rebuilds those modules anyway.
+set(warden_ground_headers base/clock.h base/env.h base/environment.h base/files.h base/finding.h base/json.h
+                          base/log.h base/mutex.h base/number.h base/record.h base/record_store.h base/result.h
+                          base/sha256.h base/text.h base/wording.h config/config.h)
+# For `backup` and the modules that build on it. These headers instantiate many templates, so precompiling them
+# saves about two seconds in each source.
+set(warden_store_headers ${warden_ground_headers} backup/catalogue.h backup/changes.h backup/manifest.h
+                         backup/summary_cache.h etcd/cluster.h etcd/view.h metrics/instruments.h offsite/copy.h
+                         snapshot/take.h)
+list(TRANSFORM warden_ground_headers PREPEND ${PROJECT_SOURCE_DIR}/exporter/)
+list(TRANSFORM warden_store_headers PREPEND ${PROJECT_SOURCE_DIR}/exporter/)
+# CMake would mark them as system headers, which turns off their warnings and the thread-safety analysis.
+set(CMAKE_PCH_PROLOGUE "")
+
 # Some libraries ask for this flag and some do not, and all who share the headers have to agree.
 add_compile_options(-pthread)
 
