@@ -29,7 +29,7 @@ set(warden_tier_ci
   "(alerts|checks|docs|released|systems)\\..*"
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses|queries)"
-  "deploy\\.(dependencies|install|node_tools|publish|rule_templates)"
+  "deploy\\.(config|dependencies|install|node_mounts|node_tools|prepare_chart|publish|released_values|rule_templates)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
   "integration\\.(member_replace(_.*_kills)?|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
   "integration\\.(init_service|routes)"
