@@ -21,13 +21,14 @@ set(CMAKE_PCH_PROLOGUE "")
 add_compile_options(-pthread)
 
 # A package upgrade gives system headers an old timestamp. Ninja then keeps the precompiled headers, and Clang
-# refuses to use them. Deleting them makes the next build succeed.
+# refuses to use them. The same happens when the lists above change, because CMake dates the generated header like
+# the first one in its list. Deleting them makes the next build succeed.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   file(GLOB warden_pchs ${PROJECT_BINARY_DIR}/exporter/CMakeFiles/*/*.pch ${PROJECT_BINARY_DIR}/tests/*/CMakeFiles/*/*.pch)
   foreach(pch IN LISTS warden_pchs)
     execute_process(COMMAND ${CMAKE_CXX_COMPILER} -cc1 -x c++ -std=c++20 -verify-pch ${pch}
                     RESULT_VARIABLE is_stale ERROR_QUIET)
-    if(is_stale)
+    if(is_stale OR ${CMAKE_CURRENT_LIST_FILE} IS_NEWER_THAN ${pch})
       file(REMOVE ${pch})
     endif()
   endforeach()
