@@ -270,7 +270,7 @@ Result<std::vector<Remnant>> ListRemnants(const config::BackupConfig& config, co
 
 std::string DescribePin(const backup::Hold& pin) {
   std::string text = pin.by == "manual" ? "pinned manually" : "pinned by " + ToSingleLine(pin.by);
-  if (pin.until) text += " until " + Absolute(*pin.until) + " UTC";
+  if (pin.until) text += " until " + Absolute(*pin.until);
   return pin.reason.empty() ? text : text + " (" + ToSingleLine(pin.reason) + ")";
 }
 
