@@ -225,12 +225,16 @@ Status Reclaimer::Execute(const ReclaimStep& step) const {
   return {};
 }
 
-Status Reclaimer::ExecuteAndRecord(const ReclaimStep& step) const {
-  if (step.kind == StepKind::kExpire || step.kind == StepKind::kOffload) return Execute(step);
+Status Reclaimer::ExecuteAndRecord(const ReclaimStep& step) {
+  const bool is_safe = step.kind == StepKind::kExpire || step.kind == StepKind::kOffload;
+  // A small cut is made for the bases that it releases, so their removal shows whether it helped.
+  if (is_safe && !has_unmeasured_cut_) return Execute(step);
   const bool is_cut = step.kind == StepKind::kCutArchive;
   const Thinning before = LoadThinning();
   Thinning record = before;
-  (is_cut ? record.archive_shortened : record.backup_deleted) = context_.env.clock.Now();
+  if (!is_safe) {
+    (is_cut ? record.archive_shortened : record.backup_deleted) = context_.env.clock.Now();
+  }
   // Saved in advance, so that a crash cannot swallow the alert. A full disk must not stop the step.
   const Status saved = SaveThinning(record);
   WARDEN_ASSIGN_OR_RETURN(const disk::Space space,
@@ -240,8 +244,8 @@ Status Reclaimer::ExecuteAndRecord(const ReclaimStep& step) const {
   if (!done.ok()) return done;
 
   const std::uint64_t expected = space.free_bytes + step.bytes / kCompressionRatioMax;
-  const bool is_measurable = !is_cut || step.bytes >= kMeasurableCutBytes;
-  if (is_measurable && !AwaitFreeBytes(expected)) record.awaited_free_bytes = expected;
+  has_unmeasured_cut_ = is_cut && step.bytes < kMeasurableCutBytes;
+  if (!has_unmeasured_cut_ && !AwaitFreeBytes(expected)) record.awaited_free_bytes = expected;
   if (saved.ok() && !record.awaited_free_bytes) return {};
   // Without the record, nobody would be notified, and the next step would not be stopped.
   return SaveThinning(record);

@@ -35,7 +35,7 @@ class Reclaimer {
   Status CheckMayTake(const ReclaimStep& step) const;
   Status Execute(const ReclaimStep& step) const;
   Status Offload(const std::string& id) const;
-  Status ExecuteAndRecord(const ReclaimStep& step) const;
+  Status ExecuteAndRecord(const ReclaimStep& step);
   bool AwaitFreeBytes(std::uint64_t bytes) const;
   Thinning LoadThinning() const;
   Status SaveThinning(const Thinning& record) const;
@@ -45,6 +45,7 @@ class Reclaimer {
   const Occasion occasion_;
   std::set<std::string> not_offloadable_;
   bool is_destination_down_ = false;
+  bool has_unmeasured_cut_ = false;
   Status refusal_;  // of a safe step, or of the archive
 };
 
