@@ -70,8 +70,8 @@ Status Reclaimer::Run() {
       }
       // Other backups may still be offloaded, unless the destination itself has failed.
       not_offloadable_.insert(step->id);
-      is_destination_down_ =
-          code != Code::kDataLoss && code != Code::kNotFound && code != Code::kFailedPrecondition;
+      is_destination_down_ = code != Code::kDataLoss && code != Code::kNotFound &&
+                             code != Code::kFailedPrecondition && code != Code::kResourceExhausted;
       if (refusal_.ok()) refusal_ = KeepsHistoryBecause("it failed to " + done.message());
       needs_plan = true;
     }
