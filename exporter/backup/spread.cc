@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace warden::backup {
 namespace {
@@ -16,15 +17,24 @@ std::set<std::string> FindIndispensable(const std::vector<Brief>& backups, int k
   // After a clock step it is unknown which dates are right, so each side keeps its newest.
   int future = 0;
   int past = 0;
-  const Brief* next = nullptr;
+  const Brief* next = nullptr;  // the closest newer snapshot
+  bool is_next_adjacent = true;
   for (const Brief& backup : backups) {
     if (!backup.verified() && backup.quarantined.empty()) ids.insert(backup.id);
-    if (!backup.verified() || backup.is_assembled) continue;
-    const int rank = backup.IsFromFuture(now) ? ++future : ++past;
+    if (!backup.verified()) continue;
     const bool ends_history = next != nullptr && (next->cluster_id != backup.cluster_id ||
                                                   next->revision < backup.revision);
+    if (backup.is_assembled) {
+      // If it has the last state of a history, retention keeps it instead of the snapshot before.
+      if (std::exchange(is_next_adjacent, false) && (next == nullptr || ends_history)) {
+        ids.insert(backup.id);
+      }
+      continue;
+    }
+    const int rank = backup.IsFromFuture(now) ? ++future : ++past;
     if (rank <= keep_verified_min || ends_history) ids.insert(backup.id);
     next = &backup;
+    is_next_adjacent = true;
   }
   return ids;
 }
