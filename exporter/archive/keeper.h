@@ -63,6 +63,7 @@ class Keeper final : public backup::ArchiveWindow {
   // There is a new backup, or a file was repaired. Thread-safe.
   void Wake() { is_woken_ = true; }
 
+  Status NoticeUnseenDeletion() override;  // thread-safe
   // Thread-safe: they wait for the end of Run.
   Result<std::vector<backup::ArchiveCut>> ListCuts() override;
   Status CutBefore(const std::string& base) override;
@@ -84,7 +85,6 @@ class Keeper final : public backup::ArchiveWindow {
                      const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
                      const std::stop_token& stop);
   void NoticeMassDeletions();
-  Status NoticeUnseenDeletion(const ArchiveListing& listing, const backup::Summary& summary);
   void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
   Result<std::vector<WindowCut>> FindCuts();
@@ -116,7 +116,10 @@ class Keeper final : public backup::ArchiveWindow {
   std::vector<deletions::DeletionIncident>
       unkept_;  // mass deletions whose earlier state is not pinned yet
   SteadyTime keep_again_{};
-  std::string counted_backup_;  // the last one in which NoticeUnseenDeletion found a deletion
+  const WallTime started_ = context_.env.clock.Now();
+  Mutex counting_mutex_;
+  // The last one in which NoticeUnseenDeletion found a deletion.
+  std::string counted_backup_ WARDEN_GUARDED_BY(counting_mutex_);
   Recorded seen_;
   SteadyTime looked_{};
   std::optional<SteadyTime> watched_;

@@ -70,6 +70,23 @@ Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& 
   return is_known ? std::optional(contents[live].get<std::uint64_t>()) : std::nullopt;
 }
 
+// Returns nullptr if a restore or a rollback lies between them, which is not a deletion.
+const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
+                                        const backup::Brief& after) {
+  const backup::Brief* before = nullptr;
+  for (const backup::Brief& each : summary.backups) {
+    if (!each.verified() || each.is_assembled) continue;
+    const bool is_same_cluster = each.cluster_id == after.cluster_id;
+    // The schedule and the archive often take two backups of the same state.
+    if (is_same_cluster && each.revision == after.revision) continue;
+    const bool leads_to_it = is_same_cluster && each.revision < after.revision;
+    if (leads_to_it && (before == nullptr || each.revision > before->revision)) before = &each;
+    // Those with a later date were taken before the clock went back.
+    if (each.id < after.id) break;
+  }
+  return before;
+}
+
 }  // namespace
 
 std::vector<deletions::DeletionIncident> FindMassDeletions(
@@ -126,29 +143,27 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
 }
 
 Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
-                                 const backup::Summary& summary, std::int64_t seen_after_revision,
-                                 std::uint64_t keys_min) {
-  const auto is_snapshot = [](const backup::Brief& each) {
-    return each.verified() && !each.is_assembled;
-  };
-  const auto after = std::ranges::find_if(summary.backups, is_snapshot);
-  if (keys_min == 0 || after == summary.backups.end()) return false;
-  // The schedule and the archive often take two backups of the same state.
-  const auto before = std::find_if(after + 1, summary.backups.end(), [&](const auto& each) {
-    return is_snapshot(each) && each.revision != after->revision;
+                                 const backup::Summary& summary, const backup::Brief& after,
+                                 const SeenChanges& seen, std::uint64_t keys_min) {
+  const backup::Brief* before = FindSnapshotBefore(summary, after);
+  if (keys_min == 0 || before == nullptr) return false;
+  const bool is_from_this_process = before->created >= seen.since && before->id < after.id;
+  if (is_from_this_process && before->revision >= seen.after_revision) return false;
+  const bool is_known = std::ranges::any_of(summary.backups, [&](const backup::Brief& each) {
+    return each.cluster_id == after.cluster_id && each.revision >= before->revision &&
+           each.revision < after.revision &&
+           std::ranges::any_of(each.holds, [](const backup::Hold& pin) {
+             return pin.kind == backup::PinKind::kMassDeletion ||
+                    pin.kind == backup::PinKind::kNearDeletion;
+           });
   });
-  if (before == summary.backups.end() || before->revision >= seen_after_revision) return false;
-  // A restore or a rollback is not a deletion.
-  if (before->cluster_id != after->cluster_id || before->revision > after->revision) return false;
-  if (std::ranges::count(before->holds, backup::PinKind::kNearDeletion, &backup::Hold::kind) > 0) {
-    return false;
-  }
+  if (is_known) return false;
   WARDEN_ASSIGN_OR_RETURN(const auto had, CountKeys(files, catalogue, before->id));
-  WARDEN_ASSIGN_OR_RETURN(const auto has, CountKeys(files, catalogue, after->id));
+  WARDEN_ASSIGN_OR_RETURN(const auto has, CountKeys(files, catalogue, after.id));
   // Without the events, turnover cannot be told from an accident, hence the higher threshold.
   if (!had || !has || *has + std::max(keys_min, *had / 10) > *had) return false;
   const backup::Hold pin = backup::Hold::Of(
-      backup::PinKind::kNearDeletion, after->started, after->started + kAssembledHold,
+      backup::PinKind::kNearDeletion, after.started, after.started + kAssembledHold,
       fmt::format("the next backup has {} fewer keys, and the archive missed the changes",
                   *had - *has));
   WARDEN_RETURN_IF_ERROR(backup::Pin(files, catalogue, before->id, pin).status());

@@ -28,12 +28,18 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                     const std::vector<backup::Manifest>& backups,
                                     const AssembleContext& context);
 
-// For changes that the archive has missed, as when it lacked space: compares the two newest
-// backups, unless the archive has seen everything after the older one. Pins that one and returns
+// Which of the cluster's changes this process has seen.
+struct SeenChanges {
+  std::int64_t after_revision = 0;
+  WallTime since{};
+};
+
+// For changes that the archive has missed, as when it lacked space: compares the snapshot `after`
+// with the one before it, unless everything between them was seen. Pins the older one and returns
 // true if the number of keys has dropped by at least `keys_min` and by a tenth.
 Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
-                                 const backup::Summary& summary, std::int64_t seen_after_revision,
-                                 std::uint64_t keys_min);
+                                 const backup::Summary& summary, const backup::Brief& after,
+                                 const SeenChanges& seen, std::uint64_t keys_min);
 
 // Returns the newest mass deletion among `noticed` and the pins in `backups`, which may be null.
 std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,

@@ -44,6 +44,9 @@ struct ArchiveCut {
 class ArchiveWindow {
  public:
   virtual ~ArchiveWindow() = default;
+  // Call it before retention sees a new backup. If that backup shows a mass deletion that the
+  // archive has missed, it pins the one before. It does not wait for the archive's other work.
+  virtual Status NoticeUnseenDeletion() { return {}; }
   // Oldest base first. Fails while the state before a mass deletion is not pinned yet.
   virtual Result<std::vector<ArchiveCut>> ListCuts() = 0;
   // Shortens only the local window. The destinations keep theirs.
