@@ -29,6 +29,7 @@ struct ReclaimOptions {
   bool may_delete = false;  // good backups that retention would keep
   int keep_verified_min = 1;
   WallTime now{};
+  std::set<std::string> kept_only_as_bases = {};  // they expire as soon as a cut releases them
 };
 
 struct ReclaimStep {

@@ -33,6 +33,31 @@ Result<SummaryPtr> ReadCurrentSummary(const Housekeeper::Context& context) {
   return SummaryCache::Of(context.env.files, context.directory)->Read(Freshness::kFiles);
 }
 
+Result<std::set<std::string>> FindExpired(const Housekeeper::Context& context,
+                                          const Summary& summary) {
+  std::set<std::string> expired;
+  if (!context.config.retention) return expired;
+  WARDEN_ASSIGN_OR_RETURN(const auto decisions,
+                          PlanPruning(context.env.files, context.directory, summary,
+                                      *context.config.retention, context.now));
+  for (const RetentionDecision& decision : decisions) {
+    if (!decision.keep) expired.insert(decision.id);
+  }
+  return expired;
+}
+
+Result<std::set<std::string>> FindKeptOnlyAsBases(const Housekeeper::Context& context,
+                                                  Summary summary) {
+  const auto is_base_pin = [](const Hold& pin) { return pin.kind == PinKind::kArchiveBase; };
+  std::set<std::string> bases;
+  for (Brief& backup : summary.backups) {
+    if (std::erase_if(backup.holds, is_base_pin) > 0) bases.insert(backup.id);
+  }
+  WARDEN_ASSIGN_OR_RETURN(const auto expired, FindExpired(context, summary));
+  std::erase_if(bases, [&](const std::string& id) { return !expired.contains(id); });
+  return bases;
+}
+
 }  // namespace
 
 Status Reclaimer::Run() {
@@ -113,14 +138,7 @@ Result<ReclaimOptions> Reclaimer::ListOptions(const Summary& summary) {
       .may_delete = may_thin && occasion_ != Occasion::kPeriodic,
       .keep_verified_min = config.retention.value_or(config::RetentionConfig()).keep_verified_min,
       .now = context_.now};
-  if (config.retention) {
-    WARDEN_ASSIGN_OR_RETURN(const auto decisions,
-                            PlanPruning(context_.env.files, context_.directory, summary,
-                                        *config.retention, context_.now));
-    for (const RetentionDecision& decision : decisions) {
-      if (!decision.keep) options.expired.insert(decision.id);
-    }
-  }
+  WARDEN_ASSIGN_OR_RETURN(options.expired, FindExpired(context_, summary));
   const bool may_offload = config.disk.when_full != config::WhenFull::kRefuse;
   if (context_.sources.offloader && may_offload && !is_destination_down_) {
     WARDEN_ASSIGN_OR_RETURN(options.offload, context_.sources.offloader->ListCandidates());
@@ -141,6 +159,9 @@ Result<std::vector<ReclaimStep>> Reclaimer::Plan(const disk::Space& space) {
   WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary, ReadCurrentSummary(context_));
   WARDEN_ASSIGN_OR_RETURN(ReclaimOptions options, ListOptions(*summary));
   options.cuts = std::move(cuts);
+  if (!options.cuts.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(options.kept_only_as_bases, FindKeptOnlyAsBases(context_, *summary));
+  }
   if (occasion_ != Occasion::kBeforeSnapshot) {
     std::erase_if(options.cuts, std::mem_fn(&ArchiveCut::drops_unsaved_changes));
     const std::uint64_t missing = disk::Shortfall(disk::Headroom(budget_), space);
