@@ -200,6 +200,10 @@ Status Reclaimer::CheckMayTake(const ReclaimStep& step) const {
   WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary, ReadCurrentSummary(context_));
   WARDEN_ASSIGN_OR_RETURN(const Lineage lineage, Lineage::Load(files, context_.directory));
   std::string trouble = FindRecordedTrouble(summary->backups, lineage, context_.now);
+  // `now` ignores a recent jump of the clock, but what was recorded since then has the new time.
+  if (trouble.empty()) {
+    trouble = FindRecordedTrouble(summary->backups, lineage, context_.env.clock.Now());
+  }
   if (trouble.empty()) trouble = context_.find_live_trouble();
   return trouble.empty() ? Status() : KeepsHistoryBecause(trouble);
 }
